@@ -67,7 +67,7 @@ spec:
                   matchLabels: { app.kubernetes.io/name: lutra }
       containers:
         - name: lutra
-          image: lutra:0.2.0
+          image: lutra:0.3.0
           args:
             - serve
             - --id=$(POD_NAME)

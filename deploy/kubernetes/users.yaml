@@ -14,7 +14,7 @@ spec:
       securityContext: { runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: enable-auth
-          image: lutra:0.2.0
+          image: lutra:0.3.0
           command: [/bin/sh, -ec]
           args:
             - |
