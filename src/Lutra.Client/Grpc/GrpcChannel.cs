@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
@@ -9,6 +10,7 @@ using Lutra.Tls;
 namespace Lutra.Client.Grpc;
 
 /// <summary>A gRPC client of one server, over HTTP/2 with or without TLS. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GrpcChannel : IDisposable
 {
     private static readonly MediaTypeHeaderValue MediaType = new("application/grpc");

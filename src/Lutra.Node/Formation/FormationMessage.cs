@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Lutra.Raft;
 
 namespace Lutra.Node.Formation;
 
 /// <summary>A message about creating or joining a cluster, encoded by <see cref="FormationCodec"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record FormationMessage;
 
 /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Lutra.Node.Peers;
 using Lutra.Node.Repair;
 using Lutra.Storage.Files;
@@ -12,6 +13,7 @@ namespace Lutra.Node.Loop;
 /// <param name="Random">For election timeouts, jitter and ids.</param>
 /// <param name="Failed">Called once, from any thread, when the node can no longer keep its promises and must be stopped.</param>
 /// <param name="Tell">Writes a line to the node's log, from any thread.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeContext(
     IFiles Files, INetwork Network, IScheduler Scheduler, NodeClock Clock, Random Random, Action<Exception> Failed, Action<NodeEvent> Tell)
 {

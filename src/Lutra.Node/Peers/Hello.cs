@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using Lutra.Keyspace;
 using Lutra.Raft;
 
 namespace Lutra.Node.Peers;
 
 /// <summary>Whether a node belongs to a cluster.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum FormationStage : byte
 {
     /// <summary>No cluster.</summary>
@@ -33,6 +35,7 @@ public enum FormationStage : byte
 /// <param name="ConfigurationIndex">
 /// The node knows the members up to this log index. If two nodes disagree about a member, the higher index is right.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Hello(
     ushort ProtocolMin, ushort ProtocolMax, string ClusterName, ClusterId? Cluster, NodeId Node, NodeId? Expected, string Label, bool LabelGiven,
     ulong Boots, string PeerAddress, string ClientAddress, FormationStage Stage, IReadOnlyList<string> Listed, LogIndex ConfigurationIndex)
@@ -63,4 +66,5 @@ public sealed record Hello(
 /// </summary>
 /// <param name="Term">The durable term.</param>
 /// <param name="Last">The last entry.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OpenedLog(Term Term, LogIndex Last);

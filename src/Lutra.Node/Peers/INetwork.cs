@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Lutra.Node.Peers;
 
 /// <summary>
 /// Connections to other nodes as ordered byte streams. Implemented with sockets and by the simulator; handshake, frames and reconnection
 /// are the same for both.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface INetwork
 {
     /// <summary>
@@ -13,6 +16,7 @@ public interface INetwork
     void Dial(string address, IConnectionHandler handler);
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IConnection
 {
     /// <summary>The other end, for messages.</summary>
@@ -36,6 +40,7 @@ public interface IConnection
     void Close();
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CloseReason
 {
     /// <summary>The other end closed the connection, or its process died.</summary>
@@ -52,6 +57,7 @@ public enum CloseReason
 }
 
 /// <summary>Receives the events of one connection, one at a time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IConnectionHandler
 {
     void Opened(IConnection connection);

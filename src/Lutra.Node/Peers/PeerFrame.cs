@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Lutra.Keyspace;
 using Lutra.Node.Formation;
 using Lutra.Node.Leases;
@@ -7,59 +8,73 @@ using Lutra.Raft;
 namespace Lutra.Node.Peers;
 
 /// <summary>All frames that nodes exchange after the <see cref="Hello"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record PeerFrame;
 
 /// <summary>A message of the Raft core.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RaftFrame(Message Message) : PeerFrame;
 
 /// <summary>
 /// Commands from a follower for the leader to append. Refused by a node that does not lead in <paramref name="Term"/>; never forwarded
 /// again. Answered by <see cref="ProposeReplyFrame"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProposeFrame(ulong Request, Term Term, IReadOnlyList<ReadOnlyMemory<byte>> Commands) : PeerFrame;
 
 /// <summary>One result for each command of the request, in order.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProposeReplyFrame(ulong Request, IReadOnlyList<ForwardResult> Results) : PeerFrame;
 
 /// <summary>Null: appended. Otherwise the command was certainly not appended.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ForwardResult(LutraError? Error, string? Message);
 
 /// <summary>Lease requests for the leader. Answered by <see cref="LeaseReplyFrame"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseFrame(ulong Request, IReadOnlyList<LeaseQuestion> Questions) : PeerFrame
 {
     public const int QuestionsMax = 4096;
 }
 
 /// <summary>One answer for each question of the request, in order.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseReplyFrame(ulong Request, IReadOnlyList<LeaseAnswer> Answers) : PeerFrame;
 
 /// <summary>A membership change for the leader. Answered by <see cref="MemberChangeOutcomeFrame"/>.</summary>
 /// <param name="IsRepeated">The change was sent before.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberChangeFrame(ulong Request, bool IsRepeated, MemberChange Change) : PeerFrame;
 
 internal sealed record MemberChangeOutcomeFrame(ulong Request, MemberChangeOutcome Answer) : PeerFrame;
 
 /// <summary>Whether the sender's disk has space. A full leader hands over to a peer with space.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RoomFrame(bool HasRoom) : PeerFrame;
 
 /// <summary>A message about creating or joining a cluster.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FormationFrame(FormationMessage Message) : PeerFrame;
 
 /// <summary>
 /// Starts a transfer of the state at <paramref name="Position"/> as table files. Belongs to the core's <see cref="SnapshotOffer"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransferBeginFrame(
     ulong Transfer, Term Term, LogPosition Position, Configuration Configuration, IReadOnlyList<TransferFile> Files) : PeerFrame;
 
 /// <summary>Part of one of the files, in order.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransferChunkFrame(ulong Transfer, int File, long OffsetBytes, ReadOnlyMemory<byte> Bytes) : PeerFrame;
 
 /// <summary>
 /// Requests the data after this position; (number of files, 0) confirms that everything arrived. Also resumes an interrupted transfer.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransferWantedFrame(ulong Transfer, int File, long OffsetBytes) : PeerFrame;
 
 /// <summary>Either side aborts the transfer.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransferEndedFrame(ulong Transfer, string Reason) : PeerFrame;
 
 /// <summary>
@@ -89,4 +104,5 @@ internal sealed record HashFrame(ulong Number, UInt128? Hash) : PeerFrame;
 /// <param name="Others">Other members whose hash was wrong.</param>
 internal sealed record DataDiffersFrame(ulong Number, IReadOnlyList<NodeId> Others) : PeerFrame;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransferFile(ulong Number, long LengthBytes, uint Checksum);

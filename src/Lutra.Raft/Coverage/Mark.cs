@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Lutra.Raft;
 
 /// <summary>In how many seeds of the simulator a coverage point should be hit.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MarkClass
 {
     /// <summary>In more than one of ten.</summary>
@@ -18,6 +21,7 @@ public enum MarkClass
 /// named CoveragePoints, and the simulator reports those that were never hit. They change nothing. Outside of the simulator they are off,
 /// and the JIT removes them from the code.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Mark(MarkClass expected)
 {
     /// <summary>The switch of the process (<see cref="AppContext"/>) that turns coverage points on. Read once, at the first one.</summary>

@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace Lutra.Raft;
 
 /// <summary>
 /// The coverage points hit on one thread from <see cref="Begin"/> to <see cref="End"/>. A run of the simulator has one thread.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MarkSheet
 {
     [ThreadStatic]

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using System.Globalization;
 
 namespace Lutra.Server.Etcd;
@@ -6,6 +7,7 @@ namespace Lutra.Server.Etcd;
 /// <summary>
 /// Parses durations as Go does: numbers with units, such as <c>1h30m</c>, <c>5s</c> or <c>100ms</c>, up to a hundred years.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GoDuration
 {
     private static readonly (string Unit, double Seconds)[] Units = [("ms", 1e-3), ("us", 1e-6), ("ns", 1e-9), ("h", 3600), ("m", 60), ("s", 1)];
