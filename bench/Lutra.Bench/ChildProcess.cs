@@ -61,7 +61,7 @@ internal sealed class ChildProcess : IDisposable
             }
 
             if (Stopwatch.GetElapsedTime(started) > atMost)
-                throw new TimeoutException($"{url} did not answer 200 within {atMost}.");
+                throw new TimeoutException($"{url} did not respond 200 within {atMost}.");
             await Task.Delay(5);
         }
     }

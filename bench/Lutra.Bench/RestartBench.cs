@@ -44,7 +44,7 @@ internal static class RestartBench
         using var child = ChildProcess.StartNode(lutra, 1, port, folder);
         await ChildProcess.WaitForAsync($"http://localhost:{port}/key/key/0499999", TimeSpan.FromSeconds(30));
         var took = Stopwatch.GetElapsedTime(started);
-        var replayed = child.Errors.FirstOrDefault(line => line.Contains("to apply again", StringComparison.Ordinal)) ?? "";
+        var replayed = child.Errors.FirstOrDefault(line => line.Contains("bytes of log to ", StringComparison.Ordinal)) ?? "";
         Console.WriteLine($"{Keys} keys: first linearizable read {took.TotalMilliseconds:F0} ms after exec (limit: 2000 ms)   {replayed[(replayed.IndexOf(':', StringComparison.Ordinal) + 1)..]}");
     }
 }

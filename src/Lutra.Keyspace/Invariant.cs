@@ -8,6 +8,6 @@ internal static class Invariant
     public static void Holds([DoesNotReturnIf(false)] bool condition, string rule)
     {
         if (!condition)
-            throw new InvalidOperationException($"A rule of the keyspace is broken: {rule}");
+            throw new InvalidOperationException($"Keyspace invariant violated (this is a bug): {rule}");
     }
 }

@@ -91,7 +91,7 @@ public sealed class KeyspaceStore : IDisposable
     public void Begin(Configuration initial)
     {
         ArgumentNullException.ThrowIfNull(initial);
-        Invariant.Holds(!HasBegun, "A cluster begins before its first entry.");
+        Invariant.Holds(!HasBegun, "The keyspace must be initialized before the first entry is applied.");
         configuration = initial;
         tables.Put(TableKeys.Configuration, applied.Index.Value, initial.Encode());
         // Published at once, because a state may be installed before the first entry, and then no batch may be open.
@@ -106,7 +106,7 @@ public sealed class KeyspaceStore : IDisposable
     /// </summary>
     public AppliedEntry Apply(in Entry entry, bool wantResult)
     {
-        Invariant.Holds(entry.Index == applied.Index.Next, "Entries are applied in the order of the log, without a gap (pitfall L13).");
+        Invariant.Holds(entry.Index == applied.Index.Next, "Entries must be applied in log order, without gaps.");
         Invariant.Holds(entry.Term >= applied.Term, "Terms never decrease along the log.");
         try
         {
@@ -115,7 +115,7 @@ public sealed class KeyspaceStore : IDisposable
                 EntryKind.Empty => default,
                 EntryKind.Configuration => ApplyConfiguration(entry),
                 EntryKind.Command => ApplyCommand(entry, wantResult),
-                _ => throw new FormatException($"entry kind {(byte)entry.Kind} is not known"),
+                _ => throw new FormatException($"entry kind {(byte)entry.Kind} is unknown"),
             };
             applied = entry.Position;
             return answer;

@@ -82,7 +82,7 @@ public sealed class KeyspaceView : IDisposable
         if (from.Value < State.Floor)
         {
             throw new LutraException(
-                LutraError.Compacted, $"Revision {from} was compacted away; the oldest that can be watched from is {State.Floor}.");
+                LutraError.Compacted, $"Revision {from} has been compacted; the oldest revision that can be watched is {State.Floor}.");
         }
 
         return new ChangeReader(tables, from.Value, State.Revision, State.Floor);

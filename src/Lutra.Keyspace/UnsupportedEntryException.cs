@@ -17,8 +17,7 @@ public sealed class UnsupportedEntryException(LogPosition position, FormatExcept
 /// <summary>The bytes need a build with a higher feature level.</summary>
 public sealed class FeatureLevelException(uint required)
     : FormatException(
-        $"it needs feature level {required}, and this build knows levels up to {KeyspaceLimits.FeatureLevel}: "
-        + $"run a version that knows level {required}")
+        $"it requires feature level {required}, but this version supports up to {KeyspaceLimits.FeatureLevel}; upgrade Lutra on this node")
 {
     public uint Required { get; } = required;
 }

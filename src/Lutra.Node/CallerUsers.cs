@@ -32,7 +32,7 @@ internal sealed class CallerUsers(LutraNode node, CallerNode callerNode) : ILutr
         CallerNode.ThrowIf(auth.CheckLookAtUser(Who, name));
         return auth.Users.TryGetValue(name, out var user)
             ? new UserDescription(user.Name, user.Roles)
-            : throw new LutraException(LutraError.UserNotFound, $"There is no user {name}.");
+            : throw new LutraException(LutraError.UserNotFound, $"User {name} does not exist.");
     }
 
     public async ValueTask<ImmutableArray<string>> RolesAsync(CancellationToken cancellationToken = default)
@@ -50,7 +50,7 @@ internal sealed class CallerUsers(LutraNode node, CallerNode callerNode) : ILutr
         var auth = node.Auth;
         CallerNode.ThrowIf(auth.CheckLookAtRole(Who, name));
         if (!auth.Roles.TryGetValue(name, out var role))
-            throw new LutraException(LutraError.RoleNotFound, $"There is no role {name}.");
+            throw new LutraException(LutraError.RoleNotFound, $"Role {name} does not exist.");
         return new RoleDescription(role.Name, name == AuthState.Root ? [new Permission(PermissionKind.ReadWrite, Permission.Everything)] : role.Permissions);
     }
 

@@ -134,7 +134,7 @@ public sealed record LutraNodeOptions
         Check(TokenTtlSeconds >= 1, "--auth-token-ttl", TokenTtlSeconds, "must be at least 1 second");
         Check(
             MemoryLimitBytes is 0 or >= MemoryBudget.LimitBytesMin, "--memory-limit", MemoryLimitBytes,
-            $"must be at least {MemoryBudget.LimitBytesMin} bytes, or 0 for a share of the memory that there is");
+            $"must be at least {MemoryBudget.LimitBytesMin} bytes, or 0 to derive it from the available memory");
         if (MemoryLimitBytes >= MemoryBudget.LimitBytesMin && MemtableBytes > MemtableBytesDefault)
         {
             var memtableBytesMax = Math.Max(MemtableBytesDefault, new MemoryBudget(MemoryLimitBytes).MemtableBytes);
@@ -142,7 +142,7 @@ public sealed record LutraNodeOptions
         }
         Check(QuotaBytes >= 0, "--quota", QuotaBytes, "must not be negative");
         Check(ClusterName.Length is > 0 and <= 64, "--cluster", ClusterName, "must have from 1 to 64 characters");
-        Check(Directory.Length > 0, "--dir", Directory, "must name a folder");
+        Check(Directory.Length > 0, "--dir", Directory, "must name a directory");
         return errors;
 
         void Check(bool holds, string option, object value, string rule)

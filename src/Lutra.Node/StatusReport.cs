@@ -55,9 +55,9 @@ internal static class StatusReport
     private static string HealthOf(Replica replica) =>
         replica.Raft.Leader is null ? "no leader is known"
         : replica.SpaceProblem is { } trouble ? trouble
-        : replica.DifferentMembers is { Count: > 0 } different ? $"the data of nodes {string.Join(", ", different)} differs, and no majority tells who is right"
-        : replica.Keyspace.Alarms.IsCorrupt ? "the alarm CORRUPT is raised: nothing is changed until it is taken back"
-        : replica.Keyspace.Alarms.IsFull ? "the alarm NOSPACE is raised: nothing that needs room is done until it is taken back"
+        : replica.DifferentMembers is { Count: > 0 } different ? $"the data of nodes {string.Join(", ", different)} differs, and no majority agrees on one copy"
+        : replica.Keyspace.Alarms.IsCorrupt ? "the alarm CORRUPT is active: writes are refused until it is cleared"
+        : replica.Keyspace.Alarms.IsFull ? "the alarm NOSPACE is active: only reads and deletes are accepted until it is cleared"
         : "ok";
 
     public static NodeRole RoleOf(RoleName role) => role switch
@@ -67,6 +67,6 @@ internal static class StatusReport
         RoleName.Candidate => NodeRole.Candidate,
         RoleName.Leader => NodeRole.Leader,
         RoleName.Learner => NodeRole.Learner,
-        _ => throw new System.Diagnostics.UnreachableException($"No word for {role}"),
+        _ => throw new System.Diagnostics.UnreachableException($"Unexpected value: {role}"),
     };
 }

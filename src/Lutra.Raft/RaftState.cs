@@ -92,7 +92,7 @@ internal sealed class RaftState
     /// <summary>Leaves the current role. <paramref name="leader"/> leads <paramref name="term"/>, if known.</summary>
     public void BecomeFollower(Term term, NodeId? leader)
     {
-        Invariant.Holds(term >= Term, "Terms never fall.");
+        Invariant.Holds(term >= Term, "Terms must not decrease.");
         Role.Leave();
         if (term > Term)
             EnterTerm(term, vote: null);
@@ -162,7 +162,7 @@ internal sealed class RaftState
     /// <summary>Votes for <paramref name="candidate"/> in this term.</summary>
     public void GrantVote(NodeId candidate)
     {
-        Invariant.Holds(Vote is null || Vote == candidate, "One vote a term.");
+        Invariant.Holds(Vote is null || Vote == candidate, "A node must vote at most once per term.");
         Vote = candidate;
         outbox.Change(new HardState(Term, Vote));
         Timer.Reset();
@@ -172,7 +172,7 @@ internal sealed class RaftState
     public void RecordLeader(NodeId leader)
     {
         if (LeaderOfTerm is { } known && known != leader)
-            throw new InvariantBrokenException($"Both {known} and {leader} lead in term {Term}: there is one leader in a term.");
+            throw new InvariantBrokenException($"Two leaders in term {Term}: {known} and {leader}.");
         LeaderOfTerm = leader;
     }
 
@@ -198,7 +198,7 @@ internal sealed class RaftState
 
     public void CommitTo(LogIndex index)
     {
-        Invariant.Holds(index <= Log.Last.Index, "Only what is in the log is committed.");
+        Invariant.Holds(index <= Log.Last.Index, "The commit index must not exceed the last log index.");
         if (index <= Commit)
             return;
         Commit = index;
@@ -226,7 +226,7 @@ internal sealed class RaftState
 
     public void Applied(LogIndex upTo)
     {
-        Invariant.Holds(upTo <= lastOutput, "Only what was handed out is applied.");
+        Invariant.Holds(upTo <= lastOutput, "Only entries released for applying can be reported as applied.");
         if (upTo > Log.Applied)
             Log.MarkApplied(upTo);
     }
@@ -239,7 +239,7 @@ internal sealed class RaftState
             return;
         }
         var keepsSuffix = Log.Holds(position);
-        Invariant.Holds(keepsSuffix || position.Index > Commit, "A state never contradicts what is committed here.");
+        Invariant.Holds(keepsSuffix || position.Index > Commit, "A snapshot must not conflict with committed entries.");
         Invariant.Holds(keepsSuffix || Role is not Leader, "A leader holds everything that is committed.");
         CoveragePoints.SnapshotInstalledOverLongerLog.HitIf(Log.Last.Index > position.Index && !keepsSuffix);
         CoveragePoints.SnapshotInstalledBelowKeptSuffix.HitIf(keepsSuffix);

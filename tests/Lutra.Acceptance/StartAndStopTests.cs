@@ -41,7 +41,7 @@ public sealed class StartAndStopTests
         using var second = LutraProcess.Start("serve", "--id=1", $"--addr=localhost:{LoopbackPorts.Next()}", $"--dir={cluster.Folder}");
         await second.ExitedAsync(Soon);
         Assert.Equal(1, second.ExitCode);
-        Assert.Contains("another process uses this folder", second.Output, StringComparison.Ordinal);
+        Assert.Contains("the directory is in use by another process", second.Output, StringComparison.Ordinal);
         Assert.Contains($"{cluster.Process(0).Id}", second.Output, StringComparison.Ordinal);
         await cluster.Client.PutAsync("name", "otter");
     }

@@ -58,11 +58,11 @@ public sealed class ServedCommandTests : IAsyncLifetime
     {
         var said = await RunAsync(0, "status");
         Assert.All(["Disk ", "Store ", "Certificates ", "Backup "], name => Assert.Contains($"\n{name}", said, StringComparison.Ordinal));
-        Assert.Contains("Node 1 has sent none.", said, StringComparison.Ordinal);
+        Assert.Contains("No backup has been taken from node 1.", said, StringComparison.Ordinal);
         var file = Path.GetTempFileName();
         await RunAsync(0, "snapshot", "save", file, "--force");
         File.Delete(file);
-        Assert.Contains("Node 1 sent the last one whole on", await RunAsync(0, "status"), StringComparison.Ordinal);
+        Assert.Contains("Last completed on", await RunAsync(0, "status"), StringComparison.Ordinal);
     }
 
     private async Task<string> RunAsync(int exit, params string[] line)

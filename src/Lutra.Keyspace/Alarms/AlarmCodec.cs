@@ -22,7 +22,7 @@ internal static class AlarmCodec
     public static AlarmCommand ReadCommand(ref ByteReader source)
     {
         var raises = source.Byte();
-        return raises <= 1 ? new AlarmCommand(ReadAlarm(ref source), raises == 1) : throw new FormatException("an alarm is neither raised nor taken back");
+        return raises <= 1 ? new AlarmCommand(ReadAlarm(ref source), raises == 1) : throw new FormatException("invalid alarm action");
     }
 
     public static void Write(ByteWriter target, AlarmState state)
@@ -37,13 +37,13 @@ internal static class AlarmCodec
     {
         var source = new ByteReader(bytes);
         if (source.Byte() != Layout)
-            throw new FormatException("alarms have another layout");
+            throw new FormatException("unsupported format of the alarm record");
         var state = AlarmState.None;
         for (var left = source.Count(AlarmBytesMin); left > 0; left--)
         {
             var alarm = ReadAlarm(ref source);
             if (state.All.Length == KeyspaceLimits.AlarmsMax || (state.All.Length > 0 && AlarmState.Compare(state.All[^1], alarm) >= 0))
-                throw new FormatException("there are too many alarms, or they are not in order");
+                throw new FormatException("too many alarms, or alarms out of order");
             state = state.With(alarm);
         }
 
@@ -62,6 +62,6 @@ internal static class AlarmCodec
         var kind = source.Varint();
         return kind is (ulong)AlarmKind.NoSpace or (ulong)AlarmKind.Corrupt
             ? new Alarm(source.Varint(), (AlarmKind)kind)
-            : throw new FormatException($"alarm {kind} is not known");
+            : throw new FormatException($"alarm {kind} is unknown");
     }
 }

@@ -30,11 +30,11 @@ public sealed class AlarmState
         if (IsCorrupt && Changes(command))
         {
             return new Refusal(
-                LutraError.Corrupt, "The alarm CORRUPT is raised: what the members hold may differ, and nothing is changed until it is taken back. Nothing was done.");
+                LutraError.Corrupt, "The alarm CORRUPT is active: the members' data may differ, and writes are refused. Nothing was changed. Run 'lutra doctor'.");
         }
 
         return IsFull && Growth.Needs(command)
-            ? new Refusal(LutraError.NoSpace, "The alarm NOSPACE is raised: nothing that needs room is done until it is taken back. Nothing was done; reads and deletes go on.")
+            ? new Refusal(LutraError.NoSpace, "The alarm NOSPACE is active: only reads and deletes are accepted. Nothing was changed. Free space, then run 'etcdctl alarm disarm'.")
             : null;
     }
 

@@ -20,7 +20,7 @@ internal sealed class AlarmTable(TableStore tables)
     {
         var after = command.Raises ? State.With(command.Alarm) : State.Without(command.Alarm);
         if (after.All.Length > KeyspaceLimits.AlarmsMax)
-            return Outcome.Refused(LutraError.Overloaded, $"There are {KeyspaceLimits.AlarmsMax} alarms, and no more may be.");
+            return Outcome.Refused(LutraError.Overloaded, $"The limit of {KeyspaceLimits.AlarmsMax} active alarms is reached.");
         if (ReferenceEquals(after, State))
             return new Outcome(new AlarmResult(revision, Exists: command.Raises), null);
         CoveragePoints.AlarmChanged.Hit();

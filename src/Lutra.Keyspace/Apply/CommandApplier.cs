@@ -78,7 +78,8 @@ internal sealed class CommandApplier
             CoveragePoints.IdempotencyKeyReused.HitIf(known.RequestHash != hash);
             return known.RequestHash == hash
                 ? OutcomeCodec.Read(known.Outcome)
-                : Outcome.Refused(LutraError.IdempotencyKeyReused, $"The idempotency key '{key}' was used before, for another request.");
+                : Outcome.Refused(LutraError.IdempotencyKeyReused,
+                    $"The idempotency key '{key}' was already used for a different request.");
         }
 
         var outcome = Execute(command.Command, ref state, position, buildResult: true, isKept: true);
@@ -127,7 +128,7 @@ internal sealed class CommandApplier
             case AlarmCommand alarm:
                 return Alarms.Apply(alarm, new Revision(state.Revision), index);
             default:
-                throw new InvalidOperationException($"No rule for {command.GetType().Name}.");
+                throw new InvalidOperationException($"Unexpected value: {command.GetType().Name}.");
         }
     }
 
@@ -137,13 +138,14 @@ internal sealed class CommandApplier
         if (revision > state.Revision)
         {
             CoveragePoints.FutureRevisionCompacted.Hit();
-            return Outcome.Refused(LutraError.FutureRevision, $"Revision {revision} is not there yet; the store is at {state.Revision}.");
+            return Outcome.Refused(LutraError.FutureRevision,
+                $"Revision {revision} is in the future; the current revision is {state.Revision}.");
         }
         if (revision <= state.Floor)
         {
             CoveragePoints.AlreadyCompacted.Hit();
             return Outcome.Refused(
-                LutraError.Compacted, $"The store was compacted at {state.Floor} already, which is not below {revision}.");
+                LutraError.Compacted, $"Cannot compact to revision {revision}: the store is already compacted to revision {state.Floor}.");
         }
 
         CoveragePoints.Compacted.Hit();
@@ -158,7 +160,7 @@ internal sealed class CommandApplier
         if (level < state.FeatureLevel)
         {
             return Outcome.Refused(
-                LutraError.InvalidArgument, $"The feature level is {state.FeatureLevel} and never goes back to {level}.");
+                LutraError.InvalidArgument, $"Cannot lower the feature level from {state.FeatureLevel} to {level}.");
         }
 
         state = state with { FeatureLevel = level };

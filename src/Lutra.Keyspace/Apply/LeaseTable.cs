@@ -31,9 +31,9 @@ internal sealed class LeaseTable(TableStore tables)
     public Outcome Grant(GrantLeaseCommand command, ref StateRecord state, ulong index)
     {
         if (Find(command.Lease) is not null)
-            return Outcome.Refused(LutraError.LeaseExists, $"There is a lease {command.Lease} already.");
+            return Outcome.Refused(LutraError.LeaseExists, $"Lease {command.Lease} already exists.");
         if (state.Leases >= KeyspaceLimits.LeasesMax)
-            return Outcome.Refused(LutraError.Overloaded, $"There are {state.Leases} leases, and no more than {KeyspaceLimits.LeasesMax} may be.");
+            return Outcome.Refused(LutraError.Overloaded, $"Too many leases: {state.Leases} exist, and the limit is {KeyspaceLimits.LeasesMax}.");
         Put(command.Lease, new LeaseRecord(command.TtlSeconds, RemainingSeconds: 0), index);
         state = state with { Leases = state.Leases + 1 };
         return new Outcome(new GrantLeaseResult(new Revision(state.Revision), command.Lease, command.TtlSeconds), null);
@@ -44,9 +44,10 @@ internal sealed class LeaseTable(TableStore tables)
     public Outcome Revoke(RevokeLeaseCommand command, KeyTable keys, ref StateRecord state, ulong index, ulong term)
     {
         if (command.Term is { } found && found != term)
-            return Outcome.Refused(LutraError.InvalidArgument, $"Lease {command.Lease} was found expired in term {found}, which is over.");
+            return Outcome.Refused(LutraError.InvalidArgument,
+                $"The expiry of lease {command.Lease} was ignored: it was decided in an earlier term ({found}).");
         if (Find(command.Lease) is null)
-            return Outcome.Refused(LutraError.LeaseNotFound, $"There is no lease {command.Lease}.");
+            return Outcome.Refused(LutraError.LeaseNotFound, $"Lease {command.Lease} does not exist or has expired.");
         using (var view = keys.Pin())
         {
             foreach (var key in LeaseReader.KeysOf(view, command.Lease))
@@ -65,7 +66,7 @@ internal sealed class LeaseTable(TableStore tables)
     public Outcome Checkpoint(CheckpointLeasesCommand command, in StateRecord state, ulong index, ulong term)
     {
         if (command.Term != term)
-            return Outcome.Refused(LutraError.InvalidArgument, $"What leases had left in term {command.Term} is void in term {term}.");
+            return Outcome.Refused(LutraError.InvalidArgument, $"The lease checkpoint from term {command.Term} is stale in term {term}.");
         foreach (var (lease, seconds) in command.Leases)
         {
             if (Find(lease) is { } record)

@@ -32,22 +32,23 @@ internal sealed class WriteCheck(KeyTable keys, TransactionPath path)
         if (revision > current)
         {
             CoveragePoints.FutureRevisionRead.Hit();
-            return new Refusal(LutraError.FutureRevision, $"Revision {revision} is not there yet; the store is at {current}.");
+            return new Refusal(LutraError.FutureRevision, $"Revision {revision} is in the future; the current revision is {current}.");
         }
         return revision != 0 && revision < Math.Max(floor, 0)
-            ? new Refusal(LutraError.Compacted, $"Revision {revision} was compacted away; the oldest that can be read is {floor}.")
+            ? new Refusal(LutraError.Compacted, $"Revision {revision} has been compacted; the oldest available revision is {floor}.")
             : null;
     }
 
     private Refusal? CheckLease(PutOperation put) =>
-        put.Lease != 0 && !keys.HasLease(put.Lease) ? new Refusal(LutraError.LeaseNotFound, $"There is no lease {put.Lease}.") : null;
+        put.Lease != 0 && !keys.HasLease(put.Lease) ? new Refusal(LutraError.LeaseNotFound,
+            $"Lease {put.Lease} does not exist or has expired.") : null;
 
     private Refusal? CheckKept(PutOperation put)
     {
         if (!(put.IgnoreValue || put.IgnoreLease) || keys.FindNewest(put.Key.Span).Exists)
             return null;
         CoveragePoints.PutKeepsMissingKey.Hit();
-        return new Refusal(LutraError.KeyNotFound, "A put that keeps the value or the lease needs a key that is there.");
+        return new Refusal(LutraError.KeyNotFound, "The key does not exist, so the put cannot keep its value or lease.");
     }
 
     // All puts are checked before any read.

@@ -41,9 +41,9 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
         if (!new ResponseSizeLimit(keys, path, bytesMax).IsExceededBy(operation))
             return null;
         return new Refusal(LutraError.TooLarge, isKept
-            ? $"The answer may take more than {bytesMax} bytes, and that is what can be kept for a repeat: "
-            + "ask for less, or send no idempotency key."
-            : $"The answer may take more than {bytesMax} bytes: ask for less at once.");
+            ? $"The response could exceed {bytesMax} bytes, the limit for requests with an idempotency key. Request less data, or omit the "
+                + "idempotency key."
+            : $"The response could exceed the limit of {bytesMax} bytes. Request less data at once.");
     }
 
     private OperationResult? Run(Operation operation) => operation switch
@@ -52,7 +52,7 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
         DeleteOperation delete => RunDelete(delete),
         RangeOperation range => RunRange(range),
         TransactionOperation transaction => RunTransaction(transaction),
-        _ => throw new InvalidOperationException($"No rule for {operation.GetType().Name}."),
+        _ => throw new InvalidOperationException($"Unexpected value: {operation.GetType().Name}."),
     };
 
     private PutResult? RunPut(PutOperation put)

@@ -40,7 +40,7 @@ internal sealed class AuthApplier(TableStore tables)
             DeleteRoleCommand delete => DeleteRole(delete.Name),
             GrantPermissionCommand grantPermission => GrantPermission(grantPermission),
             RevokePermissionCommand revoke => RevokePermission(revoke),
-            _ => throw new InvalidOperationException($"No rule for {command.GetType().Name}."),
+            _ => throw new InvalidOperationException($"Unexpected value: {command.GetType().Name}."),
         };
         if (refusal is not null)
             return new Outcome(null, refusal);
@@ -60,9 +60,9 @@ internal sealed class AuthApplier(TableStore tables)
         if (State.IsEnabled)
             return null;
         if (!State.Users.TryGetValue(AuthState.Root, out var root))
-            return new Refusal(LutraError.RootUserMissing, "There is no user root: add it, and grant it the role root.");
+            return new Refusal(LutraError.RootUserMissing, "User root does not exist. Add it and grant it the role root.");
         if (!root.IsRoot)
-            return new Refusal(LutraError.RootRoleMissing, "The user root does not have the role root: grant it.");
+            return new Refusal(LutraError.RootRoleMissing, "User root does not have the role root. Grant it first.");
         State = new AuthState(true, State.Revision, State.Users, State.Roles);
         return null;
     }
@@ -79,9 +79,9 @@ internal sealed class AuthApplier(TableStore tables)
     private Refusal? AddUser(AddUserCommand command)
     {
         if (State.Users.ContainsKey(command.Name))
-            return new Refusal(LutraError.UserExists, $"There is a user {command.Name} already.");
+            return new Refusal(LutraError.UserExists, $"User {command.Name} already exists.");
         if (State.Users.Count >= KeyspaceLimits.UsersMax)
-            return new Refusal(LutraError.Overloaded, $"There are {State.Users.Count} users, and no more than {KeyspaceLimits.UsersMax} may be.");
+            return new Refusal(LutraError.Overloaded, $"Too many users: {State.Users.Count} exist, and the limit is {KeyspaceLimits.UsersMax}.");
         Put(new UserAccount(command.Name, command.PasswordHash, command.NoPassword, []));
         return null;
     }
@@ -89,7 +89,7 @@ internal sealed class AuthApplier(TableStore tables)
     private Refusal? DeleteUser(string name)
     {
         if (State.IsEnabled && name == AuthState.Root)
-            return Locked("While users are asked for, the user root stays.");
+            return Locked("User root cannot be deleted while authentication is enabled.");
         if (!State.Users.ContainsKey(name))
             return NoUser(name);
         tables.Put(AuthRecords.KeyOf(TableKeys.Users, name), index, AuthRecords.GoneRecord);
@@ -120,7 +120,7 @@ internal sealed class AuthApplier(TableStore tables)
         if (place >= 0)
             return null;
         if (user.Roles.Length >= KeyspaceLimits.RolesOfUserMax)
-            return new Refusal(LutraError.TooLarge, $"A user has at most {KeyspaceLimits.RolesOfUserMax} roles.");
+            return new Refusal(LutraError.TooLarge, $"A user can have at most {KeyspaceLimits.RolesOfUserMax} roles.");
         Put(user with { Roles = user.Roles.Insert(~place, command.Role) });
         return null;
     }
@@ -128,7 +128,7 @@ internal sealed class AuthApplier(TableStore tables)
     private Refusal? RevokeRole(RevokeRoleCommand command)
     {
         if (State.IsEnabled && command is { User: AuthState.Root, Role: AuthState.Root })
-            return Locked("While users are asked for, the user root keeps the role root.");
+            return Locked("Role root cannot be revoked from user root while authentication is enabled.");
         if (!State.Users.TryGetValue(command.User, out var user))
             return NoUser(command.User);
         if (!user.Has(command.Role))
@@ -140,9 +140,9 @@ internal sealed class AuthApplier(TableStore tables)
     private Refusal? AddRole(string name)
     {
         if (State.Roles.ContainsKey(name))
-            return new Refusal(LutraError.RoleExists, $"There is a role {name} already.");
+            return new Refusal(LutraError.RoleExists, $"Role {name} already exists.");
         if (State.Roles.Count >= KeyspaceLimits.RolesMax)
-            return new Refusal(LutraError.Overloaded, $"There are {State.Roles.Count} roles, and no more than {KeyspaceLimits.RolesMax} may be.");
+            return new Refusal(LutraError.Overloaded, $"Too many roles: {State.Roles.Count} exist, and the limit is {KeyspaceLimits.RolesMax}.");
         Put(new RoleAccount(name, []));
         return null;
     }
@@ -150,7 +150,7 @@ internal sealed class AuthApplier(TableStore tables)
     private Refusal? DeleteRole(string name)
     {
         if (State.IsEnabled && name == AuthState.Root)
-            return Locked("While users are asked for, the role root stays.");
+            return Locked("Role root cannot be deleted while authentication is enabled.");
         if (!State.Roles.ContainsKey(name))
             return NoRole(name);
         var users = State.Users.ToBuilder();
@@ -176,7 +176,7 @@ internal sealed class AuthApplier(TableStore tables)
         if (isThere && role.Permissions[place].Kind == command.Permission.Kind)
             return null;
         if (!isThere && role.Permissions.Length >= KeyspaceLimits.PermissionsOfRoleMax)
-            return new Refusal(LutraError.TooLarge, $"A role has at most {KeyspaceLimits.PermissionsOfRoleMax} permissions.");
+            return new Refusal(LutraError.TooLarge, $"A role can have at most {KeyspaceLimits.PermissionsOfRoleMax} permissions.");
         // Copied, because the bytes of the entry are reused.
         var own = new Permission(command.Permission.Kind, AuthRecords.Copy(command.Permission.Range));
         Put(role with { Permissions = isThere ? role.Permissions.SetItem(place, own) : role.Permissions.Insert(place, own) });
@@ -197,11 +197,11 @@ internal sealed class AuthApplier(TableStore tables)
     private Outcome GrantToken(GrantTokenCommand command, Revision revision)
     {
         if (!State.IsEnabled)
-            return Outcome.Refused(LutraError.AuthNotEnabled, "Users are not asked for: nobody needs to log in.");
+            return Outcome.Refused(LutraError.AuthNotEnabled, "Authentication is not enabled, so no login is needed.");
         if (command.AuthRevision != State.Revision)
         {
             CoveragePoints.TokenOfOldPassword.Hit();
-            return Outcome.Refused(LutraError.AuthRevisionOld, "Users or roles were changed since the password was seen to be right.");
+            return Outcome.Refused(LutraError.AuthRevisionOld, "Users or roles changed during the login. Log in again.");
         }
         if (!State.Users.ContainsKey(command.User))
             return new Outcome(null, NoUser(command.User));
@@ -240,9 +240,9 @@ internal sealed class AuthApplier(TableStore tables)
         return place;
     }
 
-    private static Refusal NoUser(string name) => new(LutraError.UserNotFound, $"There is no user {name}.");
+    private static Refusal NoUser(string name) => new(LutraError.UserNotFound, $"User {name} does not exist.");
 
-    private static Refusal NoRole(string name) => new(LutraError.RoleNotFound, $"There is no role {name}.");
+    private static Refusal NoRole(string name) => new(LutraError.RoleNotFound, $"Role {name} does not exist.");
 
     private static Refusal Locked(string message) => new(LutraError.AuthChangeRefused, message);
 }

@@ -91,14 +91,14 @@ internal static class AuthCodec
         }
 
         if (change is < Change.AddUser or > Change.GrantToken)
-            throw new FormatException($"change {(byte)change} of users is not known");
+            throw new FormatException($"unknown auth command {(byte)change}");
         var name = Text(ref source);
         switch (change)
         {
             case Change.AddUser:
                 var hash = Ascii(ref source);
                 var noPassword = source.Byte();
-                return noPassword <= 1 ? new AddUserCommand(name, hash, noPassword == 1) : throw new FormatException($"flags {noPassword:x2} are not known");
+                return noPassword <= 1 ? new AddUserCommand(name, hash, noPassword == 1) : throw new FormatException($"flags {noPassword:x2} are unknown");
             case Change.DeleteUser:
                 return new DeleteUserCommand(name);
             case Change.SetPassword:
@@ -131,6 +131,6 @@ internal static class AuthCodec
     private static string Ascii(ref ByteReader source)
     {
         var bytes = source.Bytes().Span;
-        return System.Text.Ascii.IsValid(bytes) ? Encoding.ASCII.GetString(bytes) : throw new FormatException("a hash or token holds what is no ASCII");
+        return System.Text.Ascii.IsValid(bytes) ? Encoding.ASCII.GetString(bytes) : throw new FormatException("a hash or token contains non-ASCII characters");
     }
 }

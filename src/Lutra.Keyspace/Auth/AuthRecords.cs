@@ -28,7 +28,7 @@ internal static class AuthRecords
     public static string NameOf(ReadOnlySpan<byte> tableKey)
     {
         var name = ReadText(tableKey[1..]);
-        return AuthRules.IsName(name) ? name : throw new FormatException("a user or role has no name, or one that is too long");
+        return AuthRules.IsName(name) ? name : throw new FormatException("a user or role name is empty or too long");
     }
 
     public static void WriteSum(ByteWriter target, bool isEnabled, ulong revision)
@@ -41,11 +41,11 @@ internal static class AuthRecords
     public static (bool IsEnabled, ulong Revision) ReadSum(ReadOnlyMemory<byte> bytes)
     {
         var source = new ByteReader(bytes);
-        Expect(source.Byte() == There, "what users and roles come to has another layout");
+        Expect(source.Byte() == There, "unsupported format of the auth state record");
         var enabled = source.Byte();
-        Expect(enabled <= 1, "whether users are asked for is not said");
+        Expect(enabled <= 1, "invalid authentication-enabled flag");
         var revision = source.Varint();
-        Expect(revision >= 1, "auth revisions begin at 1");
+        Expect(revision >= 1, "the auth revision must be at least 1");
         source.ExpectEnd();
         return (enabled == 1, revision);
     }
@@ -66,11 +66,11 @@ internal static class AuthRecords
         if (IsGone(bytes.Span))
             return null;
         var source = new ByteReader(bytes);
-        Expect(source.Byte() == There, "a user has another layout");
+        Expect(source.Byte() == There, "unsupported format of a user record");
         var noPassword = source.Byte();
-        Expect(noPassword <= 1, "a user has flags that are not known");
+        Expect(noPassword <= 1, "a user record has unknown flags");
         var hash = Encoding.ASCII.GetString(source.Bytes().Span);
-        Expect(AuthRules.IsHash(hash) || hash.Length == 0, "a user has no hash that bcrypt makes");
+        Expect(AuthRules.IsHash(hash) || hash.Length == 0, "a user record has an invalid bcrypt hash");
         var roles = ImmutableArray.CreateBuilder<string>(source.Count(NameBytesMin));
         Expect(roles.Capacity <= KeyspaceLimits.RolesOfUserMax, "a user has too many roles");
         for (var left = roles.Capacity; left > 0; left--)
@@ -99,13 +99,13 @@ internal static class AuthRecords
         if (IsGone(bytes.Span))
             return null;
         var source = new ByteReader(bytes);
-        Expect(source.Byte() == There, "a role has another layout");
+        Expect(source.Byte() == There, "unsupported format of a role record");
         var permissions = ImmutableArray.CreateBuilder<Permission>(source.Count(PermissionBytesMin));
         Expect(permissions.Capacity <= KeyspaceLimits.PermissionsOfRoleMax, "a role has too many permissions");
         for (var left = permissions.Capacity; left > 0; left--)
         {
             var permission = ReadPermission(ref source, copies: true);
-            Expect(AuthRules.CheckPermission(permission) is null, "a role has a permission for no range");
+            Expect(AuthRules.CheckPermission(permission) is null, "a role has a permission with an invalid key range");
             Expect(permissions.Count == 0 || AuthRules.Compare(permissions[^1].Range, permission.Range) < 0, "a role's permissions are not in order");
             permissions.Add(permission);
         }
@@ -123,7 +123,7 @@ internal static class AuthRecords
     public static Permission ReadPermission(ref ByteReader source, bool copies)
     {
         var kind = source.Byte();
-        Expect(kind <= (byte)PermissionKind.ReadWrite, "a permission is of a kind that is not known");
+        Expect(kind <= (byte)PermissionKind.ReadWrite, "unknown permission type");
         return new Permission((PermissionKind)kind, ReadRange(ref source, copies));
     }
 
@@ -139,7 +139,7 @@ internal static class AuthRecords
     public static KeyRange ReadRange(ref ByteReader source, bool copies)
     {
         var hasEnd = source.Byte();
-        Expect(hasEnd <= 1, "a range has flags that are not known");
+        Expect(hasEnd <= 1, "a key range has unknown flags");
         var from = source.Bytes();
 
         // A bare null would be converted to an empty end, which means the end of the store.

@@ -13,11 +13,12 @@ public static partial class AuthRules
     /// <summary>Null if the command is valid.</summary>
     public static Refusal? Check(AuthCommand command) => command switch
     {
-        AddUserCommand { NoPassword: true, PasswordHash.Length: > 0 } => Invalid("A user without password has no hash of one."),
-        AddUserCommand { NoPassword: false } add when !IsHash(add.PasswordHash) => Invalid("A user's password comes as its bcrypt hash."),
+        AddUserCommand { NoPassword: true, PasswordHash.Length: > 0 } => Invalid(
+            "A user without a password must not have a password hash."),
+        AddUserCommand { NoPassword: false } add when !IsHash(add.PasswordHash) => Invalid("The password hash is not a valid bcrypt hash."),
         AddUserCommand add => CheckName("user", add.Name),
         DeleteUserCommand delete => CheckName("user", delete.Name),
-        SetPasswordCommand set when set.PasswordHash.Length > 0 && !IsHash(set.PasswordHash) => Invalid("A user's password comes as its bcrypt hash."),
+        SetPasswordCommand set when set.PasswordHash.Length > 0 && !IsHash(set.PasswordHash) => Invalid("The password hash is not a valid bcrypt hash."),
         SetPasswordCommand set => CheckName("user", set.Name),
         GrantRoleCommand grant => CheckName("user", grant.User) ?? CheckName("role", grant.Role),
         RevokeRoleCommand revoke => CheckName("user", revoke.User) ?? CheckName("role", revoke.Role),
@@ -26,7 +27,7 @@ public static partial class AuthRules
         GrantPermissionCommand grant => CheckName("role", grant.Role) ?? CheckPermission(grant.Permission),
         RevokePermissionCommand revoke => CheckName("role", revoke.Role) ?? CheckLengths(revoke.Range),
         GrantTokenCommand grant => CheckName("user", grant.User)
-            ?? (grant.RandomPart.Length is >= 8 and <= 64 && grant.RandomPart.All(char.IsAsciiLetterOrDigit) ? null : Invalid("A token is made of 8 to 64 letters and digits.")),
+            ?? (grant.RandomPart.Length is >= 8 and <= 64 && grant.RandomPart.All(char.IsAsciiLetterOrDigit) ? null : Invalid("A token must consist of 8 to 64 letters and digits.")),
         _ => null,
     };
 
@@ -40,12 +41,12 @@ public static partial class AuthRules
     public static Refusal? CheckPermission(Permission permission)
     {
         if (permission.Kind is < PermissionKind.Read or > PermissionKind.ReadWrite)
-            return Invalid($"A permission is to read, to write or both, not {(int)permission.Kind}.");
+            return Invalid($"The permission type must be read, write or readwrite, not {(int)permission.Kind}.");
         var range = permission.Range;
         if (range.From.IsEmpty)
-            return new Refusal(LutraError.AuthChangeRefused, "A permission's range begins with a key of at least one byte.");
+            return new Refusal(LutraError.AuthChangeRefused, "The start key of a permission must not be empty.");
         if (range.End is { IsEmpty: false } end && end.Span.SequenceCompareTo(range.From.Span) <= 0)
-            return new Refusal(LutraError.AuthChangeRefused, "A permission's range ends after the key with which it begins.");
+            return new Refusal(LutraError.AuthChangeRefused, "The range end of a permission must be greater than its start key.");
         return CheckLengths(range);
     }
 
@@ -62,15 +63,15 @@ public static partial class AuthRules
     private static Refusal? CheckLengths(KeyRange range) =>
         range.From.Length <= KeyspaceLimits.KeyBytesMax && range.End is not { Length: > KeyspaceLimits.KeyBytesMax }
             ? null
-            : new Refusal(LutraError.TooLarge, $"A key has at most {KeyspaceLimits.KeyBytesMax} bytes.");
+            : new Refusal(LutraError.TooLarge, $"A key can have at most {KeyspaceLimits.KeyBytesMax} bytes.");
 
     private static Refusal? CheckName(string what, string name)
     {
         if (name.Length == 0)
-            return Invalid($"A {what} has a name.");
+            return Invalid($"The {what} name must not be empty.");
         if (name.Length > KeyspaceLimits.AuthNameBytesMax || Encoding.UTF8.GetByteCount(name) > KeyspaceLimits.AuthNameBytesMax)
-            return new Refusal(LutraError.TooLarge, $"The name of a {what} has at most {KeyspaceLimits.AuthNameBytesMax} bytes.");
-        return IsText(name) ? null : Invalid($"The name of a {what} is no text.");
+            return new Refusal(LutraError.TooLarge, $"The name of a {what} can have at most {KeyspaceLimits.AuthNameBytesMax} bytes.");
+        return IsText(name) ? null : Invalid($"The {what} name is not valid Unicode.");
     }
 
     private static bool IsText(string name)

@@ -45,19 +45,19 @@ public sealed class AuthState
         {
             if (!AuthRules.IsName(user.Name) || (user.PasswordHash.Length > 0 && !AuthRules.IsHash(user.PasswordHash))
                 || user.Roles.Length > KeyspaceLimits.RolesOfUserMax || !user.Roles.All(AuthRules.IsName))
-                throw new FormatException($"the user {user.Name} cannot be");
+                throw new FormatException($"user {user.Name} is invalid");
         }
 
         foreach (var role in state.Roles.Values)
         {
             if (!AuthRules.IsName(role.Name) || role.Permissions.Length > KeyspaceLimits.PermissionsOfRoleMax
                 || role.Permissions.Any(permission => AuthRules.CheckPermission(permission) is not null))
-                throw new FormatException($"the role {role.Name} cannot be");
+                throw new FormatException($"role {role.Name} is invalid");
         }
 
         return state.Users.Count <= KeyspaceLimits.UsersMax && state.Roles.Count <= KeyspaceLimits.RolesMax
             ? state
-            : throw new FormatException($"there are {state.Users.Count} users and {state.Roles.Count} roles; the most are {KeyspaceLimits.UsersMax} and {KeyspaceLimits.RolesMax}");
+            : throw new FormatException($"there are {state.Users.Count} users and {state.Roles.Count} roles; the limits are {KeyspaceLimits.UsersMax} and {KeyspaceLimits.RolesMax}");
     }
 
     /// <summary>Null if <paramref name="caller"/> is authenticated, or authentication is disabled.</summary>
@@ -66,15 +66,15 @@ public sealed class AuthState
         if (!IsEnabled || caller.Kind == CallerKind.Inside)
             return null;
         if (caller.Kind == CallerKind.Nobody)
-            return new Refusal(LutraError.UserRequired, "Authentication is enabled, but the request names no user.");
+            return new Refusal(LutraError.UserRequired, "Authentication is enabled, but the request has no credentials.");
         if (caller.AuthRevision < Revision)
-            return new Refusal(LutraError.AuthRevisionOld, "Users or roles were changed since this user logged in. Nothing was done: log in again.");
-        return Users.ContainsKey(caller.Name!) ? null : Denied("There is no such user any more.");
+            return new Refusal(LutraError.AuthRevisionOld, "Users or roles were changed since this user logged in. Nothing was changed: log in again.");
+        return Users.ContainsKey(caller.Name!) ? null : Denied("The authenticated user no longer exists.");
     }
 
     /// <summary>Null if <paramref name="caller"/> may do everything.</summary>
     public Refusal? CheckRoot(in Caller caller) =>
-        CheckUser(caller) ?? (MayAll(caller) ? null : Denied("Only who has the role root may do this."));
+        CheckUser(caller) ?? (MayAll(caller) ? null : Denied("Permission denied: this operation requires the role root."));
 
     /// <summary>Null if <paramref name="caller"/> may read every key of the range.</summary>
     public Refusal? CheckRead(in Caller caller, KeyRange range) =>

@@ -75,14 +75,14 @@ public static class CommandCodec
         if (header.Parts.HasFlag(EnvelopeParts.User))
         {
             var name = AuthRecords.ReadText(source.Bytes().Span);
-            caller = AuthRules.IsName(name) ? Caller.User(name, source.Varint()) : throw new FormatException("the user who asks has no name, or one that is too long");
+            caller = AuthRules.IsName(name) ? Caller.User(name, source.Varint()) : throw new FormatException("the caller's user name is empty or too long");
         }
 
         var body = payload[^source.Remaining..];
         var command = ReadBody(header.Kind, ref source);
         source.ExpectEnd();
         if (header.FeatureLevel < FeatureLevelOf(header.Parts, command))
-            throw new FormatException($"feature level {header.FeatureLevel} knows no such command");
+            throw new FormatException($"the command is not supported at feature level {header.FeatureLevel}");
         return new DecodedCommand(
             new CommandEnvelope(header.Proposal, header.TimeMillis, idempotencyKey, caller), command, (byte)header.Kind, body);
     }
@@ -126,7 +126,7 @@ public static class CommandCodec
                 var level = source.Varint();
                 return level <= uint.MaxValue
                     ? new SetFeatureLevelCommand((uint)level)
-                    : throw new FormatException($"{level} is no feature level");
+                    : throw new FormatException($"invalid feature level {level}");
             case CommandKind.RetiredOpenSession or CommandKind.RetiredCloseSession:
                 source.Rest();
                 return new RetiredCommand();
@@ -137,7 +137,7 @@ public static class CommandCodec
             case CommandKind.Alarm:
                 return AlarmCodec.ReadCommand(ref source);
             default:
-                throw new FormatException($"command kind {(byte)kind} is not known");
+                throw new FormatException($"command kind {(byte)kind} is unknown");
         }
     }
 
@@ -174,13 +174,13 @@ public static class CommandCodec
         if (bytes.Length is not (0 or > WriteOptions.IdempotencyKeyBytesMax))
             return bytes;
         throw new ArgumentException(
-            $"An idempotency key has 1 to {WriteOptions.IdempotencyKeyBytesMax} bytes, not {bytes.Length}.", nameof(key));
+            $"An idempotency key must have 1 to {WriteOptions.IdempotencyKeyBytesMax} bytes, not {bytes.Length}.", nameof(key));
     }
 
     private static string DecodeIdempotencyKey(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length is 0 or > WriteOptions.IdempotencyKeyBytesMax)
-            throw new FormatException($"an idempotency key has 1 to {WriteOptions.IdempotencyKeyBytesMax} bytes, not {bytes.Length}");
+            throw new FormatException($"an idempotency key must have 1 to {WriteOptions.IdempotencyKeyBytesMax} bytes, not {bytes.Length}");
         try
         {
             return StrictUtf8.GetString(bytes);

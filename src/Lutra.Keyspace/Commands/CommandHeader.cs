@@ -69,14 +69,14 @@ internal readonly record struct CommandHeader(
         if (level > KeyspaceLimits.FeatureLevel)
             throw new FeatureLevelException(level);
         if (format != Format)
-            throw new FormatException($"command format {format} is not known, only {Format}");
+            throw new FormatException($"unsupported command format {format} (expected {Format})");
         if (level == 0)
             throw new FormatException("a command needs at least feature level 1");
         var time = (long)source.UInt64();
         var proposal = new ProposalId(source.UInt64(), source.UInt64());
         var parts = source.Byte();
         if (parts > (byte)EnvelopeParts.All || (parts & (byte)(EnvelopeParts.Inside | EnvelopeParts.User)) == (byte)(EnvelopeParts.Inside | EnvelopeParts.User))
-            throw new FormatException($"envelope parts {parts} are not known");
+            throw new FormatException($"envelope parts {parts} are unknown");
         return new CommandHeader((CommandKind)kind, level, time, proposal, (EnvelopeParts)parts);
     }
 
@@ -100,6 +100,6 @@ internal readonly record struct CommandHeader(
     private static void Expect(int lengthBytes)
     {
         if (lengthBytes < SizeBytes)
-            throw new FormatException($"A command has at least {SizeBytes} bytes, not {lengthBytes}.");
+            throw new FormatException($"A command must have at least {SizeBytes} bytes, not {lengthBytes}.");
     }
 }

@@ -18,20 +18,21 @@ public static class CommandRules
     /// </summary>
     public static Refusal? CheckSize(int payloadBytes) => payloadBytes <= KeyspaceLimits.CommandBytesMax
         ? null
-        : new Refusal(LutraError.TooLarge, $"The request takes {payloadBytes} bytes; a request may have {KeyspaceLimits.CommandBytesMax}.");
+        : new Refusal(LutraError.TooLarge,
+            $"The request is too large: {payloadBytes} bytes, and the limit is {KeyspaceLimits.CommandBytesMax}.");
 
     private static Refusal? Check(Command command) => command switch
     {
         WriteCommand write => OperationRules.Check(write.Operation),
-        SetFeatureLevelCommand { Level: 0 } => Invalid("Feature levels begin at 1."),
-        GrantLeaseCommand { Lease: 0 } or RevokeLeaseCommand { Lease: 0 } => Invalid("A lease's number is not 0."),
-        GrantLeaseCommand { TtlSeconds: < 1 } => Invalid("A lease lives for at least a second."),
+        SetFeatureLevelCommand { Level: 0 } => Invalid("The feature level must be at least 1."),
+        GrantLeaseCommand { Lease: 0 } or RevokeLeaseCommand { Lease: 0 } => Invalid("The lease ID must not be 0."),
+        GrantLeaseCommand { TtlSeconds: < 1 } => Invalid("The lease TTL must be at least 1 second."),
         GrantLeaseCommand { TtlSeconds: > KeyspaceLimits.LeaseTtlSecondsMax } grant => new Refusal(
-            LutraError.TooLarge, $"A lease lives for at most {KeyspaceLimits.LeaseTtlSecondsMax} seconds, not {grant.TtlSeconds}."),
+            LutraError.TooLarge, $"The lease TTL must be at most {KeyspaceLimits.LeaseTtlSecondsMax} seconds, not {grant.TtlSeconds}."),
         CheckpointLeasesCommand checkpoint when checkpoint.Leases.Any(one => one.Lease == 0 || one.Seconds < 0) =>
-            Invalid("A checkpoint names leases, and seconds that are not negative."),
+            Invalid("A lease checkpoint needs lease IDs and non-negative TTLs."),
         AuthCommand auth => AuthRules.Check(auth),
-        AlarmCommand { Alarm.Kind: not (AlarmKind.NoSpace or AlarmKind.Corrupt) } alarm => Invalid($"There is no alarm {(int)alarm.Alarm.Kind}."),
+        AlarmCommand { Alarm.Kind: not (AlarmKind.NoSpace or AlarmKind.Corrupt) } alarm => Invalid($"Unknown alarm type {(int)alarm.Alarm.Kind}."),
         _ => null,
     };
 
@@ -40,13 +41,13 @@ public static class CommandRules
         if (envelope.IdempotencyKey is not { } key)
             return null;
         if (command is not (WriteCommand or CompactCommand))
-            return Invalid("Only writes and compactions take an idempotency key; this command may be repeated without harm.");
+            return Invalid("Only writes and compactions accept an idempotency key; this command is safe to retry without one.");
         var bytes = Encoding.UTF8.GetByteCount(key);
         return bytes switch
         {
-            0 => Invalid("An idempotency key has at least one byte."),
+            0 => Invalid("The idempotency key must not be empty."),
             > WriteOptions.IdempotencyKeyBytesMax => new Refusal(
-                LutraError.TooLarge, $"The idempotency key has {bytes} bytes; it may have {WriteOptions.IdempotencyKeyBytesMax}."),
+                LutraError.TooLarge, $"The idempotency key has {bytes} bytes; the limit is {WriteOptions.IdempotencyKeyBytesMax}."),
             _ => null,
         };
     }

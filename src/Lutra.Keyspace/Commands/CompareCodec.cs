@@ -24,7 +24,7 @@ internal static class CompareCodec
         var target = (CompareTarget)(what & 15);
         var result = (CompareResult)(what >> 4);
         if (target > CompareTarget.Lease || result > CompareResult.NotEqual)
-            throw new FormatException($"compare {what:x2} is not known");
+            throw new FormatException($"compare {what:x2} is unknown");
         var range = OperationCodec.ReadRange(ref source, OperationCodec.Known(source.Byte(), 1) == 1);
         return target == CompareTarget.Value
             ? new Compare(range, target, result, Value: source.Bytes())

@@ -71,7 +71,7 @@ internal static class OperationCodec
         Delete => ReadDelete(ref source),
         Range => RangeCodec.Read(ref source),
         Transaction => ReadTransaction(ref source, depth),
-        var kind => throw new FormatException($"operation kind {kind} is not known"),
+        var kind => throw new FormatException($"operation kind {kind} is unknown"),
     };
 
     public static void WriteRange(ByteWriter target, KeyRange range)
@@ -106,7 +106,7 @@ internal static class OperationCodec
         var value = source.Bytes();
         long lease = 0;
         if (flags.HasFlag(PutFlags.Lease) && (lease = source.VarintSigned()) == 0)
-            throw new FormatException("a lease is announced and missing");
+            throw new FormatException("the lease flag is set, but the lease ID is missing");
         return new PutOperation(
             key,
             value,
@@ -163,7 +163,7 @@ internal static class OperationCodec
     }
 
     public static byte Known(byte flags, byte all) =>
-        (flags & ~all) == 0 ? flags : throw new FormatException($"flags {flags:x2} are not known");
+        (flags & ~all) == 0 ? flags : throw new FormatException($"flags {flags:x2} are unknown");
 
     private static int VarintBytes(ulong value)
     {

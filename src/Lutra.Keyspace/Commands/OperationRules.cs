@@ -14,7 +14,7 @@ public static class OperationRules
         DeleteOperation delete => CheckRange(delete.Range),
         RangeOperation range => CheckRange(range.Range) ?? CheckRead(range),
         TransactionOperation transaction => CheckTransaction(transaction, allowance, depth),
-        _ => Invalid("There is an operation missing, or of a kind that is not known."),
+        _ => Invalid("An operation is null or has an unknown type."),
     };
 
     private static Refusal? CheckPut(PutOperation put)
@@ -22,8 +22,8 @@ public static class OperationRules
         if (CheckKey(put.Key.Length) is { } refusal)
             return refusal;
         if (put.IgnoreValue && !put.Value.IsEmpty)
-            return Invalid("A put that keeps the value cannot bring one.");
-        return put.IgnoreLease && put.Lease != 0 ? Invalid("A put that keeps the lease cannot bring one.") : null;
+            return Invalid("A put that keeps the current value must not specify a value.");
+        return put.IgnoreLease && put.Lease != 0 ? Invalid("A put that keeps the current lease must not specify a lease.") : null;
     }
 
     private static Refusal? CheckRange(KeyRange range)
@@ -36,25 +36,25 @@ public static class OperationRules
     private static Refusal? CheckRead(RangeOperation range)
     {
         if (range.Limit < 0)
-            return Invalid($"A limit is not negative, as {range.Limit} is.");
+            return Invalid($"The limit must not be negative, but is {range.Limit}.");
         if (range.Revision.Value < -1 || range.MinModRevision.Value < 0 || range.MaxModRevision.Value < 0
             || range.MinCreateRevision.Value < 0 || range.MaxCreateRevision.Value < 0)
-            return Invalid("A revision is not negative, but for -1: the one before all others, which is never there.");
-        return range.Sort is < SortTarget.Key or > SortTarget.Value ? Invalid($"Sort target {(int)range.Sort} is not known.") : null;
+            return Invalid("The revision must not be less than -1.");
+        return range.Sort is < SortTarget.Key or > SortTarget.Value ? Invalid($"Sort target {(int)range.Sort} is unknown.") : null;
     }
 
     // Like etcd: a nested transaction may use only what its parents left of the limit.
     private static Refusal? CheckTransaction(TransactionOperation transaction, int allowance, int depth)
     {
         if (transaction.Compares.IsDefault || transaction.Then.IsDefault || transaction.Else.IsDefault)
-            return Invalid("A transaction has a list of compares and two of operations, which may be empty.");
+            return Invalid("The compare, success and failure lists of a transaction must not be null.");
         var count = Math.Max(transaction.Compares.Length, Math.Max(transaction.Then.Length, transaction.Else.Length));
         if (count > allowance || depth >= KeyspaceLimits.TransactionDepthMax)
         {
             return new Refusal(
                 LutraError.TooLarge,
-                $"A transaction has {count} compares or operations where {allowance} are left; "
-                + $"it may have {KeyspaceLimits.OperationsMax}, with those nested in it.");
+                $"A transaction has {count} compares or operations in one branch, but only {allowance} are allowed there; the limit is "
+                + $"{KeyspaceLimits.OperationsMax}, including nested transactions.");
         }
 
         foreach (var compare in transaction.Compares)
@@ -81,19 +81,19 @@ public static class OperationRules
     private static Refusal? CheckCompare(Compare? compare)
     {
         if (compare is null)
-            return Invalid("There is a compare missing.");
+            return Invalid("A compare is null.");
         if (compare.Target is < CompareTarget.Version or > CompareTarget.Lease
             || compare.Result is < CompareResult.Equal or > CompareResult.NotEqual)
-            return Invalid($"Compare {(int)compare.Target} with {(int)compare.Result} is not known.");
+            return Invalid($"Unknown compare target {(int)compare.Target} or operator {(int)compare.Result}.");
         return CheckRange(compare.Range);
     }
 
     private static Refusal? CheckKey(int lengthBytes) =>
-        lengthBytes == 0 ? Invalid("A key has at least one byte.") : CheckLength(lengthBytes);
+        lengthBytes == 0 ? Invalid("The key must not be empty.") : CheckLength(lengthBytes);
 
     private static Refusal? CheckLength(int lengthBytes) => lengthBytes <= KeyspaceLimits.KeyBytesMax
         ? null
-        : new Refusal(LutraError.TooLarge, $"A key has {lengthBytes} bytes; it may have {KeyspaceLimits.KeyBytesMax}.");
+        : new Refusal(LutraError.TooLarge, $"A key has {lengthBytes} bytes; the limit is {KeyspaceLimits.KeyBytesMax}.");
 
     private static Refusal Invalid(string message) => new(LutraError.InvalidArgument, message);
 }

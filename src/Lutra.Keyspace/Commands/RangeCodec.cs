@@ -48,10 +48,10 @@ internal static class RangeCodec
     {
         var flags = (Flags)source.UInt16();
         if (flags > Flags.All)
-            throw new FormatException($"flags {(ushort)flags:x4} are not known");
+            throw new FormatException($"flags {(ushort)flags:x4} are unknown");
         var sort = (SortTarget)source.Byte();
         if (sort > SortTarget.Value)
-            throw new FormatException($"sort target {(byte)sort} is not known");
+            throw new FormatException($"sort target {(byte)sort} is unknown");
         var range = OperationCodec.ReadRange(ref source, flags.HasFlag(Flags.End));
         return new RangeOperation(
             range,
@@ -80,6 +80,6 @@ internal static class RangeCodec
         if (!flags.HasFlag(flag))
             return 0;
         var number = source.VarintSigned();
-        return number != 0 ? number : throw new FormatException($"{flag} is announced and missing");
+        return number != 0 ? number : throw new FormatException($"the flag {flag} is set, but its field is missing");
     }
 }

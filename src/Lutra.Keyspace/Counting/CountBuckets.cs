@@ -58,7 +58,7 @@ internal sealed class CountBuckets
 
         shown = null;
         var now = pages[page][bucket % KeyCounts.PageBuckets] += by;
-        Invariant.Holds(now >= 0, "No bucket has fewer than no keys.");
+        Invariant.Holds(now >= 0, "A bucket's key count must not be negative.");
         if (now > 2 * bucketKeys)
             overfull.Add(bucket);
     }

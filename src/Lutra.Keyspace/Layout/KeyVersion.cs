@@ -43,7 +43,7 @@ internal readonly record struct KeyVersion(
             Put => new KeyVersion(
                 (long)revision, false, sub, source.VarintSigned(), source.VarintSigned(), source.VarintSigned(), source.Rest()),
             Tombstone => new KeyVersion((long)revision, true, sub, 0, 0, 0, default),
-            _ => throw new FormatException($"A version of a key is of kind {kind}, which is not known."),
+            _ => throw new FormatException($"A key version has the unknown record type {kind}."),
         };
     }
 

@@ -34,7 +34,7 @@ internal sealed class KeyspaceMergePass(bool includesOldest) : IMergePass
             TableKeys.Leases or TableKeys.LeaseKeys or TableKeys.Users or TableKeys.Roles =>
                 isNewest && !(includesOldest && IsEnded(key[0], value)),
             TableKeys.Idempotency => isNewest && !IdempotencyRecord.ReadHead(value).IsForgotten(state),
-            var space => throw new FormatException($"The tables hold space {space:x2}, which is not known."),
+            var space => throw new FormatException($"The tables contain the unknown key prefix {space:x2}."),
         };
     }
 

@@ -27,7 +27,7 @@ internal readonly record struct LeaseRecord(long TtlSeconds, long RemainingSecon
         {
             Granted => new LeaseRecord(source.VarintSigned(), source.VarintSigned()),
             Ended => null,
-            var kind => throw new FormatException($"A lease is of kind {kind}, which is not known."),
+            var kind => throw new FormatException($"A lease has the unknown record type {kind}."),
         };
         source.ExpectEnd();
         return record;

@@ -104,7 +104,7 @@ internal static class OutcomeCodec
             case Compact:
                 return new CompactResult(revision);
             default:
-                throw new FormatException($"A kept result is of kind {kind}, which is not known.");
+                throw new FormatException($"A stored result has the unknown type {kind}.");
         }
     }
 
@@ -113,7 +113,7 @@ internal static class OutcomeCodec
     {
         var count = source.Count(ResultBytesMin);
         if (count > KeyspaceLimits.OperationsMax)
-            throw new FormatException($"A transaction has {count} results; the most are {KeyspaceLimits.OperationsMax}.");
+            throw new FormatException($"A transaction has {count} results; the limit is {KeyspaceLimits.OperationsMax}.");
         var results = ImmutableArray.CreateBuilder<OperationResult>(count);
         for (var left = count; left > 0; left--)
             results.Add(ReadResult(source.Byte(), ref source, depth + 1));

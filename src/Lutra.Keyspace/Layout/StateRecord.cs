@@ -38,7 +38,7 @@ internal readonly record struct StateRecord(
         var source = new ByteReader(bytes);
         var layout = source.Byte();
         if (layout != Layout)
-            throw new FormatException($"The tables hold a keyspace of layout {layout}; this build knows layout {Layout}.");
+            throw new FormatException($"The tables use keyspace format {layout}; this version of Lutra supports format {Layout}.");
         var (revision, floor, level) = (source.VarintSigned(), source.VarintSigned() - 1, source.VarintUInt32());
         var (timeMillis, idempotencyNumber) = (source.VarintSigned(), source.Varint());
         // 0.1.0 counted open sessions here.

@@ -84,7 +84,7 @@ internal sealed class Candidates(RangeOperation range, long responseBytesMax, IK
     private static long SizeBytes(int keyBytes, int valueBytes) => (long)keyBytes + valueBytes + KeyspaceLimits.KeyValueOverheadBytes;
 
     private static LutraException TooLarge(long responseBytesMax) => new(
-        LutraError.TooLarge, $"The answer is larger than {responseBytesMax} bytes: set a limit and read on after the last key.");
+        LutraError.TooLarge, $"The response is larger than {responseBytesMax} bytes. Set a limit and read the range in pages.");
 
     private void Cut()
     {
@@ -113,7 +113,7 @@ internal static class SortOrder
             SortTarget.CreateRevision => (x, y) => x.CreateRevision.CompareTo(y.CreateRevision),
             SortTarget.ModRevision => (x, y) => x.ModRevision.CompareTo(y.ModRevision),
             SortTarget.Value => (x, y) => x.Value.Span.SequenceCompareTo(y.Value.Span),
-            _ => throw new ArgumentOutOfRangeException(nameof(target), target, "No such sort target."),
+            _ => throw new ArgumentOutOfRangeException(nameof(target), target, "Unknown sort target."),
         };
         return descending ? (x, y) => Or(ascending(y, x), x, y) : (x, y) => Or(ascending(x, y), x, y);
     }

@@ -43,7 +43,7 @@ public sealed class ChangeReader : IDisposable
     {
         var tableKey = (byte[])[TableKeys.User, .. Key.Span];
         if (!tables.TryGet(tableKey, (ulong)Revision.Value, out var version, out var bytes) || version != (ulong)Revision.Value)
-            throw new InvalidOperationException($"The index names a change at revision {Revision} that the keys do not hold.");
+            throw new InvalidOperationException($"The revision index refers to a missing key version at revision {Revision}.");
         var change = KeyVersion.Read(version, bytes);
         var current = change.ToKeyValue(Key.Span, withValue: true);
         KeyValue? previous = null;

@@ -111,7 +111,7 @@ internal sealed class RevisionOrder : IDisposable
         tableKey.Byte(TableKeys.User);
         tableKey.Raw(key);
         if (!tables.TryGet(tableKey.Written, (ulong)revision, out var version, out var bytes) || version != (ulong)revision)
-            throw new InvalidOperationException($"A version of revision {revision} is announced and not there.");
+            throw new InvalidOperationException($"The key version at revision {revision} is indexed but missing.");
         Version = KeyVersion.Read(version, bytes);
     }
 

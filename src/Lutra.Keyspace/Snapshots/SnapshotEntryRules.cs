@@ -20,9 +20,9 @@ internal sealed class SnapshotEntryRules(SnapshotHeader header)
     public void Check(ReadOnlySpan<byte> key, ulong version, ReadOnlyMemory<byte> value)
     {
         Require(key.Length > 0 && key.SequenceCompareTo(lastKey.AsSpan(0, lastKeyBytes)) > 0, "its keys are not in order");
-        Require(hasState || key.SequenceEqual(TableKeys.State), "it does not begin with the state");
+        Require(hasState || key.SequenceEqual(TableKeys.State), "the first entry is not the state record");
         Remember(key);
-        Require(key[0] == TableKeys.User || version <= header.Position.Index.Value, "an entry is of a later time than the snapshot");
+        Require(key[0] == TableKeys.User || version <= header.Position.Index.Value, "an entry is newer than the snapshot");
         switch (key[0])
         {
             case TableKeys.Small:
@@ -34,32 +34,32 @@ internal sealed class SnapshotEntryRules(SnapshotHeader header)
                 OutcomeCodec.Read(IdempotencyRecord.Read(value).Outcome);
                 break;
             case TableKeys.Leases:
-                Require(key.Length == TableKeys.LeaseBytes && TableKeys.ReadLease(key) != 0, "a lease has no number");
+                Require(key.Length == TableKeys.LeaseBytes && TableKeys.ReadLease(key) != 0, "a lease has an invalid ID");
                 Require(LeaseRecord.Read(value) is { TtlSeconds: > 0, RemainingSeconds: >= 0 }, "a lease has no time to live");
                 break;
             case TableKeys.LeaseKeys:
-                Require(key.Length > TableKeys.LeaseBytes && LeaseTable.IsAttached(value.Span), "a key is attached to no lease");
+                Require(key.Length > TableKeys.LeaseBytes && LeaseTable.IsAttached(value.Span), "a key attachment has an invalid lease ID");
                 break;
             case TableKeys.Users:
-                Require(AuthRecords.ReadUser(AuthRecords.NameOf(key), value) is not null, "a user is gone, and there");
+                Require(AuthRecords.ReadUser(AuthRecords.NameOf(key), value) is not null, "the snapshot contains a deleted user");
                 Require(++users <= KeyspaceLimits.UsersMax, "it has too many users");
                 break;
             case TableKeys.Roles:
-                Require(AuthRecords.ReadRole(AuthRecords.NameOf(key), value) is not null, "a role is gone, and there");
+                Require(AuthRecords.ReadRole(AuthRecords.NameOf(key), value) is not null, "the snapshot contains a deleted role");
                 Require(++roles <= KeyspaceLimits.RolesMax, "it has too many roles");
                 break;
             case TableKeys.User:
                 CheckUser(key, version, value);
                 break;
             default:
-                throw new FormatException($"it holds space {key[0]:x2}, which is not known");
+                throw new FormatException($"unknown key prefix {key[0]:x2}");
         }
     }
 
     /// <summary>Call it after the last entry.</summary>
     /// <exception cref="FormatException">The state record has other counts.</exception>
     public void CheckCounts(long keys, long leases) =>
-        Require((state.Keys, state.Leases) == (keys, leases), "its state counts other keys or leases than it holds");
+        Require((state.Keys, state.Leases) == (keys, leases), "the key or lease count does not match the state record");
 
     private void CheckSmall(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
     {
@@ -78,23 +78,24 @@ internal sealed class SnapshotEntryRules(SnapshotHeader header)
             AlarmCodec.ReadState(value);
             return;
         }
-        Require(key.SequenceEqual(TableKeys.State), "it holds a record that is not known");
+        Require(key.SequenceEqual(TableKeys.State), "unknown record type");
         state = StateRecord.Read(value);
-        Require(state.Revision >= 1 && state.Revision == header.Revision.Value, "its state is of another revision than it says");
-        Require(state.Floor <= state.Revision && state.TimeMillis >= 0 && state.Leases >= 0, "its state cannot be");
+        Require(state.Revision >= 1 && state.Revision == header.Revision.Value,
+            "the revision of the state record does not match the header");
+        Require(state.Floor <= state.Revision && state.TimeMillis >= 0 && state.Leases >= 0, "the state record is invalid");
         if (state.FeatureLevel > KeyspaceLimits.FeatureLevel)
-            throw new FormatException($"it needs feature level {state.FeatureLevel}, this build knows {KeyspaceLimits.FeatureLevel}: use a later version of Lutra");
+            throw new FormatException($"it requires feature level {state.FeatureLevel}, but this version supports up to {KeyspaceLimits.FeatureLevel}; upgrade Lutra");
         hasState = true;
     }
 
     private void CheckUser(ReadOnlySpan<byte> key, ulong version, ReadOnlyMemory<byte> value)
     {
         Require(key.Length is > 1 and <= 1 + KeyspaceLimits.KeyBytesMax, "a key is too short or too long");
-        Require(version >= 1 && version <= (ulong)header.Revision.Value, "a key is of a later revision than the snapshot");
+        Require(version >= 1 && version <= (ulong)header.Revision.Value, "a key's revision is newer than the snapshot");
         var found = KeyVersion.Read(version, value);
         Require(
             !found.IsTombstone && found.CreateRevision >= 1 && found.CreateRevision <= found.ModRevision && found.Version >= 1,
-            "a key has impossible revisions");
+            "a key has inconsistent revisions");
     }
 
     private void Remember(ReadOnlySpan<byte> key)

@@ -39,7 +39,7 @@ public sealed record SnapshotHeader(ClusterId Cluster, LogPosition Position, Rev
     public static SnapshotHeader Read(ReadOnlySpan<byte> source, string path)
     {
         if (source.Length < SizeBytes || !source.StartsWith(Magic))
-            throw new DamagedFileException(path, 0, "this is no snapshot, as 'lutra snapshot save' writes them");
+            throw new DamagedFileException(path, 0, "not a snapshot file; create one with 'lutra snapshot save'");
         source = source[..SizeBytes];
         // Checked before the checksum, which a later format may compute differently.
         if (BinaryPrimitives.ReadUInt32LittleEndian(source[8..]) is var version and not FormatVersion)
@@ -48,7 +48,7 @@ public sealed record SnapshotHeader(ClusterId Cluster, LogPosition Position, Rev
                 path, "read", $"the snapshot has format version {version}, this build reads {FormatVersion}: use the version of Lutra that made it, or a later one");
         }
         if (BinaryPrimitives.ReadUInt32LittleEndian(source[ChecksumAt..]) != ChecksumOf(source))
-            throw new DamagedFileException(path, ChecksumAt, "the checksum of the header is wrong");
+            throw new DamagedFileException(path, ChecksumAt, "header checksum mismatch");
         return new SnapshotHeader(
             new ClusterId(BinaryPrimitives.ReadUInt128LittleEndian(source[16..])),
             new LogPosition(

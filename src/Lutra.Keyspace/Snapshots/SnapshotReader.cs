@@ -114,18 +114,18 @@ public sealed class SnapshotReader : ISnapshotEntries, IDisposable
         ReadExactly(header, PositionBytes);
         var length = BinaryPrimitives.ReadInt32LittleEndian(header);
         if (length is < 0 or > SnapshotWriter.BlockBytesMax)
-            throw Damaged(PositionBytes, $"a block cannot have {(uint)length} bytes");
+            throw Damaged(PositionBytes, $"invalid block length {(uint)length}");
         var isEnd = length == 0;
         var bodyBytes = isEnd ? SnapshotWriter.EndBytes - SnapshotWriter.BlockHeaderBytes - SHA256.HashSizeInBytes : length;
         // Checked before the allocation.
         if (LengthBytes - PositionBytes - header.Length < bodyBytes)
-            throw Damaged(LengthBytes, "the file ends within a block: it was cut off, so copy it again from where it is whole");
+            throw Damaged(LengthBytes, "the file is truncated in the middle of a block; copy it again from its source");
         if (block.Length < bodyBytes)
             block = new byte[bodyBytes];
         var body = block.AsSpan(0, bodyBytes);
         ReadExactly(body, PositionBytes + header.Length);
         if (BinaryPrimitives.ReadUInt32LittleEndian(header[sizeof(int)..]) != SnapshotWriter.ChecksumOf(header[..sizeof(int)], body, PositionBytes))
-            throw Damaged(PositionBytes, "the checksum of a block is wrong");
+            throw Damaged(PositionBytes, "block checksum mismatch");
         hash.AppendData(header);
         hash.AppendData(body);
         PositionBytes += header.Length + bodyBytes;
@@ -141,7 +141,7 @@ public sealed class SnapshotReader : ISnapshotEntries, IDisposable
     private void ReadEnd(ReadOnlySpan<byte> counts)
     {
         if (BinaryPrimitives.ReadUInt64LittleEndian(counts) != entryCount || BinaryPrimitives.ReadUInt64LittleEndian(counts[sizeof(ulong)..]) != (ulong)KeyCount)
-            throw Damaged(PositionBytes, "its counts are not those of its entries");
+            throw Damaged(PositionBytes, "the counts in the trailer do not match the entries");
         try
         {
             rules.CheckCounts(KeyCount, LeaseCount);
@@ -151,21 +151,21 @@ public sealed class SnapshotReader : ISnapshotEntries, IDisposable
             throw Damaged(PositionBytes, damage.Message);
         }
         if (entryCount == 0)
-            throw Damaged(PositionBytes, "it holds nothing");
+            throw Damaged(PositionBytes, "the snapshot is empty");
         var said = new byte[SHA256.HashSizeInBytes];
         ReadExactly(said, PositionBytes);
         if (!hash.GetHashAndReset().AsSpan().SequenceEqual(said))
-            throw Damaged(PositionBytes, "its SHA-256 is not that of its bytes");
+            throw Damaged(PositionBytes, "SHA-256 mismatch; copy the file again from its source");
         PositionBytes += said.Length;
         if (PositionBytes != LengthBytes)
-            throw Damaged(PositionBytes, "something follows its end");
+            throw Damaged(PositionBytes, "unexpected data after the end of the snapshot");
         Sha256 = [.. said];
     }
 
     private void ReadExactly(Span<byte> target, long offset)
     {
         if (file.Read(target, offset) < target.Length)
-            throw Damaged(LengthBytes, "the file ends too early: it was cut off, so copy it again from where it is whole");
+            throw Damaged(LengthBytes, "the file is truncated; copy it again from its source");
     }
 
     private DamagedFileException Damaged(long offset, string reason) => new(file.Path, offset, reason);

@@ -64,7 +64,7 @@ public sealed class SnapshotWriter(ISnapshotEntries entries) : IDisposable
             chunk.Bytes(entries.Value.Span);
         }
         var block = chunk.WrittenMutable;
-        Invariant.Holds(block.Length <= BlockBytesMax, "The longest entry fits a block of a snapshot.");
+        Invariant.Holds(block.Length <= BlockBytesMax, "Every entry must fit in a snapshot block.");
         if (block.Length == BlockHeaderBytes)
         {
             WriteEnd();

@@ -46,7 +46,7 @@ public static class StateImport
             }
             var state = StateRecord.Read(entries.Value);
             if (state.Revision > RevisionMax)
-                throw new LutraException(LutraError.InvalidArgument, $"The state is at revision {state.Revision}, beyond which no revision can jump.");
+                throw new LutraException(LutraError.InvalidArgument, $"Revision {state.Revision} is too high for the requested revision jump.");
             revision = state.Revision + revisionJump;
             var bytes = new ByteWriter();
             (state with { Revision = revision, Floor = revision }).Write(bytes);

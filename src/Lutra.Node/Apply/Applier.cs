@@ -53,7 +53,7 @@ internal sealed class Applier(
         {
             EntriesToApply entries => ApplySome(entries),
             StateToInstall state => Install(state),
-            _ => throw new System.Diagnostics.UnreachableException($"No rule for {work}"),
+            _ => throw new System.Diagnostics.UnreachableException($"Unexpected value: {work}"),
         };
     }
 
@@ -117,7 +117,7 @@ internal sealed class Applier(
     }
 
     private void EndContained(in Entry entry) =>
-        TakeWaiter(entry)?.Failed(LutraError.OutcomeUnknown, "This node took over a newer state that holds the write, and not its answer: it may or may not be done.");
+        TakeWaiter(entry)?.Failed(LutraError.OutcomeUnknown, "This node installed a snapshot and lost the result of the write: it may or may not have been applied.");
 
     private ClientWrite? TakeWaiter(in Entry entry) =>
         entry.Kind == EntryKind.Command && CommandCodec.ReadProposal(entry.Payload.Span) is var proposal && proposal.Origin == origin
@@ -164,7 +164,7 @@ internal sealed class Applier(
         pending.TakeWhere(write => write.Term < term, ended);
         CoveragePoints.WriteCertainlyLost.HitIf(ended.Count > 0);
         foreach (var write in ended)
-            write.Failed(LutraError.Unavailable, "Leadership changed before the write was committed. Nothing was done.");
+            write.Failed(LutraError.Unavailable, "Leadership changed before the write was committed. Nothing was changed.");
         ended.Clear();
     }
 
@@ -174,7 +174,7 @@ internal sealed class Applier(
         pending.TakeWhere(_ => true, ended);
         CoveragePoints.WriteUnknownAfterInstall.HitIf(ended.Count > 0);
         foreach (var write in ended)
-            write.Failed(LutraError.OutcomeUnknown, "This node fell behind and took over a newer state: the write may or may not be in it.");
+            write.Failed(LutraError.OutcomeUnknown, "This node fell behind and installed a snapshot: the write may or may not have been applied.");
         ended.Clear();
     }
 

@@ -159,7 +159,7 @@ internal sealed class DataComparison(
             if (node == raft.Id)
                 differs(new DifferentData(compared.Applied, others));
             else if (peers.Send(node, new DataDiffersFrame(number, others)))
-                context.Tell(new NodeEvent(NodeEventLevel.Warning, $"The data of node {LabelOf(node)} differs from that of the majority: it gets the data of another member."));
+                context.Tell(new NodeEvent(NodeEventLevel.Warning, $"The data of node {LabelOf(node)} differs from that of the majority and will be replaced with a copy from another member."));
         }
     }
 
@@ -168,7 +168,7 @@ internal sealed class DataComparison(
         isUndecided = true;
         string[] labels = [.. different.Select(LabelOf).Order(StringComparer.Ordinal)];
         if (Undecided.Count == 0)
-            context.Tell(new NodeEvent(NodeEventLevel.Error, $"The data of nodes {string.Join(", ", labels)} differs, and no majority tells who is right: run lutra doctor."));
+            context.Tell(new NodeEvent(NodeEventLevel.Error, $"The data of nodes {string.Join(", ", labels)} differs, and no majority agrees on one copy. Run 'lutra doctor'."));
         Undecided = labels;
     }
 

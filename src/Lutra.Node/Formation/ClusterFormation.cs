@@ -119,7 +119,7 @@ internal sealed class ClusterFormation
             case ClusterAnnouncement announcement: peer.Announced = announcement; break;
             case JoinRefused refused: joining.Refusal = refused.Reason; break;
             case JoinRequest: break; // Handled by the node's loop, which can add members.
-            default: throw new System.Diagnostics.UnreachableException($"No rule for {message}");
+            default: throw new System.Diagnostics.UnreachableException($"Unexpected value: {message}");
         }
 
         if (IsMember && message is ClusterAnnouncement reported)
@@ -162,7 +162,7 @@ internal sealed class ClusterFormation
     public void Persisted(FormationRecord durable)
     {
         if (!pendingTaken || durable != pending)
-            throw new InvalidOperationException("What was persisted is not what was asked for.");
+            throw new InvalidOperationException("The persisted formation state differs from the submitted one.");
         CoveragePoints.FormationRecordDurable.Hit();
         state.Record = durable;
         (pending, pendingTaken) = (null, false);

@@ -81,12 +81,12 @@ internal sealed class ClusterJoining(FormationState state)
     {
         var cluster = $"the cluster {found.ClusterProposal.Cluster} at {address}";
         if (SlotIn(found) is { } slot)
-            return $"Waiting for the leader of {cluster}, where member {slot.Id} at {state.Self.PeerAddress} is kept for this node.";
+            return $"Waiting for the leader of {cluster}, where member {slot.Id} at {state.Self.PeerAddress} is reserved for this node.";
         if (!MayAsk(found))
-            return $"Found {cluster}, which has no place for this node; looks again before it stops.";
+            return $"Found {cluster}, but this node is not a member. Checking again before stopping.";
         return Refusal is { } refusal
-            ? $"Asked {cluster} to be added; it says: {PrintableText.Of(refusal)}"
-            : $"Asked {cluster} to be added, and waits for its answer.";
+            ? $"The request to join {cluster} was refused: {PrintableText.Of(refusal)}"
+            : $"Requested to join {cluster}; waiting for the response.";
     }
 
     // This node accepted a newer proposal, so the older cluster counts only if a member of the newer proposal reports it. That member never

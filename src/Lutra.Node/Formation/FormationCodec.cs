@@ -59,7 +59,7 @@ internal static class FormationCodec
                 writer.ShortText(TextLimit.Shorten(refused.Reason, JoinRefused.ReasonBytesMax));
                 break;
             default:
-                throw new System.Diagnostics.UnreachableException($"No bytes for {message}");
+                throw new System.Diagnostics.UnreachableException($"No encoding for {message}");
         }
     }
 
@@ -75,7 +75,7 @@ internal static class FormationCodec
             ClusterAnnouncementKind => new ClusterAnnouncement(ClusterProposalFormat.Read(ref reader), new LogIndex(reader.UInt64()), Configuration.Decode(reader.ShortBytes().Span)),
             JoinRequestKind => new JoinRequest(new LogIndex(reader.UInt64())),
             JoinRefusedKind => new JoinRefused(reader.ShortText(JoinRefused.ReasonBytesMax)),
-            var kind => throw new FormatException($"No formation message is of kind {kind}."),
+            var kind => throw new FormatException($"Unknown formation message type {kind}."),
         };
         reader.ExpectEnd();
         return message;
@@ -100,7 +100,7 @@ internal static class FormationCodec
             var node = reader.UInt64();
             var label = reader.ShortText(Label.LengthMax);
             if (node == 0 ? label.Length > 0 || settled : Label.TryParse(label, out _) is null)
-                throw new FormatException("An entry of a roll has a node without a label, or a label without a node.");
+                throw new FormatException("A peer list entry must have both a node ID and a label, or neither.");
             entries.Add(new PeerViewEntry(address, node == 0 ? null : new NodeId(node), label));
         }
         return new PeerView(held, settled, entries);
@@ -137,11 +137,11 @@ internal static class ClusterProposalFormat
         Require(ballot.Number > 0, "its ballot is 0");
         Require(cluster.Value != 0, "its cluster id is 0");
         Require(configuration.Members.Length is > 0 and <= ClusterProposal.MembersMax, $"it has {configuration.Members.Length} members");
-        Require(!configuration.IsJoint, "it is joint");
+        Require(!configuration.IsJoint, "it is a joint configuration");
         foreach (var member in configuration.Members)
             RequireMember(member);
-        Require(configuration.Members.DistinctBy(member => member.Label).Count() == configuration.Members.Length, "a label stands there twice");
-        Require(configuration.IsVoter(ballot.Proposer), "its drafter is no member");
+        Require(configuration.Members.DistinctBy(member => member.Label).Count() == configuration.Members.Length, "it has a duplicate label");
+        Require(configuration.IsVoter(ballot.Proposer), "its proposer is not a member");
         return new ClusterProposal(ballot, cluster, configuration);
     }
 
@@ -149,8 +149,8 @@ internal static class ClusterProposalFormat
 
     private static void RequireMember(Member member)
     {
-        Require(member is { Role: MemberRole.Voter, Node: not null }, "a member is no voter, or not bound");
-        Require(Label.TryParse(member.Label, out _) is not null, "a member has an impossible label");
+        Require(member is { Role: MemberRole.Voter, Node: not null }, "a member is not a voter or has no node ID");
+        Require(Label.TryParse(member.Label, out _) is not null, "a member has an invalid label");
         Require(PeerAddress.TryParse(member.PeerAddress, out _) is not null, "a member has no address");
         Require(IsShort(member.PeerAddress) && IsShort(member.ClientAddress), $"an address has more than {AddressBytesMax} bytes");
     }
@@ -158,6 +158,6 @@ internal static class ClusterProposalFormat
     private static void Require(bool holds, string fault)
     {
         if (!holds)
-            throw new FormatException($"This is no draft of a cluster: {fault}.");
+            throw new FormatException($"Invalid cluster proposal: {fault}.");
     }
 }

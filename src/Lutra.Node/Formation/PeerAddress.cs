@@ -15,11 +15,11 @@ internal readonly record struct PeerAddress(string Host, int Port)
         error = null;
         var colon = text.LastIndexOf(':');
         if (text.Contains("://", StringComparison.Ordinal))
-            error = "leave out what stands before the host: host:port is all";
+            error = "expected host:port without a scheme";
         else if (colon < 0)
-            error = "the port is missing: host:port";
+            error = "the port is missing; expected host:port";
         else if (!int.TryParse(text[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port is < 1 or > 65_535)
-            error = $"'{text[(colon + 1)..]}' is no port: it is a number from 1 to 65535";
+            error = $"'{text[(colon + 1)..]}' is not a port number from 1 to 65535";
         else if (Normal(text[..colon], out error) is { } host)
             return new PeerAddress(host, port);
         return null;
@@ -36,16 +36,16 @@ internal readonly record struct PeerAddress(string Host, int Port)
         {
             if (IPAddress.TryParse(inner, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6)
                 return $"[{address}]";
-            error = $"'{inner}' is no IPv6 address";
+            error = $"'{inner}' is not a valid IPv6 address";
         }
         else if (host.Contains(':', StringComparison.Ordinal))
-            error = "an IPv6 address stands in brackets: [::1]:2379";
+            error = "an IPv6 address must be in brackets, such as [::1]:2379";
         else if (host.Length > HostLengthMax)
-            error = $"a host name has at most {HostLengthMax} characters";
+            error = $"a host name can have at most {HostLengthMax} characters";
         else if (host.All(character => char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '_'))
             return host.ToLowerInvariant();
         else
-            error = $"'{host}' is no host name";
+            error = $"'{host}' is not a valid host name";
         return null;
     }
 }

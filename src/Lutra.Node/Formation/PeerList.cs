@@ -68,7 +68,7 @@ internal sealed class PeerListParser
         }
 
         if (errors.Count - before == ErrorsMax)
-            errors.Add($"{source}: there may be more faults; the rest was not read.");
+            errors.Add($"{source}: too many errors; the rest was not checked.");
         var own = parser.FindOwn();
         return errors.Count == before ? new PeerList([.. parser.entries], own) : null;
     }
@@ -78,11 +78,11 @@ internal sealed class PeerListParser
         if (Entry(text) is not { } entry)
             return;
         if (entry.Label is { } label && entries.Find(other => other.Label == label) is { } sameLabel)
-            Wrong(text, $"id {label} stands in the list twice (also as {sameLabel})");
+            Wrong(text, $"id {label} is listed twice (also as {sameLabel})");
         else if (entries.Find(other => other.Address == entry.Address) is { } sameAddress)
-            Wrong(text, $"address {entry.Address} stands in the list twice (also as {sameAddress})");
+            Wrong(text, $"address {entry.Address} is listed twice (also as {sameAddress})");
         else if (entries.Count == PeerList.EntriesMax)
-            Wrong(text, $"a list has at most {PeerList.EntriesMax} entries");
+            Wrong(text, $"a list can have at most {PeerList.EntriesMax} entries");
         else
             entries.Add(entry);
     }
@@ -104,10 +104,10 @@ internal sealed class PeerListParser
         if (Label.TryParse(text, out var fault) is not { } label)
             return Wrong(text, fault!);
         if (ownLabel.Number is not { } ownNumber)
-            return Wrong(text, $"a bare id stands for an address only where this node's own id is an integer, and it is '{ownLabel}'; write {text}=host:port");
+            return Wrong(text, $"an id without an address requires this node's id to be an integer, but it is '{ownLabel}'; write {text}=host:port");
         var port = ownAddress.Port - (Int128)ownNumber + label.Number!.Value;
         if (port < 1 || port > 65_535)
-            return Wrong(text, string.Create(CultureInfo.InvariantCulture, $"it would stand for port {ownAddress.Port} - {ownNumber} + {text} = {port}, which is none; write {text}=host:port"));
+            return Wrong(text, string.Create(CultureInfo.InvariantCulture, $"the derived port {ownAddress.Port} - {ownNumber} + {text} = {port} is out of range; write {text}=host:port"));
         return new PeerEntry(new PeerAddress(ownAddress.Host, (int)port), label);
     }
 
@@ -118,7 +118,7 @@ internal sealed class PeerListParser
         if (byLabel is not null && byAddress is not null && byLabel != byAddress)
             errors.Add($"{source}: '{byLabel}' has this node's id and '{byAddress}' its address; both must be in one entry (--id is {ownLabel}, its address {ownAddress}).");
         else if (byAddress?.Label is { } other && other != ownLabel)
-            errors.Add($"{source}: '{byAddress}' has this node's address, but --id is {ownLabel}; give --id={other}, or correct the entry.");
+            errors.Add($"{source}: '{byAddress}' has this node's address, but --id is {ownLabel}; use --id={other}, or correct the entry.");
         return byLabel ?? byAddress;
     }
 

@@ -35,7 +35,7 @@ internal sealed class ResolvedPeers
         foreach (var claims in Nodes.GroupBy(node => node.Label).Where(claims => claims.Count() > 1).OrderBy(claims => claims.Key))
         {
             var claimants = string.Join(" and ", claims.Select(node => $"node {node.Node} at {PrintableText.Of(node.PeerAddress)}"));
-            faults.Add($"Two nodes claim id {claims.Key}: {claimants}. Start each with an --id of its own.");
+            faults.Add($"Two nodes claim id {claims.Key}: {claimants}. Start each with a unique --id.");
         }
         Unanswered = [.. configuredPeers.Where(configured => configured.Node(self) is null)];
         Faults = faults.ToImmutable();

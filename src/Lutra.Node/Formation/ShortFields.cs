@@ -23,14 +23,14 @@ internal static class ShortFields
     {
         var length = reader.UInt16();
         if (length > bytesMax)
-            throw new FormatException($"A text has {length} bytes; at most {bytesMax} are allowed.");
+            throw new FormatException($"A string has {length} bytes; at most {bytesMax} are allowed.");
         try
         {
             return StrictUtf8.GetString(reader.Raw(length).Span);
         }
         catch (DecoderFallbackException fault)
         {
-            throw new FormatException("A text is not UTF-8.", fault);
+            throw new FormatException("A string is not valid UTF-8.", fault);
         }
     }
 

@@ -22,12 +22,12 @@ internal sealed class CorruptionGuard(Func<DamagedFileException, bool> repair, A
         catch (DamagedFileException damage) when (repair(damage))
         {
             throw new LutraException(
-                LutraError.Unavailable, $"This node's copy of the data is damaged and is being replaced: ask another node. ({damage.Message})", damage);
+                LutraError.Unavailable, $"This node's copy of the data is corrupt and is being replaced; use another node. ({damage.Message})", damage);
         }
         catch (DiskException fault)
         {
             fail(fault);
-            throw new LutraException(LutraError.Stopped, $"The node stops: {fault.Message}. Nothing was done.", fault);
+            throw new LutraException(LutraError.Stopped, $"The node is stopping: {fault.Message}. Nothing was changed.", fault);
         }
     }
 }

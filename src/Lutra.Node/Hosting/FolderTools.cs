@@ -36,7 +36,7 @@ public static class FolderTools
     /// <param name="progress">From 0 to 1.</param>
     public static RestoredNode Recover(Recovery recovery, string directory, long revisionJump, Action<double> progress)
     {
-        var label = recovery.Best?.Label ?? throw new LutraException(LutraError.InvalidArgument, "None of the folders can be used.");
+        var label = recovery.Best?.Label ?? throw new LutraException(LutraError.InvalidArgument, "None of the data directories is usable.");
         return recovery.Make(
             new OsFiles(Path.Combine(directory, label)), revisionJump, TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), new SystemRandom(), progress);
     }
@@ -101,12 +101,12 @@ public static class FolderTools
     {
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
         if (!Directory.Exists(full))
-            throw new LutraException(LutraError.InvalidArgument, $"There is no folder {folder}.");
+            throw new LutraException(LutraError.InvalidArgument, $"The directory {folder} does not exist.");
         if (File.Exists(Path.Combine(full, IdentityName)))
             return [full];
         string[] inside = [.. Directory.EnumerateDirectories(full).Where(each => File.Exists(Path.Combine(each, IdentityName))).Order(StringComparer.Ordinal)];
         return inside.Length > 0
             ? inside
-            : throw new LutraException(LutraError.InvalidArgument, $"{folder} is no node's folder and holds none. Name the folder of a node, such as ./lutra-data/1, or the --dir that it was served from.");
+            : throw new LutraException(LutraError.InvalidArgument, $"{folder} is not a data directory and does not contain one. Specify a node's data directory, such as ./lutra-data/1, or its parent.");
     }
 }

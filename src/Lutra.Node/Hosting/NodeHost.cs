@@ -185,7 +185,7 @@ internal sealed class NodeHost : IDisposable
         {
             YieldedException => new NodeEvent(NodeEventLevel.Information, reason.Message),
             RepairException => new NodeEvent(NodeEventLevel.Warning, reason.Message),
-            _ => new NodeEvent(NodeEventLevel.Error, $"The node stops: {reason.Message}"),
+            _ => new NodeEvent(NodeEventLevel.Error, $"The node is stopping: {reason.Message}"),
         });
         lock (making)
         {

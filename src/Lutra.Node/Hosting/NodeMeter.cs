@@ -10,10 +10,10 @@ internal sealed class NodeMeter : IDisposable
     public NodeMeter(LutraNode node)
     {
         meter = new Meter(new MeterOptions("Lutra.Node") { Tags = [new("lutra.node", node.Options.Label)] });
-        meter.CreateObservableGauge("lutra.node.leading", () => node.Standing?.Role == NodeRole.Leader ? 1 : 0, "1", "1 if the node leads its cluster.");
-        meter.CreateObservableGauge("lutra.node.term", () => (long)(node.Standing?.Term ?? 0), "{term}", "The term of the consensus protocol.");
+        meter.CreateObservableGauge("lutra.node.leading", () => node.Standing?.Role == NodeRole.Leader ? 1 : 0, "1", "1 if this node is the leader, otherwise 0.");
+        meter.CreateObservableGauge("lutra.node.term", () => (long)(node.Standing?.Term ?? 0), "{term}", "The current Raft term.");
         meter.CreateObservableGauge("lutra.node.revision", () => node.Revision.Value, "{revision}", "The newest revision that the node has applied.");
-        meter.CreateObservableGauge("lutra.node.leaderless", () => node.TimeWithoutLeader.TotalSeconds, "s", "How long no leader has been known.");
+        meter.CreateObservableGauge("lutra.node.leaderless", () => node.TimeWithoutLeader.TotalSeconds, "s", "Time since this node last had a leader.");
     }
 
     public void Dispose() => meter.Dispose();

@@ -25,7 +25,7 @@ internal sealed class PasswordHashing(int cost) : IDisposable
     public async ValueTask<string> HashAsync(string password, CancellationToken cancellationToken)
     {
         if (Encoding.UTF8.GetByteCount(password) is > PasswordBytesMax and var bytes)
-            throw new LutraException(LutraError.TooLarge, $"The password has {bytes} bytes; bcrypt takes {PasswordBytesMax}.");
+            throw new LutraException(LutraError.TooLarge, $"The password has {bytes} bytes; the limit is {PasswordBytesMax}.");
         return await InTurnAsync(() => Hash(password, cost), cancellationToken);
     }
 
@@ -44,7 +44,7 @@ internal sealed class PasswordHashing(int cost) : IDisposable
         if (Interlocked.Increment(ref waiting) > WaitingMax)
         {
             Interlocked.Decrement(ref waiting);
-            throw new LutraException(LutraError.Overloaded, $"{WaitingMax} passwords are being checked on this node already. Nothing was done: try again later.");
+            throw new LutraException(LutraError.Overloaded, $"Too many logins: {WaitingMax} password checks are pending on this node. Nothing was changed; try again later.");
         }
 
         try

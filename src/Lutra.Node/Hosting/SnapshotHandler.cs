@@ -31,7 +31,7 @@ internal sealed class SnapshotHandler(NodeHost host, NodeLoop loop, ReadHandler 
         if (Interlocked.Increment(ref count) > SnapshotsMax)
         {
             Interlocked.Decrement(ref count);
-            throw new LutraException(LutraError.Overloaded, $"This node makes {SnapshotsMax} snapshots at a time already; try again when one has ended.");
+            throw new LutraException(LutraError.Overloaded, $"This node is already sending {SnapshotsMax} snapshots, which is the limit. Try again when one has finished.");
         }
         Revision? unfinished = null;
         try
@@ -48,7 +48,7 @@ internal sealed class SnapshotHandler(NodeHost host, NodeLoop loop, ReadHandler 
             }
 
             Record.Sent(TimeProvider.System.GetUtcNow());
-            tell(new NodeEvent(NodeEventLevel.Information, $"Sent a whole backup, as of revision {unfinished}."));
+            tell(new NodeEvent(NodeEventLevel.Information, $"Backup at revision {unfinished} completed."));
             unfinished = null;
         }
         finally
@@ -56,7 +56,7 @@ internal sealed class SnapshotHandler(NodeHost host, NodeLoop loop, ReadHandler 
             if (unfinished is { } revision)
             {
                 Record.EndedEarly(TimeProvider.System.GetUtcNow());
-                tell(new NodeEvent(NodeEventLevel.Warning, $"A backup as of revision {revision} ended before it was whole, so it cannot be restored."));
+                tell(new NodeEvent(NodeEventLevel.Warning, $"Backup at revision {revision} was interrupted and cannot be restored."));
             }
 
             Interlocked.Decrement(ref count);

@@ -35,7 +35,7 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
         var state = State;
         var user = state.Users.GetValueOrDefault(name);
         var isRight = await passwords.VerifyAsync(password, user is { NoPassword: false } ? user.PasswordHash : null, cancellationToken);
-        return isRight ? state.Revision : throw new LutraException(LutraError.LoginFailed, "There is no such user, or the password is another.");
+        return isRight ? state.Revision : throw new LutraException(LutraError.LoginFailed, "Authentication failed: invalid user name or password.");
     }
 
     /// <summary>Creates a token that is valid on every node.</summary>
@@ -45,7 +45,7 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
         for (var tries = 1; ; tries++)
         {
             if (!State.IsEnabled)
-                throw new LutraException(LutraError.AuthNotEnabled, "Users are not asked for: nobody needs to log in.");
+                throw new LutraException(LutraError.AuthNotEnabled, "Authentication is not enabled, so no login is needed.");
             var seen = await CheckPasswordAsync(name, password, cancellationToken);
             try
             {
@@ -97,6 +97,6 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
         DeleteRole delete => new DeleteRoleCommand(delete.Name),
         GrantPermission grant => new GrantPermissionCommand(grant.Role, grant.Permission),
         RevokePermission revoke => new RevokePermissionCommand(revoke.Role, revoke.Range),
-        _ => throw new LutraException(LutraError.InvalidArgument, $"{change} is no change of users and roles that this node knows."),
+        _ => throw new LutraException(LutraError.InvalidArgument, $"Unsupported user or role change: {change}."),
     };
 }

@@ -66,6 +66,6 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
         if (OperationRules.Check(new RangeOperation(watch.Range)) is { } refused)
             throw new LutraException(refused.Error, refused.Message);
         if (watch.From.Value < 0)
-            throw new LutraException(LutraError.InvalidArgument, $"A watch begins at a revision from 1 up, not at {watch.From}.");
+            throw new LutraException(LutraError.InvalidArgument, $"The start revision of a watch must be at least 1, not {watch.From}.");
     }
 }

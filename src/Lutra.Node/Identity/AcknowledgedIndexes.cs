@@ -39,7 +39,7 @@ internal sealed class AcknowledgedIndexes(ClusterMembers members)
         if ((runs.TryGetValue(hello.Node, out var run) && run == hello.Run) || hello.Opened == default)
             return null;
         return held.TryGetValue(hello.Node, out var before) && hello.Opened.Last < before
-            ? PeerValidator.OlderCopyRefusal(hello, $"its log ends with entry {hello.Opened.Last}, and it had acknowledged all up to {before}")
+            ? PeerValidator.OlderCopyRefusal(hello, $"its log ends at entry {hello.Opened.Last}, but it had acknowledged entries up to {before}")
             : null;
     }
 

@@ -70,7 +70,7 @@ internal sealed class IdentityFile : IDisposable
     public void Save(FormationRecord formation, Action<DiskException?> completed)
     {
         if (saving)
-            throw new InvalidOperationException("An identity is written by one caller at a time.");
+            throw new InvalidOperationException("Concurrent writes to the identity file are not allowed.");
         saving = true;
         var identity = Current with { Formation = formation };
         var copy = IdentityFormat.Write(identity, ++sequence);
@@ -142,12 +142,12 @@ internal sealed class IdentityFile : IDisposable
         if (files.Exists(NewFolder.UnfinishedPath))
         {
             throw new LutraException(
-                LutraError.InvalidArgument, $"A restore into the folder {files.Location} was not finished. Run it again; or empty the folder, to start an empty node.");
+                LutraError.InvalidArgument, $"A restore into {files.Location} was interrupted. Run it again, or empty the directory to start a new node.");
         }
         foreach (var folder in FoldersOfData)
         {
             if (files.List(folder).Count > 0)
-                throw new DamagedFileException(Path, 0, $"the file is missing, but the folder '{folder}' beside it holds data (in {files.Location}); restore it, or start with an empty folder");
+                throw new DamagedFileException(Path, 0, $"the file is missing, but '{folder}' in {files.Location} contains data; restore the file, or start with an empty directory");
         }
         if (files.Exists(NewPath))
             files.Delete(NewPath);
@@ -164,7 +164,7 @@ internal sealed class IdentityFile : IDisposable
         var first = ReadSlot(0, out var firstFault);
         var second = ReadSlot(1, out _);
         if (first is null && second is null)
-            throw new DamagedFileException(Path, 0, $"{firstFault} (in {files.Location}); restore the folder from a copy made while the node was stopped, or start with an empty folder, which makes it another node");
+            throw new DamagedFileException(Path, 0, $"{firstFault} (in {files.Location}); restore the directory from a copy made while the node was stopped, or start as a new node with an empty directory");
 
         var secondIsNewer = first is null || second?.Sequence > first.Value.Sequence;
         (Current, sequence) = secondIsNewer ? second!.Value : first!.Value;
@@ -230,8 +230,8 @@ internal sealed class IdentityFile : IDisposable
     private void RequireOwner(Label label, string clusterName)
     {
         if (Current.Label != label)
-            throw new LutraException(LutraError.InvalidArgument, $"The folder {files.Location} belongs to the node with --id={Current.Label}, and --id is {label}. Start it with --id={Current.Label}, or give this node another --dir.");
+            throw new LutraException(LutraError.InvalidArgument, $"The data directory {files.Location} belongs to node {Current.Label}, but --id is {label}. Start with --id={Current.Label}, or use a different --dir.");
         if (Current.ClusterName != clusterName)
-            throw new LutraException(LutraError.InvalidArgument, $"The folder {files.Location} belongs to the cluster --cluster={Current.ClusterName}, and --cluster is {clusterName}. Start it with --cluster={Current.ClusterName}, or give this node another --dir.");
+            throw new LutraException(LutraError.InvalidArgument, $"The data directory {files.Location} belongs to the cluster named '{Current.ClusterName}', but --cluster is {clusterName}. Start with --cluster={Current.ClusterName}, or use a different --dir.");
     }
 }

@@ -52,17 +52,17 @@ internal static class IdentityFormat
     public static (NodeIdentity Identity, ulong Sequence) Read(ReadOnlySpan<byte> slot)
     {
         if (slot.Length < HeaderBytes || !slot.StartsWith(Magic))
-            throw new FormatException("the file does not start like an identity");
+            throw new FormatException("not an identity file");
         if (Crc32C.Compute(slot[..32]) != BinaryPrimitives.ReadUInt32LittleEndian(slot[32..]))
-            throw new FormatException("the header's checksum is wrong");
+            throw new FormatException("header checksum mismatch");
         if (BinaryPrimitives.ReadUInt16LittleEndian(slot[8..]) is var version && version != Version)
             throw new NotSupportedException($"it has format version {version}, and this build reads version {Version} only");
         var length = BinaryPrimitives.ReadInt32LittleEndian(slot[12..]);
         if (length < 0 || length > slot.Length - HeaderBytes)
-            throw new FormatException($"its length of {length} bytes goes beyond its room");
+            throw new FormatException($"the record length {length} exceeds the slot size");
         var payload = slot.Slice(HeaderBytes, length);
         if (Crc32C.Compute(payload) != BinaryPrimitives.ReadUInt32LittleEndian(slot[24..]))
-            throw new FormatException("its checksum is wrong");
+            throw new FormatException("checksum mismatch");
         return (ReadPayload(payload.ToArray()), BinaryPrimitives.ReadUInt64LittleEndian(slot[16..]));
     }
 
@@ -88,7 +88,7 @@ internal static class IdentityFormat
                 writer.Byte(begun.DiscardsData ? (byte)1 : (byte)0);
                 break;
             default:
-                throw new System.Diagnostics.UnreachableException($"No bytes for {identity.Formation}");
+                throw new System.Diagnostics.UnreachableException($"No encoding for {identity.Formation}");
         }
         writer.UInt128(identity.BaseState);
     }
@@ -105,7 +105,7 @@ internal static class IdentityFormat
             FreshStage => Fresh.Record,
             ProposedStage => new Proposed(ClusterProposalFormat.Read(ref reader)),
             BegunStage => new Begun(ClusterProposalFormat.Read(ref reader), new LogIndex(reader.UInt64()), reader.Flag()),
-            var stage => throw new FormatException($"its stage is {stage}"),
+            var stage => throw new FormatException($"unknown formation stage {stage}"),
         };
         var baseState = reader.UInt128();
         reader.ExpectEnd();

@@ -32,16 +32,17 @@ internal sealed record Label : IComparable<Label>
         if (!text.All(char.IsAsciiDigit))
             return new Label(text, null);
         if (text[0] == '0')
-            error = "an integer id is positive and has no leading zeros";
+            error = "an integer id must be positive, without leading zeros";
         else if (!ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
-            error = $"an integer id is at most {ulong.MaxValue}";
+            error = $"an integer id must be at most {ulong.MaxValue}";
         else
             return new Label(text, number);
         return null;
     }
 
     /// <exception cref="FormatException">The text is not a valid id.</exception>
-    public static Label Parse(string text) => TryParse(text, out var error) ?? throw new FormatException($"'{text}' is no id: {error}.");
+    public static Label Parse(string text) => TryParse(text, out var error) ?? throw new FormatException(
+        $"'{text}' is not a valid id: {error}.");
 
     public int CompareTo(Label? other) => (number, other?.number) switch
     {
@@ -61,13 +62,13 @@ internal sealed record Label : IComparable<Label>
     private static string? Fault(string text)
     {
         if (text.Length is 0 or > LengthMax)
-            return $"an id has from 1 to {LengthMax} characters";
+            return $"an id must have from 1 to {LengthMax} characters";
         if (!char.IsAsciiLetterOrDigit(text[0]))
-            return "an id starts with a letter or a digit";
+            return "an id must start with a letter or a digit";
         foreach (var character in text)
         {
             if (!char.IsAsciiLetterOrDigit(character) && character is not ('.' or '_' or '-'))
-                return "an id is made of letters, digits, '.', '_' and '-'";
+                return "an id can contain only letters, digits, '.', '_' and '-'";
         }
         return null;
     }

@@ -27,17 +27,17 @@ internal sealed class PeerValidator(ClusterMembers members)
         if (hello.ConfigurationIndex == members.CommittedAt
             && members.Committed?.Members.Members.FirstOrDefault(member => member.Label == hello.Label) is { Node: { } bound } && bound != hello.Node)
         {
-            return $"Id {hello.Label} is bound to another data folder (node {bound}) than yours (node {hello.Node}). "
-                + $"If that folder exists, start with it; if it is lost, say 'lutra member replace {hello.Label}', and start your node with an empty folder.";
+            return $"Id {hello.Label} is bound to another data directory (node {bound}, not node {hello.Node}). If that directory exists, "
+                + $"start with it. If it is lost, run 'lutra member replace {hello.Label}' and start the node with an empty directory.";
         }
         if (!members.IsMember(hello.Node))
             return null;
         if (met.TryGetValue(hello.Node, out var last))
         {
             if (hello.Boots < last.Boots)
-                return OlderCopyRefusal(hello, $"it says that it was started {hello.Boots} times, and was met here at its start number {last.Boots}");
+                return OlderCopyRefusal(hello, $"its boot count is {hello.Boots}, but boot count {last.Boots} was seen earlier");
             if (hello.Boots == last.Boots && hello.Run != last.Run)
-                return OlderCopyRefusal(hello, $"it says that this is its start number {hello.Boots}, and another process was met here under that number");
+                return OlderCopyRefusal(hello, $"its boot count {hello.Boots} was already used by another process");
         }
         met[hello.Node] = (hello.Boots, hello.Run);
         foreach (var gone in met.Keys.Where(node => !members.IsMember(node)).ToArray())
@@ -47,6 +47,6 @@ internal sealed class PeerValidator(ClusterMembers members)
 
     /// <summary>The message for a node whose data folder is an older copy.</summary>
     public static string OlderCopyRefusal(Hello hello, string evidence) =>
-        $"The data folder of id {hello.Label} (node {hello.Node}) went back to an older copy: {evidence}. "
-            + "It may have forgotten votes and entries that others count on. Put the newest copy back, or have the member removed, and the node added anew with an empty folder.";
+        $"The data directory of id {hello.Label} (node {hello.Node}) was rolled back to an older copy: {evidence}. It may have lost votes "
+        + "and acknowledged entries. Restore the newest copy, or remove the member and add it again with an empty directory.";
 }

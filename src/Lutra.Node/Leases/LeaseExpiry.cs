@@ -83,7 +83,7 @@ internal sealed class LeaseExpiry(RaftNode raft, KeyspaceStore keyspace, NodeClo
     private LeaseAnswer? Answer(LeaseQuestion question)
     {
         if (raft.Role != RoleName.Leader || raft.Term != term || stage == Stage.Resting)
-            return raft.Role == RoleName.Leader && raft.CommittedInTerm ? null : LeaseAnswer.AskAgain("This node does not lead any more.");
+            return raft.Role == RoleName.Leader && raft.CommittedInTerm ? null : LeaseAnswer.AskAgain("This node is not the leader.");
         if (!held.TryGetValue(question.Lease, out var lease))
             return stage == Stage.Loading ? null : LeaseAnswer.NotFound(question.Lease);
         if (revoking.Contains(question.Lease))

@@ -13,7 +13,7 @@ public readonly record struct LeaseAnswer(LutraError? Error, string? Message, lo
 {
     public static LeaseAnswer Left(long ttlSeconds, long remainingSeconds) => new(null, null, ttlSeconds, remainingSeconds);
 
-    public static LeaseAnswer NotFound(long lease) => new(LutraError.LeaseNotFound, $"There is no lease {lease}.", 0, 0);
+    public static LeaseAnswer NotFound(long lease) => new(LutraError.LeaseNotFound, $"Lease {lease} does not exist or has expired.", 0, 0);
 
     public static LeaseAnswer AskAgain(string why) => new(LutraError.Unavailable, why, 0, 0);
 }

@@ -59,7 +59,7 @@ internal sealed class LeaseRequests(RaftNode raft, Reads reads, LeaseExpiry leas
             gathering.AddRange(questions);
         }
 
-        End(question => question.DeadlineMillis <= nowMillis, LutraError.Unavailable, "The leader did not answer in time: a majority may not be up.");
+        End(question => question.DeadlineMillis <= nowMillis, LutraError.Unavailable, "Timed out waiting for the leader: a majority may be down.");
     }
 
     public void Stop()
@@ -71,7 +71,7 @@ internal sealed class LeaseRequests(RaftNode raft, Reads reads, LeaseExpiry leas
     private void AskHere(IReadOnlyList<LeaseQuestion> questions, Action<LeaseAnswer[]> answered)
     {
         if (raft.Role != RoleName.Leader)
-            answered([.. questions.Select(_ => LeaseAnswer.AskAgain("This node does not lead."))]);
+            answered([.. questions.Select(_ => LeaseAnswer.AskAgain("This node is not the leader."))]);
         else
             reads.Submit(new LeaseReadBatch(leases, questions, clock.NowMillis + options.RequestTimeoutMillis, answered));
     }

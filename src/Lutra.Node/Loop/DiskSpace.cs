@@ -26,8 +26,8 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
 
     /// <summary>The message for refused writes.</summary>
     public string Refusal =>
-        $"No room on the disk of {files.Location}. Nothing was done; reads, deletions and compactions go on, and writes will when there is "
-        + "room.";
+        $"The disk of {files.Location} is full. Nothing was changed. Free disk space to resume writes; reads, deletes and compactions "
+        + "still work.";
 
     /// <summary>A table could not be written because the disk is full.</summary>
     public bool TablesOutOfSpace { get; set; }

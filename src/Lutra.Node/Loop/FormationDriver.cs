@@ -67,7 +67,7 @@ internal sealed class FormationDriver : IDisposable
     public ImmutableArray<string> Waiting => formation.Waiting;
 
     /// <summary>Why requests cannot be served yet.</summary>
-    public string NotReady => $"This node does not belong to a cluster yet. {string.Join(" ", formation.Waiting)} Nothing was done.";
+    public string NotReady => $"This node does not belong to a cluster yet. {string.Join(" ", formation.Waiting)} Nothing was changed.";
 
     public Hello Hello => new(
         PeerProtocol.Min, PeerProtocol.Max, options.ClusterName, Members.Cluster, Identity.Node, null, Identity.Label.Text, options.LabelGiven,

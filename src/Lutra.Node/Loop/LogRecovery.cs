@@ -19,12 +19,13 @@ internal static class LogRecovery
         if (log.Last.Index > log.Start.Index && log.Last.Term > log.HardState.Term)
         {
             throw new DamagedFileException(
-                log.HardStatePath, 0, $"it says term {log.HardState.Term}, and the log holds entries of term {log.Last.Term}: a write of it was lost");
+                log.HardStatePath, 0, $"the stored term is {log.HardState.Term}, but the log has entries of term {log.Last.Term}: the disk lost a write");
         }
 
         // What lies between them is committed: nothing may be dropped to close the gap.
         if (applied.Index < log.Start.Index)
-            throw new DamagedFileException("tables/manifest", 0, $"the tables end with {applied}, and the log begins after {log.Start}");
+            throw new DamagedFileException("tables/manifest", 0,
+                $"entries are missing: the tables end at {applied}, but the log starts after {log.Start}");
 
         // The node died after installing a state and before resetting the log, whose entries are older or conflict.
         if (applied.Index > LogIndex.Zero && !Holds(log, applied))
@@ -38,7 +39,7 @@ internal static class LogRecovery
         {
             var read = log.Read(next, log.Last.Index, ReadBytes);
             if (read.Count == 0 || read[0].Index != next)
-                throw new DamagedFileException("log", 0, $"entry {next} is missing, though the log goes on to {log.Last}");
+                throw new DamagedFileException("log", 0, $"entry {next} is missing, although the log ends at {log.Last}");
             tail.AddRange(read);
             next = read[^1].Index.Next;
         }

@@ -20,7 +20,7 @@ namespace Lutra.Node.Loop;
 internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
 {
     private const long RemovedLingersMillis = 1000;
-    private const string Yielding = "This node is giving up its own empty cluster for the one that took it in; ask again. Nothing was done.";
+    private const string Yielding = "This node is discarding its empty cluster to join the one that added it. Nothing was changed; try again.";
 
     private readonly NodeContext context;
     private readonly LutraNodeOptions options;
@@ -136,7 +136,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     public void Submit(ClientWrite write)
     {
         if (drained is not null)
-            write.Failed(LutraError.Stopped, "The node is stopping. Nothing was done.");
+            write.Failed(LutraError.Stopped, "The node is stopping. Nothing was changed.");
         else if (replica is null)
             write.Failed(LutraError.Unavailable, NotReady);
         else if (formation.Yields)
@@ -171,7 +171,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     public void Submit(ClientMemberChange change)
     {
         if (drained is not null)
-            change.Answered(MemberChangeOutcome.Refuse(LutraError.Stopped, "The node is stopping. Nothing was done."));
+            change.Answered(MemberChangeOutcome.Refuse(LutraError.Stopped, "The node is stopping. Nothing was changed."));
         else if (replica is null)
             change.Answered(MemberChangeOutcome.AskAgain(NotReady));
         else if (formation.Yields)
@@ -311,13 +311,14 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         Volatile.Write(ref replica, opened);
         formation.LogOpened(new OpenedLog(opened.Raft.Term, opened.Raft.Last.Index), peers);
         context.Tell(new NodeEvent(
-            NodeEventLevel.Information, $"Cluster {begun.Cluster}: opened at {opened.OpenedAt}, {opened.ReplayedBytes} bytes of log to apply again."));
+            NodeEventLevel.Information, $"Cluster {begun.Cluster}: opened at {opened.OpenedAt}, {opened.ReplayedBytes} bytes of log to replay."));
         if (opened.Raft.Configuration.Voters.Count == 1)
             opened.Raft.Campaign();
     }
 
     private string NotReady => repair is null
-        ? formation.NotReady : $"This node's data is damaged and is being replaced: ask another node. {repair.Progress} Nothing was done.";
+        ? formation.NotReady : $"This node's data is corrupt and is being replaced; use another node. {repair.Progress} Nothing was "
+            + "changed.";
 
     private FolderNeeds NeedsOf(ClusterFound begun) => FolderNeeds.Of(
         context.Files, LogOf(begun), options.Tuning.LogOf(options), formation.Identity.BaseState != 0, IsAlone(begun));
@@ -332,7 +333,8 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
             return;
         CoveragePoints.DamageFoundWhileServing.Hit();
         context.Tell(new NodeEvent(
-            NodeEventLevel.Warning, $"{damage.Message}. This node serves what is whole, and gets its data anew from another member."));
+            NodeEventLevel.Warning,
+                $"{damage.Message}. This node keeps serving intact data while it fetches a new copy from another member."));
         repair = new TableRepair(context, peers, damage.Message, Post);
         replica.BeginRepair();
         if (replica.Log.Start == LogPosition.Zero)

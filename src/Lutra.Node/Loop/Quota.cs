@@ -42,7 +42,7 @@ internal sealed class Quota(long limitBytes, TableStore tables, KeyspaceStore ke
 
         CoveragePoints.WriteRefusedForQuota.Hit();
         refusedBytes = command.Length;
-        return $"The store takes {sizeBytes + takenBytes} bytes, and its quota is {limitBytes}. Nothing was done; reads and deletes go on, and writes will when enough was deleted and compacted.";
+        return $"The store uses {sizeBytes + takenBytes} bytes, and its quota is {limitBytes}. Nothing was changed. Delete keys and compact, or raise the quota, to resume writes.";
     }
 
     public void Tick()

@@ -302,14 +302,14 @@ internal sealed class Replica : IDisposable
         }
 
         if (change.LostLeader is { } lost)
-            context.Tell(new NodeEvent(NodeEventLevel.Information, $"{(lost == Raft.Id ? "This node" : NameOf(lost))} no longer leads: an election follows."));
+            context.Tell(new NodeEvent(NodeEventLevel.Information, $"{(lost == Raft.Id ? "This node" : NameOf(lost))} is no longer the leader; waiting for an election."));
         if (change.IsOtherLeaderOrTerm)
         {
             requests.LeaderChanged();
             if (Raft.Leader is { } leader)
             {
                 metrics.LeaderChanges.Add();
-                context.Tell(new NodeEvent(NodeEventLevel.Information, $"{(leader == Raft.Id ? "This node leads" : $"{NameOf(leader)} leads")} in term {Raft.Term}."));
+                context.Tell(new NodeEvent(NodeEventLevel.Information, $"{(leader == Raft.Id ? "This node is the leader" : $"{NameOf(leader)} is the leader")} in term {Raft.Term}."));
             }
         }
 
@@ -344,7 +344,7 @@ internal sealed class Replica : IDisposable
             return;
         }
 
-        context.Failed(new RepairException("The data of this node differs from that of the majority, although its files are whole") { Different = found });
+        context.Failed(new RepairException("The data of this node differs from that of the majority, although its checksums are valid") { Different = found });
     }
 
     private string NameOf(NodeId node) => Raft.Configuration.MemberOf(node)?.Label is { } label ? $"Node {label}" : node.ToString();
@@ -399,7 +399,7 @@ internal sealed class Replica : IDisposable
     private void LogDamaged(DamagedFileException damage)
     {
         context.Tell(new NodeEvent(
-            NodeEventLevel.Warning, $"{damage.Message}. The tables take over what it holds. Until the file is gone, this node would not start again."));
+            NodeEventLevel.Warning, $"{damage.Message}. Flushing its entries to tables so that the segment can be deleted. Do not restart this node until the file is gone."));
         storage.Tables.RequestFlush();
     }
 

@@ -51,7 +51,8 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, P
         if (!isMajorityFull)
             return room.Refusal;
         CoveragePoints.MajorityWithoutRoom.Hit();
-        return $"No room on the disks of {full} of {voters} members. Nothing was done; reads go on, and writes will when there is room.";
+        return $"The disks of {full} of {voters} members are full. Nothing was changed. Free disk space to resume writes; reads still "
+            + "work.";
     }
 
     /// <summary>Whether a follower's log has space for entries of this size.</summary>
@@ -60,8 +61,8 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, P
     public void TablesOutOfSpace(bool isOut) => room.TablesOutOfSpace = isOut;
 
     /// <summary>The problem in words, or null.</summary>
-    public string? Problem => !HasDiskRoom ? "no room on the disk: writes are refused or led by another node"
-        : quota.IsReached ? "the quota is reached: what needs room is refused until enough was deleted and compacted"
+    public string? Problem => !HasDiskRoom ? "the disk is full: writes are refused unless other nodes can commit them"
+        : quota.IsReached ? "the quota is reached: delete keys and compact to resume writes"
         : null;
 
     public void Receive(NodeId from, RoomFrame frame)

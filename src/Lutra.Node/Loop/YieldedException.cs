@@ -1,4 +1,4 @@
 namespace Lutra.Node.Loop;
 
 /// <summary>This node gave up its own empty cluster for one that added it. Its host opens the same folder again.</summary>
-internal sealed class YieldedException() : LutraException(LutraError.Stopped, "This node gives up its own empty cluster for the one that took it in, and begins anew.");
+internal sealed class YieldedException() : LutraException(LutraError.Stopped, "This node is discarding its empty cluster and restarting to join the one that added it.");

@@ -21,5 +21,5 @@ internal static class FeatureLevels
     /// <param name="inUse">The feature level of the log.</param>
     public static string? Validate(Hello hello, uint inUse) => hello.FeatureLevel >= inUse
         ? null
-        : $"The cluster uses feature level {inUse}, and node {hello.Node} (label {hello.Label}) reads levels up to {hello.FeatureLevel}: start it with a later release of Lutra.";
+        : $"The cluster uses feature level {inUse}, but node {hello.Node} (label {hello.Label}) supports levels up to {hello.FeatureLevel}: start it with a later release of Lutra.";
 }

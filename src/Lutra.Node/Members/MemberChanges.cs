@@ -22,9 +22,10 @@ internal sealed class MemberChanges(RaftNode raft, PeerConnections peers, NodeCl
     public void Submit(MemberChange change, bool isRepeated, Action<MemberChangeOutcome> answered)
     {
         if (raft.Role != RoleName.Leader)
-            answered(MemberChangeOutcome.AskAgain("This node does not lead."));
+            answered(MemberChangeOutcome.AskAgain("This node is not the leader."));
         else if (waiting.Count >= WaitingMax)
-            answered(MemberChangeOutcome.Refuse(LutraError.Overloaded, $"{WaitingMax} changes of members wait already. Nothing was done."));
+            answered(MemberChangeOutcome.Refuse(LutraError.Overloaded,
+                $"Too many pending membership changes (the limit is {WaitingMax}). Nothing was changed; try again later."));
         else
             waiting.Enqueue(new Waiting(change, isRepeated, answered, clock.NowMillis + patienceMillis));
     }
@@ -37,9 +38,9 @@ internal sealed class MemberChanges(RaftNode raft, PeerConnections peers, NodeCl
         while (underWay is null && waiting.TryPeek(out var next))
         {
             if (raft.Role != RoleName.Leader)
-                waiting.Dequeue().Answered(MemberChangeOutcome.AskAgain("This node leads no more."));
+                waiting.Dequeue().Answered(MemberChangeOutcome.AskAgain("This node is no longer the leader."));
             else if (clock.NowMillis >= next.DeadlineMillis)
-                waiting.Dequeue().Answered(MemberChangeOutcome.AskAgain("Another change of members has not ended yet."));
+                waiting.Dequeue().Answered(MemberChangeOutcome.AskAgain("Another membership change is in progress."));
             else if (Begin(next))
                 waiting.Dequeue();
             else
@@ -55,7 +56,7 @@ internal sealed class MemberChanges(RaftNode raft, PeerConnections peers, NodeCl
         if (next.Change is AdmitNode admit && IsFromBeforeItsRemoval(admit))
         {
             CoveragePoints.StaleRequestToJoinRefused.Hit();
-            next.Answered(MemberChangeOutcome.AskAgain("Members were changed since the node asked: it asks again by itself, unless it was a member meanwhile and was removed."));
+            next.Answered(MemberChangeOutcome.AskAgain("The membership changed after the join request. The node retries automatically unless it has been removed."));
             return true;
         }
 
@@ -98,13 +99,13 @@ internal sealed class MemberChanges(RaftNode raft, PeerConnections peers, NodeCl
         var target = move.To is null ? null : MemberPlanner.Find(raft.Configuration, move.To);
         if (move.To is not null && target is null)
         {
-            next.Answered(MemberChangeOutcome.Refuse(LutraError.MemberNotFound, $"There is no member '{Formation.PrintableText.Of(move.To)}'."));
+            next.Answered(MemberChangeOutcome.Refuse(LutraError.MemberNotFound, $"Member '{Formation.PrintableText.Of(move.To)}' does not exist."));
             return true;
         }
 
         if (target is { Role: not MemberRole.Voter })
         {
-            next.Answered(MemberChangeOutcome.Refuse(LutraError.ChangeRefused, $"Member {MemberPlanner.NameOf(target)} is no voter, and only a voter can lead."));
+            next.Answered(MemberChangeOutcome.Refuse(LutraError.ChangeRefused, $"Member {MemberPlanner.NameOf(target)} is not a voter and cannot become the leader."));
             return true;
         }
 
@@ -118,7 +119,7 @@ internal sealed class MemberChanges(RaftNode raft, PeerConnections peers, NodeCl
             return false;
         if (!raft.TransferLeadership(target?.Node))
         {
-            next.Answered(MemberChangeOutcome.Refuse(LutraError.ChangeRefused, "There is no other voter that answers and could lead."));
+            next.Answered(MemberChangeOutcome.Refuse(LutraError.ChangeRefused, "No other voter is reachable to take over as the leader."));
             return true;
         }
 
@@ -141,12 +142,12 @@ internal sealed class MemberChanges(RaftNode raft, PeerConnections peers, NodeCl
         if (raft.Role == RoleName.Leader && raft.Term == change.Position.Term)
         {
             if (!raft.IsTransferring)
-                End(change, MemberChangeOutcome.Refuse(LutraError.ChangeRefused, "The hand-over was given up: the other node did not take over within an election timeout. This node goes on to lead."));
+                End(change, MemberChangeOutcome.Refuse(LutraError.ChangeRefused, "The leadership transfer timed out after one election timeout. This node is still the leader."));
         }
         else if (raft.Leader is { } leader)
         {
             End(change, change.Successor is { } wanted && wanted != leader
-                ? MemberChangeOutcome.Refuse(LutraError.ChangeRefused, "Another node was elected than the one that was asked for.")
+                ? MemberChangeOutcome.Refuse(LutraError.ChangeRefused, "The leadership transfer failed: a different node was elected.")
                 : Done(default, changed: true));
         }
     }

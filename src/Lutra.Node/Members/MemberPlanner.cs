@@ -21,7 +21,7 @@ internal sealed class MemberPlanner(Configuration current, bool isRepeated, Func
         PromoteMember promote => Promote(promote),
         ReplaceMember replace => Replace(replace),
         MoveMember move => Move(move),
-        _ => throw new System.Diagnostics.UnreachableException($"No rule for {change}"),
+        _ => throw new System.Diagnostics.UnreachableException($"Unexpected value: {change}"),
     };
 
     /// <summary>Finds a member by its node id, member id or peer address.</summary>
@@ -45,7 +45,7 @@ internal sealed class MemberPlanner(Configuration current, bool isRepeated, Func
         {
             return add.Label is null || there.Label.Length == 0 || there.Label == add.Label
                 ? MemberPlan.Unchanged(there.Id)
-                : MemberPlan.Refuse(LutraError.MemberExists, $"The address {place.PeerAddress} belongs to member {NameOf(there)}; remove that first, or give another address.");
+                : MemberPlan.Refuse(LutraError.MemberExists, $"The address {place.PeerAddress} belongs to member {NameOf(there)}; remove that member first, or use a different address.");
         }
 
         return Taken(place) ?? Room(1) ?? Added(place, add.Promotion == MemberPromotion.Automatic, null);
@@ -62,7 +62,7 @@ internal sealed class MemberPlanner(Configuration current, bool isRepeated, Func
         if (kept is not null)
             return Bound(kept, admit.Node, place);
         if (At(place.PeerAddress) is { } there)
-            return MemberPlan.Refuse(LutraError.MemberExists, $"The address {place.PeerAddress} belongs to member {NameOf(there)}; if that node is lost, say 'lutra member replace {NameOf(there)}'.");
+            return MemberPlan.Refuse(LutraError.MemberExists, $"The address {place.PeerAddress} belongs to member {NameOf(there)}; if that node is lost, run 'lutra member replace {NameOf(there)}'.");
         return Taken(place) ?? Room(1) ?? Added(place, autoPromote: true, admit.Node);
     }
 
@@ -70,7 +70,7 @@ internal sealed class MemberPlanner(Configuration current, bool isRepeated, Func
     public MemberPlan Bound(Member kept, NodeId node, Place place)
     {
         if (current.Members.FirstOrDefault(member => member.Label == place.Label && member.Id != kept.Id) is { } namesake)
-            return MemberPlan.Refuse(LutraError.MemberExists, $"Id {place.Label} belongs to the member at {namesake.PeerAddress}; start the node with an --id of its own.");
+            return MemberPlan.Refuse(LutraError.MemberExists, $"Id {place.Label} belongs to the member at {namesake.PeerAddress}; start the node with a unique id.");
         var bound = kept with { Node = node, Label = place.Label, PeerAddress = place.PeerAddress, ClientAddress = place.ClientAddress };
         return MemberPlan.Propose([.. current.Members.Where(member => member.Id != kept.Id), bound], kept.Id);
     }
@@ -80,7 +80,7 @@ internal sealed class MemberPlanner(Configuration current, bool isRepeated, Func
         if (Find(current, remove.Member) is not { } member)
             return Missing(remove.Member);
         if (member.Role == MemberRole.Voter && current.Voters.Count == 1)
-            return MemberPlan.Refuse(LutraError.ChangeRefused, $"Member {NameOf(member)} is the last voter, and a cluster cannot be without one. Add another first; to end the cluster, stop its node.");
+            return MemberPlan.Refuse(LutraError.ChangeRefused, $"Member {NameOf(member)} is the last voter. Add another voter first.");
         return MemberPlan.Propose(Without(current, member.Id), member.Id);
     }
 
@@ -114,16 +114,16 @@ internal sealed class MemberPlanner(Configuration current, bool isRepeated, Func
         if (isSamePlace && old.Node is null)
             return MemberPlan.Unchanged(old.Id);
         if (isSamePlace && old.Node is { } node && isUp(node))
-            return MemberPlan.Refuse(LutraError.ChangeRefused, $"Member {NameOf(old)} is up. Stop its node first, or give the address of the one that takes its place.");
+            return MemberPlan.Refuse(LutraError.ChangeRefused, $"Member {NameOf(old)} is still running. Stop it first, or specify the address of its replacement.");
         if (current.Members.FirstOrDefault(member => member.Label == place.Label && place.Label.Length > 0 && member.Id != old.Id) is { } namesake)
             return MemberPlan.Refuse(LutraError.MemberExists, $"Id {place.Label} belongs to the member at {namesake.PeerAddress}.");
         if (isSamePlace && old.Role == MemberRole.Voter && current.Voters.Count == 1)
-            return MemberPlan.Refuse(LutraError.ChangeRefused, $"Member {NameOf(old)} is the last voter; a cluster that has lost all its voters is brought back by 'lutra recover'.");
+            return MemberPlan.Refuse(LutraError.ChangeRefused, $"Member {NameOf(old)} is the last voter. If all voters are lost, use 'lutra recover'.");
 
         // A learner can be replaced at once. A voter keeps its vote until its replacement can vote.
         var goesAtOnce = isSamePlace || old.Role == MemberRole.Learner;
         if (!goesAtOnce && place.Label == old.Label)
-            return MemberPlan.Refuse(LutraError.MemberExists, $"Id {place.Label} is in use until the new node has taken over: give the new one another.");
+            return MemberPlan.Refuse(LutraError.MemberExists, $"Id {place.Label} stays in use until the replacement is complete. Choose a different id for the new node.");
         var next = new Member(Draw(), null, place.Label, place.PeerAddress, place.ClientAddress, MemberRole.Learner)
         {
             AutoPromote = old.Role == MemberRole.Voter || old.AutoPromote,
@@ -163,7 +163,7 @@ internal sealed class MemberPlanner(Configuration current, bool isRepeated, Func
         if (place.Label.Length > 0 && current.Members.FirstOrDefault(member => member.Label == place.Label) is { } namesake)
         {
             return MemberPlan.Refuse(
-                LutraError.MemberExists, $"Id {place.Label} belongs to the member at {namesake.PeerAddress}. Take another, or say 'lutra member replace {place.Label}' if that node is lost.");
+                LutraError.MemberExists, $"Id {place.Label} belongs to the member at {namesake.PeerAddress}. Choose a different id, or run 'lutra member replace {place.Label}' if that node is lost.");
         }
 
         return null;
@@ -171,13 +171,13 @@ internal sealed class MemberPlanner(Configuration current, bool isRepeated, Func
 
     private MemberPlan? Room(int more) => current.Members.Length + more <= ClusterProposal.MembersMax
         ? null
-        : MemberPlan.Refuse(LutraError.ChangeRefused, $"The cluster has {current.Members.Length} members, and {ClusterProposal.MembersMax} is the most.");
+        : MemberPlan.Refuse(LutraError.ChangeRefused, $"The cluster has {current.Members.Length} members; the limit is {ClusterProposal.MembersMax}.");
 
     private MemberPlan Missing(string name) =>
         isRepeated ? MemberPlan.Unchanged(default) : MemberPlan.Refuse(LutraError.MemberNotFound, NotFound(name));
 
     private string NotFound(string name) =>
-        $"There is no member '{PrintableText.Of(name)}'; the members are {string.Join(", ", current.Members.OrderBy(member => Identity.Label.TryParse(member.Label, out _)).Select(NameOf))}.";
+        $"Member '{PrintableText.Of(name)}' does not exist; the members are {string.Join(", ", current.Members.OrderBy(member => Identity.Label.TryParse(member.Label, out _)).Select(NameOf))}.";
 
     private Member? At(string peerAddress) => current.Members.FirstOrDefault(member => member.PeerAddress == peerAddress);
 

@@ -17,7 +17,7 @@ internal sealed class MemberRequests(RaftNode raft, MemberChanges changes, PeerC
     public void Submit(ClientMemberChange change)
     {
         if (requests.Count >= WaitingMax)
-            change.Answered(MemberChangeOutcome.Refuse(LutraError.Overloaded, $"{WaitingMax} changes of members wait on this node already. Nothing was done."));
+            change.Answered(MemberChangeOutcome.Refuse(LutraError.Overloaded, $"Too many pending membership changes (the limit is {WaitingMax}). Nothing was changed; try again later."));
         else
             requests.Add(new Request(change, Known(change.Change)) { Own = OwnIn(change.Change) });
     }
@@ -40,7 +40,7 @@ internal sealed class MemberRequests(RaftNode raft, MemberChanges changes, PeerC
                 if (request is { Asked: AdmitNode, WasAsked: true })
                 {
                     // The joining node retries by itself. A retry from here could add it again after it was removed.
-                    End(request, MemberChangeOutcome.AskAgain(request.Problem ?? "The leader did not answer."));
+                    End(request, MemberChangeOutcome.AskAgain(request.Problem ?? "The leader did not respond."));
                 }
                 else if (request is { Asked: MoveLeader { To: null }, AskedOf: { } before } && before != leader)
                 {
@@ -89,7 +89,7 @@ internal sealed class MemberRequests(RaftNode raft, MemberChanges changes, PeerC
     public void Stop()
     {
         foreach (var request in requests.ToArray())
-            End(request, request.Answer ?? (request.WasAsked ? Unknown("The node is stopping.") : MemberChangeOutcome.Refuse(LutraError.Stopped, "The node is stopping. Nothing was done.")));
+            End(request, request.Answer ?? (request.WasAsked ? Unknown("The node is stopping.") : MemberChangeOutcome.Refuse(LutraError.Stopped, "The node is stopping. Nothing was changed.")));
     }
 
     private void Ask(Request request, NodeId leader)
@@ -141,12 +141,12 @@ internal sealed class MemberRequests(RaftNode raft, MemberChanges changes, PeerC
 
     private static MemberChangeOutcome Overdue(Request request)
     {
-        var why = request.Problem ?? "The leader did not answer in time: a majority may not be up.";
-        return request.WasAsked ? Unknown(why) : MemberChangeOutcome.AskAgain($"{why} Nothing was done.");
+        var why = request.Problem ?? "Timed out waiting for the leader: a majority may be down.";
+        return request.WasAsked ? Unknown(why) : MemberChangeOutcome.AskAgain($"{why} Nothing was changed.");
     }
 
     private static MemberChangeOutcome Unknown(string why) => MemberChangeOutcome.Refuse(
-        LutraError.OutcomeUnknown, $"{why} The change may or may not be done: look at the list of members, or ask for it again, which does no harm.");
+        LutraError.OutcomeUnknown, $"{why} The change may or may not have been applied. Check 'lutra member list', or retry, which is safe.");
 
     /// <summary>Replaces names by member ids, so that a retry does not affect another member with the same name.</summary>
     private MemberChange Known(MemberChange change) => change switch

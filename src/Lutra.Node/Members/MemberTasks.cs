@@ -35,7 +35,7 @@ internal sealed class MemberTasks(RaftNode raft, PeerConnections peers, MemberCh
                 continue;
             if (visitor.LabelGiven && member.Label.Length > 0 && member.Label != visitor.Label)
             {
-                Tell(member, $"At {member.PeerAddress}, kept for member {member.Label}, a node answers that calls itself {Formation.PrintableText.Of(visitor.Label)}: start it with --id={member.Label}, or remove the member and add it anew.");
+                Tell(member, $"The address {member.PeerAddress} is reserved for member {member.Label}, but the node there has the id {Formation.PrintableText.Of(visitor.Label)}. Start it with --id={member.Label}, or remove the member and add it again.");
                 continue;
             }
 
@@ -44,7 +44,7 @@ internal sealed class MemberTasks(RaftNode raft, PeerConnections peers, MemberCh
             var plan = new MemberPlanner(raft.Configuration, isRepeated: true, _ => false, random).Bound(member, visitor.Node, place);
             if (plan.Target is null)
             {
-                Tell(member, $"The node that answers at {member.PeerAddress} cannot be taken in: {plan.Message}");
+                Tell(member, $"The node at {member.PeerAddress} cannot join: {plan.Message}");
                 continue;
             }
 
@@ -72,7 +72,7 @@ internal sealed class MemberTasks(RaftNode raft, PeerConnections peers, MemberCh
             var (before, now) = (members[at], moved[at]);
             if (now.PeerAddress == before.PeerAddress || Array.Find(moved, other => other.Id != now.Id && other.PeerAddress == now.PeerAddress) is not { } there)
                 continue;
-            Tell(before, $"Member {MemberPlanner.NameOf(before)} says that it is at {now.PeerAddress}, which is the address of member {MemberPlanner.NameOf(there)}.");
+            Tell(before, $"Member {MemberPlanner.NameOf(before)} advertises {now.PeerAddress}, which is the address of member {MemberPlanner.NameOf(there)}.");
             // It keeps its old address, which may now conflict with another member: checks from the start.
             moved[at] = before;
             at = -1;

@@ -11,13 +11,13 @@ internal sealed record Place(string Label, string PeerAddress, string ClientAddr
     {
         fault = null;
         if (Formation.PeerAddress.TryParse(peerAddress, out var peerFault) is not { } peer)
-            fault = $"'{PrintableText.Of(peerAddress)}' is no address: {peerFault}.";
+            fault = $"'{PrintableText.Of(peerAddress)}' is not a valid address: {peerFault}.";
         else if (Formation.PeerAddress.TryParse(clientAddress ?? peerAddress, out var clientFault) is not { } client)
-            fault = $"'{PrintableText.Of(clientAddress!)}' is no address: {clientFault}.";
+            fault = $"'{PrintableText.Of(clientAddress!)}' is not a valid address: {clientFault}.";
         else if (label is { Length: > 0 } && Identity.Label.TryParse(label, out var labelFault) is null)
-            fault = $"'{PrintableText.Of(label)}' is no id: {labelFault}.";
+            fault = $"'{PrintableText.Of(label)}' is not a valid id: {labelFault}.";
         else if (!ClusterProposalFormat.IsShort(peer.ToString()) || !ClusterProposalFormat.IsShort(client.ToString()))
-            fault = $"An address has at most {ClusterProposalFormat.AddressBytesMax} bytes.";
+            fault = $"An address can have at most {ClusterProposalFormat.AddressBytesMax} bytes.";
         else
             return new Place(label ?? "", peer.ToString(), client.ToString());
         return null;

@@ -10,9 +10,9 @@ namespace Lutra.Node.Repair;
 /// <param name="readsAgain">The tables are opened once more before they are replaced: the files may be whole, and one read of them wrong.</param>
 internal sealed class RepairException(string damage, ReceivedState? received = null, bool readsAgain = false) : LutraException(
     LutraError.Stopped,
-    readsAgain ? $"{damage}. This node reads its tables once more."
-    : received is null ? $"{damage}. This node cannot go on with its tables and gets them anew from another member."
-    : $"This node opens the data that it got from another member, up to entry {received.Position.Index}.")
+    readsAgain ? $"{damage}. Reopening this node's tables."
+    : received is null ? $"{damage}. This node's tables are unusable; fetching a new copy from another member."
+    : $"Opening the data received from another member, up to entry {received.Position.Index}.")
 {
     public bool ReadsAgain => readsAgain;
 

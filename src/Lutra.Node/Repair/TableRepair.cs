@@ -22,9 +22,9 @@ internal sealed class TableRepair(NodeContext context, PeerConnections peers, st
     public Configuration? Installed { get; private set; }
 
     /// <summary>What happens now, for users.</summary>
-    public string Progress => installation is not null ? "Its data was received from another member and is being put in place."
-        : fetch?.Giver is { } giver ? $"Node {giver} sends its data to replace it."
-        : "Waiting for a member that can send its data. If all others are lost for good: lutra recover.";
+    public string Progress => installation is not null ? "Installing the data received from another member."
+        : fetch?.Giver is { } giver ? $"Receiving a new copy from node {giver}."
+        : "Waiting for a member that can send its data. If all others are permanently lost, run 'lutra recover'.";
 
     /// <summary>The replica is open and goes on: only fetches a state, and gives it to <paramref name="received"/>.</summary>
     /// <param name="atLeast">The tables contain the log up to here, and it may have been cut.</param>

@@ -33,5 +33,5 @@ internal abstract class ClientWrite : LoopInput
 
     internal sealed override void Feed(NodeLoop loop) => loop.Submit(this);
 
-    internal sealed override void Refuse() => Failed(LutraError.Stopped, "The node has stopped. Nothing was done.");
+    internal sealed override void Refuse() => Failed(LutraError.Stopped, "The node has stopped. Nothing was changed.");
 }

@@ -66,7 +66,7 @@ internal sealed class Proposals(RaftNode raft, SpaceMonitor room, PeerConnection
         {
             // Appended writes are completed when they are applied here.
             if (reply.Results[at] is { Error: { } error } refused && pending.Take(numbers[at]) is { } write)
-                write.Failed(error, refused.Message ?? "The leader refused the command. Nothing was done.");
+                write.Failed(error, refused.Message ?? "The leader refused the command. Nothing was changed.");
         }
     }
 
@@ -83,7 +83,7 @@ internal sealed class Proposals(RaftNode raft, SpaceMonitor room, PeerConnection
         EndWhere(
             write => write.Term == ledTerm && write.Position.Index > commit,
             LutraError.OutcomeUnknown,
-            "This node stopped leading before the write was known to be committed: it may or may not be done.");
+            "This node lost leadership before the write was known to be committed: it may or may not have been applied.");
     }
 
     public void Tick(long nowMillis)
@@ -91,7 +91,7 @@ internal sealed class Proposals(RaftNode raft, SpaceMonitor room, PeerConnection
         pending.TakeExpired(nowMillis, scratch);
         CoveragePoints.WriteUnknownForTime.HitIf(scratch.Count > 0);
         foreach (var write in scratch)
-            write.Failed(LutraError.OutcomeUnknown, "The write was not confirmed in time: it may or may not be done.");
+            write.Failed(LutraError.OutcomeUnknown, "The write timed out: it may or may not have been applied.");
         scratch.Clear();
 
         for (var left = withoutLeader.Count; left > 0; left--)
@@ -100,7 +100,7 @@ internal sealed class Proposals(RaftNode raft, SpaceMonitor room, PeerConnection
             if (nowMillis >= write.DeadlineMillis || nowMillis - sinceMillis >= 2L * options.ElectionTimeoutMillis)
             {
                 CoveragePoints.WriteFoundNoLeader.Hit();
-                write.Failed(LutraError.Unavailable, "No leader is known: a majority of the members may not be up. Nothing was done.");
+                write.Failed(LutraError.Unavailable, "No leader is known: a majority of the members may be down. Nothing was changed.");
             }
             else
                 withoutLeader.Enqueue((write, sinceMillis));
@@ -112,8 +112,9 @@ internal sealed class Proposals(RaftNode raft, SpaceMonitor room, PeerConnection
     {
         Flush();
         while (withoutLeader.TryDequeue(out var waiting))
-            waiting.Write.Failed(LutraError.Stopped, "The node is stopping. Nothing was done.");
-        EndWhere(_ => true, LutraError.OutcomeUnknown, "The node stopped before the write was confirmed: it may or may not be done.");
+            waiting.Write.Failed(LutraError.Stopped, "The node is stopping. Nothing was changed.");
+        EndWhere(_ => true, LutraError.OutcomeUnknown,
+            "The node stopped before the write was confirmed: it may or may not have been applied.");
     }
 
     private void AppendHere(ClientWrite write)
@@ -195,7 +196,7 @@ internal sealed class Proposals(RaftNode raft, SpaceMonitor room, PeerConnection
         foreach (var write in writes)
         {
             if (pending.Take(write.Number) is not null)
-                write.Failed(LutraError.Unavailable, "The leader cannot be reached from this node, or takes no more just now. Nothing was done.");
+                write.Failed(LutraError.Unavailable, "The leader is unreachable from this node or overloaded. Nothing was changed.");
         }
 
         return at;
@@ -204,11 +205,11 @@ internal sealed class Proposals(RaftNode raft, SpaceMonitor room, PeerConnection
     private static ForwardResult RefusalOf(in ProposeResult result) => result.Outcome switch
     {
         ProposeOutcome.Appended => default,
-        ProposeOutcome.NotLeader => new(LutraError.Unavailable, "Leadership is changing. Nothing was done."),
-        ProposeOutcome.Transferring => new(LutraError.Unavailable, "Leadership is being handed over. Nothing was done."),
-        ProposeOutcome.Overloaded => new(LutraError.Overloaded, "Too many writes wait to be committed. Nothing was done."),
-        ProposeOutcome.TooLarge => new(LutraError.TooLarge, "The command is larger than an entry of the log may be. Nothing was done."),
-        _ => new(LutraError.InvalidArgument, result.Reason ?? "The leader refused the command. Nothing was done."),
+        ProposeOutcome.NotLeader => new(LutraError.Unavailable, "Leadership is changing. Nothing was changed."),
+        ProposeOutcome.Transferring => new(LutraError.Unavailable, "A leadership transfer is in progress. Nothing was changed."),
+        ProposeOutcome.Overloaded => new(LutraError.Overloaded, "Too many writes are waiting to be committed. Nothing was changed."),
+        ProposeOutcome.TooLarge => new(LutraError.TooLarge, "The request exceeds the maximum size of a log entry. Nothing was changed."),
+        _ => new(LutraError.InvalidArgument, result.Reason ?? "The leader refused the command. Nothing was changed."),
     };
 
     private void EndWhere(Func<ClientWrite, bool> condition, LutraError error, string message)

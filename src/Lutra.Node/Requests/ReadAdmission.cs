@@ -24,7 +24,7 @@ internal sealed class ReadAdmission(NodeLoop loop, LutraNodeOptions options)
         if (admission.TryEnter(ReadSizeBytes))
             return;
         measures.Failed(LutraError.Overloaded);
-        throw new LutraException(LutraError.Overloaded, $"This node has {admission.Requests} reads at work; the most are {admission.RequestsMax}.");
+        throw new LutraException(LutraError.Overloaded, $"This node is overloaded: {admission.Requests} reads are in progress, and the limit is {admission.RequestsMax}. Try again later.");
     }
 
     /// <summary>Called once after each <see cref="Enter"/>, when the read has ended.</summary>

@@ -124,8 +124,8 @@ internal sealed class Reads(RaftNode raft, NodeClock clock, LutraNodeOptions opt
             read.Failed(
                 LutraError.Unavailable,
                 raft.Leader is null
-                    ? "No leader is known: a majority of the members may not be up."
-                    : "The leader did not confirm the read in time: a majority of the members may not be up.");
+                    ? "No leader is known: a majority of the members may be down."
+                    : "The read timed out waiting for the leader: a majority of the members may be down.");
         }
     }
 }

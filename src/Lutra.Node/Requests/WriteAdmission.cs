@@ -40,7 +40,7 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
         measures.Failed(LutraError.Overloaded);
         throw new LutraException(
             LutraError.Overloaded,
-            $"This node has {admission.Requests} requests at work; the most are {admission.RequestsMax}, or {admission.BytesMax} bytes. Nothing was done.");
+            $"This node is overloaded: {admission.Requests} requests are in progress, and the limit is {admission.RequestsMax} requests or {admission.BytesMax} bytes. Nothing was changed.");
     }
 
     /// <summary>Called once for each admitted write, when it has ended.</summary>
@@ -61,18 +61,18 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
             return;
         throw new LutraException(
             LutraError.TooLarge,
-            $"This would delete {keys} keys; one request deletes at most {keysMax}. Nothing was done. 'lutra del' deletes in pieces.");
+            $"This would delete {keys} keys; one request deletes at most {keysMax}. Nothing was changed. 'lutra del' deletes in pieces.");
     }
 
     // Older nodes cannot decode callers and alarms, so these wait until the cluster has agreed on a feature level that has them.
     private Caller EncodableCaller(in Caller caller, Command command)
     {
         if (command is AlarmCommand && loop.Replica is { Keyspace.FeatureLevel: < KeyspaceLimits.AlarmFeatureLevel })
-            throw new LutraException(LutraError.Unavailable, "The cluster has not agreed yet that all its nodes know of alarms: ask again. Nothing was done.");
+            throw new LutraException(LutraError.Unavailable, "Not all members have confirmed support for alarms yet. Nothing was changed; try again.");
         if (loop.Replica is not { Keyspace.FeatureLevel: < KeyspaceLimits.AuthFeatureLevel })
             return caller;
         return command is AuthCommand
-            ? throw new LutraException(LutraError.Unavailable, "The cluster has not agreed yet that all its nodes know of users: ask again. Nothing was done.")
+            ? throw new LutraException(LutraError.Unavailable, "Not all members have confirmed support for authentication yet. Nothing was changed; try again.")
             : Caller.Nobody;
     }
 }

@@ -45,7 +45,7 @@ internal static class EtcdRestore
         tables.RequestFlush();
         Settle();
         if (tables.Durable != replay.Position)
-            throw new DiskException(files.Location, "write", "the tables did not become durable");
+            throw new DiskException(files.Location, "write", "the tables could not be flushed to disk");
         progress(1);
         return (replay.Keys, replay.Leases, replay.Revision);
 

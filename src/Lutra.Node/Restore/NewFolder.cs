@@ -44,7 +44,7 @@ internal static class NewFolder
         if (files.Exists(IdentityFile.Path))
         {
             throw new LutraException(
-                LutraError.InvalidArgument, $"The folder {files.Location} holds a node already. Restore into another --dir or under another --id; nothing was changed.");
+                LutraError.InvalidArgument, $"The directory {files.Location} already contains a node's data. Restore with a different --dir or --id; nothing was changed.");
         }
         if (files.Exists(UnfinishedPath))
             return;
@@ -54,7 +54,7 @@ internal static class NewFolder
             {
                 throw new LutraException(
                     LutraError.InvalidArgument,
-                    $"The folder {files.Location} is not empty: it holds {(folder.Length > 0 ? $"{folder}/" : "")}{stranger}. Restore into an empty one; nothing was changed.");
+                    $"The directory {files.Location} is not empty: it contains {(folder.Length > 0 ? $"{folder}/" : "")}{stranger}. Restore into an empty one; nothing was changed.");
             }
         }
     }

@@ -23,7 +23,8 @@ internal sealed class ProgressEntries(SnapshotReader reader, ImmutableArray<byte
     {
         var more = reader.Next();
         if (!more && !sha256.IsEmpty && !reader.Sha256.SequenceEqual(sha256))
-            throw new LutraException(LutraError.InvalidArgument, "The snapshot was changed while it was read. Restore again.");
+            throw new LutraException(LutraError.InvalidArgument,
+                "The snapshot file changed while it was being read. Run the restore again.");
         if (reader.PositionBytes - toldBytes >= StepBytes || !more)
         {
             toldBytes = reader.PositionBytes;

@@ -30,7 +30,7 @@ public sealed class Recovery : IDisposable
     /// <summary>What may be lost; null if no folder is usable.</summary>
     public LossReport? Loss { get; private set; }
 
-    private Survivor Chosen => best ?? throw new LutraException(LutraError.InvalidArgument, "None of the folders can be used.");
+    private Survivor Chosen => best ?? throw new LutraException(LutraError.InvalidArgument, "None of the data directories is usable.");
 
     /// <exception cref="FolderInUseException">A node runs on one of them.</exception>
     /// <exception cref="LutraException">They belong to different clusters, or two are copies of one node.</exception>
@@ -112,10 +112,10 @@ public sealed class Recovery : IDisposable
         {
             throw new LutraException(
                 LutraError.InvalidArgument,
-                $"These folders are of different clusters: {string.Join("; ", folders.Where(folder => folder.Fault is null).Select(folder => $"{folder.Folder} of {folder.Cluster}"))}. Name those of one.");
+                $"These directories belong to different clusters: {string.Join("; ", folders.Where(folder => folder.Fault is null).Select(folder => $"{folder.Folder} of {folder.Cluster}"))}. Specify directories of one cluster only.");
         }
         if (survivors.GroupBy(survivor => survivor.Identity.Node).FirstOrDefault(same => same.Count() > 1) is { } twice)
-            throw new LutraException(LutraError.InvalidArgument, $"Two of these folders are copies of one node (id {twice.First().Identity.Label}). Name the newer one.");
+            throw new LutraException(LutraError.InvalidArgument, $"Two of these directories are copies of one node (id {twice.First().Identity.Label}). Specify only the newer one.");
 
         // Raft's order of logs (paper, section 5.4.1): the log with the later last term, or the longer one in the same term, contains every
         // committed entry of the other.
@@ -136,7 +136,7 @@ public sealed class Recovery : IDisposable
         var label = from.Identity.Label;
         var known = from.Configuration.MemberOf(from.Identity.Node)
             ?? throw new LutraException(
-                LutraError.InvalidArgument, $"Node {label} was removed from its cluster before that was lost: recover from a folder of one that still belonged to it.");
+                LutraError.InvalidArgument, $"Node {label} had been removed from its cluster. Recover from the data directory of a current member.");
         var member = new Member(new MemberId(IdentityFile.NewNodeId(random).Value), node, label.Text, known.PeerAddress, known.ClientAddress, MemberRole.Voter);
         var proposal = new ClusterProposal(new Ballot(1, node), cluster, new Configuration([member], []));
         return new NodeIdentity(node, label, from.Identity.ClusterName, Boots: 1, new Begun(proposal), BaseState: cluster.Value);

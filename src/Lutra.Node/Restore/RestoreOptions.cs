@@ -28,7 +28,7 @@ public sealed record RestoreOptions
     {
         var errors = new List<string>();
         if (Directory.Length == 0)
-            errors.Add("--dir is empty, but must name a folder.");
+            errors.Add("--dir is empty, but must name a directory.");
         if (Identity.Label.TryParse(Label, out var fault) is null)
             errors.Add($"--id is '{Label}', but {fault}.");
         if (ClusterName.Length is 0 or > 64)

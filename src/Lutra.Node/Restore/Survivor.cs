@@ -58,7 +58,7 @@ internal sealed class Survivor : IDisposable
     public static Survivor Open(IFiles files)
     {
         if (!files.Exists(IdentityFile.Path))
-            throw new LutraException(LutraError.InvalidArgument, $"{files.Location} is no node's folder: it has no identity.");
+            throw new LutraException(LutraError.InvalidArgument, $"{files.Location} is not a data directory: it has no identity file.");
         var folderLock = files.Lock(IdentityFile.LockPath);
         TableStore? tables = null;
         KeyspaceStore? keyspace = null;
@@ -67,7 +67,7 @@ internal sealed class Survivor : IDisposable
         {
             var identity = IdentityFile.Read(files);
             var begun = identity.Formation as Begun
-                ?? throw new LutraException(LutraError.InvalidArgument, $"The node in {files.Location} never belonged to a cluster: it holds nothing to recover.");
+                ?? throw new LutraException(LutraError.InvalidArgument, $"The node in {files.Location} never belonged to a cluster, so there is nothing to recover.");
             var still = new IdleScheduler();
             var rule = new KeyspaceMergeRule();
             tables = TableStore.Open(files, still, InMemory, rule, new TableEvents(_ => { }, () => { }, _ => { }, _ => { }));

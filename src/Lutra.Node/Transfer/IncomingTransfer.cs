@@ -66,7 +66,7 @@ internal sealed class IncomingTransfer(NodeId leader, TransferBeginFrame begin, 
         if (!verification.Step())
             return false;
         if (verification.Checksum != Files[File].Checksum)
-            throw new DamagedFileException(CurrentPath, 0, "it is whole, and not the table that was announced");
+            throw new DamagedFileException(CurrentPath, 0, "the received table does not match the transfer's file list");
         Dispose();
         (File, OffsetBytes, Phase) = (File + 1, 0, IncomingPhase.Writing);
         return true;

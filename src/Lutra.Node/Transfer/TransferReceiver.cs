@@ -34,7 +34,7 @@ internal sealed class TransferReceiver(IFiles files, TransferEvents events, stri
     {
         if (begin.Files.Count > FilesMax || begin.Files.Any(file => file.LengthBytes is <= 0 or > FileBytesMax))
         {
-            events.Send(from, new TransferEndedFrame(begin.Transfer, "the list of files is not one"));
+            events.Send(from, new TransferEndedFrame(begin.Transfer, "the file list is invalid"));
             return;
         }
 

@@ -79,7 +79,7 @@ internal sealed class TransferSender(
         if (Find(from, wanted.Transfer) is not { } transfer)
         {
             CoveragePoints.TransferAskedAfterItsEnd.Hit();
-            events.Send(from, new TransferEndedFrame(wanted.Transfer, "this transfer is over"));
+            events.Send(from, new TransferEndedFrame(wanted.Transfer, "the transfer is no longer active"));
             return;
         }
 

@@ -41,7 +41,8 @@ internal sealed class Transfers : IDisposable
 
     public void Start(NodeId follower)
     {
-        context.Tell(new NodeEvent(NodeEventLevel.Information, $"Node {follower} is too far behind for the log: sending it the tables."));
+        context.Tell(new NodeEvent(NodeEventLevel.Information,
+            $"Node {follower} is too far behind to catch up from the log; sending a snapshot."));
         sender.Start(follower, log.Start, context.Clock.NowMillis);
     }
 
@@ -107,7 +108,7 @@ internal sealed class Transfers : IDisposable
 
         raft.SnapshotInstalled(state.Position, state.Configuration);
         requests.Applied(state.Position.Index);
-        context.Tell(new NodeEvent(NodeEventLevel.Information, $"Took over the state at {state.Position} from the leader."));
+        context.Tell(new NodeEvent(NodeEventLevel.Information, $"Installed a snapshot at {state.Position} from the leader."));
         installing = null;
         if (received is not null)
             receiver.Forget(received);

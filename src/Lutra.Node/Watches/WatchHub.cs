@@ -74,7 +74,7 @@ internal sealed class WatchHub(KeyspaceStore keyspace, IScheduler scheduler, int
             if (ended)
                 throw new LutraException(LutraError.Stopped, "The node is stopping.");
             if (open.Count >= watchesMax)
-                throw new LutraException(LutraError.Overloaded, $"This node has {open.Count} watches, and no more than {watchesMax} may be.");
+                throw new LutraException(LutraError.Overloaded, $"Too many watches: this node has {open.Count}, and the limit is {watchesMax}.");
             var watcher = new Watcher(this, Volatile.Read(ref lastNumber) + 1, watch, next, signal);
             Volatile.Write(ref lastNumber, watcher.Number);
             open.Add(watcher);

@@ -52,7 +52,7 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
             lock (gate)
             {
                 if (closed)
-                    throw new LutraException(LutraError.Stopped, "The node is stopping: go on with the watch at another one.");
+                    throw new LutraException(LutraError.Stopped, "The node is stopping. Resume the watch on another node.");
                 if (queue.TryDequeue(out var queued))
                 {
                     queuedBytes -= queued.SizeBytes;

@@ -22,7 +22,7 @@ internal sealed class Outbox(HardState durable)
     /// <summary>The node has a new term or vote. No message may leave until that is durable.</summary>
     public void Change(HardState next)
     {
-        Invariant.Holds(next.Covers(current), "Terms never fall, and a vote is never taken back within its term.");
+        Invariant.Holds(next.Covers(current), "The term must not decrease, and a vote must not change within a term.");
         if (next.Term > current.Term)
             held.Clear();
         current = next;
@@ -47,7 +47,7 @@ internal sealed class Outbox(HardState durable)
 
     public void Persisted(HardState hardState, List<Message> released)
     {
-        Invariant.Holds(emitted.Covers(hardState), "Only a hard state that was asked for becomes durable.");
+        Invariant.Holds(emitted.Covers(hardState), "Only a submitted hard state can become durable.");
         if (hardState.Covers(Durable))
             Durable = hardState;
         while (held.TryPeek(out var first) && Durable.Covers(first.Required))

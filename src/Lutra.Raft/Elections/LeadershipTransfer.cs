@@ -15,7 +15,7 @@ internal sealed class LeadershipTransfer(NodeId target, long nowTick)
 
     public void Sent(long nowTick)
     {
-        Invariant.Holds(!IsSent, "A target is told once.");
+        Invariant.Holds(!IsSent, "A leadership transfer must notify its target only once.");
         IsSent = true;
         sinceTick = nowTick;
     }

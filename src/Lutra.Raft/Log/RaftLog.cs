@@ -100,7 +100,7 @@ internal sealed class RaftLog
     {
         if (start.Index <= Start.Index)
             return;
-        Invariant.Holds(start.Index <= Applied, "A log is cut only where the state machine contains it.");
+        Invariant.Holds(start.Index <= Applied, "The log can be compacted only up to the applied index.");
         Terms.CutTo(start);
         while (window.First <= start.Index && window.Count > 0)
             DropFirst();

@@ -18,7 +18,7 @@ internal sealed class TermHistory
     public void Append(LogPosition position)
     {
         Invariant.Holds(position.Index == Last.Index.Next, "Entries follow each other without a gap.");
-        Invariant.Holds(position.Term >= Last.Term, "Terms never fall along a log.");
+        Invariant.Holds(position.Term >= Last.Term, "Terms must not decrease along a log.");
         if (runs.Count == 0 || position.Term != Last.Term)
             runs.Add(new TermRun(position.Index, position.Term));
         Last = position;
@@ -93,7 +93,7 @@ internal sealed class TermHistory
     /// <summary>Drops everything up to <paramref name="start"/>, inclusive, which this log has.</summary>
     public void CutTo(LogPosition start)
     {
-        Invariant.Holds(Holds(start), "A log is cut only at a position that it holds.");
+        Invariant.Holds(Holds(start), "The log can be compacted only at a position that it contains.");
         var whole = 0;
         while (whole < runs.Count && (whole + 1 < runs.Count ? runs[whole + 1].First.Previous : Last.Index) <= start.Index)
             whole++;

@@ -55,7 +55,7 @@ public sealed class Configuration
     /// <summary>Decodes the result of <see cref="Encode"/>.</summary>
     /// <exception cref="FormatException">The bytes are invalid or have an unknown version.</exception>
     public static Configuration Decode(ReadOnlySpan<byte> source) =>
-        TryDecode(source, out var configuration, out var problem) ? configuration : throw new FormatException($"Not a configuration: {problem}.");
+        TryDecode(source, out var configuration, out var problem) ? configuration : throw new FormatException($"Invalid cluster configuration: {problem}.");
 
     /// <summary>
     /// Decodes the result of <see cref="Encode"/>. <paramref name="problem"/> describes what is wrong with invalid bytes.

@@ -23,7 +23,7 @@ internal static class ConfigurationChange
     /// <summary>The configuration that follows a joint one once that is committed.</summary>
     public static Configuration LeaveJoint(Configuration joint)
     {
-        Invariant.Holds(joint.IsJoint, "Only a joint configuration is left.");
+        Invariant.Holds(joint.IsJoint, "Cannot leave a configuration that is not joint.");
         var members = new List<Member>(joint.Members.Length);
         foreach (var member in joint.Members)
         {
@@ -50,13 +50,13 @@ internal static class ConfigurationChange
         foreach (var member in target)
         {
             if (member.PeerAddress.Length > 0 && !addresses.Add(member.PeerAddress))
-                return $"the address {member.PeerAddress} is there twice";
+                return $"the address {member.PeerAddress} is listed twice";
             if (RebindProblem(current, member) is { } rebind)
                 return rebind;
             if (member.Role != MemberRole.Voter)
                 continue;
             if (member.Node is not { } node)
-                return $"the member {member.Id} has never answered: it must be a learner before it votes";
+                return $"the member {member.Id} has never connected: it must be a learner before it votes";
             if (!current.Voters.Contains(node) && !current.Learners.Contains(node))
                 return $"the node {node} must be a learner before it votes";
             if (!current.Voters.Contains(node) && !isCaughtUp(node))
@@ -67,7 +67,7 @@ internal static class ConfigurationChange
 
         if (voters == 0)
             return "no voter would be left";
-        return liveVoters < Majority.Of(voters) ? $"only {liveVoters} of its {voters} voters answer, which is no majority" : null;
+        return liveVoters < Majority.Of(voters) ? $"only {liveVoters} of its {voters} voters are reachable, which is not a majority" : null;
     }
 
     private static string? RebindProblem(Configuration current, Member member)
@@ -75,7 +75,7 @@ internal static class ConfigurationChange
         foreach (var known in current.Members)
         {
             if (known.Id == member.Id && known.Node is { } bound && member.Node != bound)
-                return $"the member {member.Id} is bound to the node {bound} for good";
+                return $"the member {member.Id} is permanently bound to the node {bound}";
             if (known.Id != member.Id && known.Node is { } taken && member.Node == taken)
                 return $"the node {taken} is bound to the member {known.Id}";
         }

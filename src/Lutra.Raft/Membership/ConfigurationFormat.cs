@@ -85,7 +85,7 @@ internal static class ConfigurationFormat
         var members = ReadMembers(ref reader);
         var outgoing = ReadOutgoing(ref reader);
         if (!reader.AtEnd)
-            reader.Fail("bytes follow the end");
+            reader.Fail("unexpected trailing data");
         problem = reader.Problem ?? ConfigurationRules.FindProblem(members, outgoing);
         return problem is null ? new Configuration(members, outgoing) : null;
     }
@@ -107,7 +107,7 @@ internal static class ConfigurationFormat
             if (members.Count > 0 && members[^1].Id >= id)
                 reader.Fail("members are not in ascending order");
             if (autoPromote > 1)
-                reader.Fail($"a flag is {autoPromote}");
+                reader.Fail($"invalid auto-promote flag {autoPromote}");
             members.Add(new Member(id, node == 0 ? null : new NodeId(node), label, peerAddress, clientAddress, role)
             {
                 AutoPromote = autoPromote == 1,
@@ -142,7 +142,7 @@ internal static class ConfigurationFormat
     private static int TextSize(string text)
     {
         var sizeBytes = Utf8.GetByteCount(text);
-        RequireLimit(sizeBytes, TextBytesMax, "bytes of a text");
+        RequireLimit(sizeBytes, TextBytesMax, "bytes in a string");
         return 2 + sizeBytes;
     }
 
@@ -187,7 +187,7 @@ internal static class ConfigurationFormat
             var count = Take(2) is { IsEmpty: false } bytes ? BinaryPrimitives.ReadUInt16LittleEndian(bytes) : 0;
             if (count <= MembersMax)
                 return count;
-            Fail($"a count of {count} is above {MembersMax}");
+            Fail($"the member count {count} exceeds the limit of {MembersMax}");
             return 0;
         }
 
@@ -195,14 +195,14 @@ internal static class ConfigurationFormat
         {
             var sizeBytes = Take(2) is { IsEmpty: false } size ? BinaryPrimitives.ReadUInt16LittleEndian(size) : 0;
             if (sizeBytes > TextBytesMax)
-                Fail($"a text of {sizeBytes} bytes is above {TextBytesMax}");
+                Fail($"a string of {sizeBytes} bytes exceeds the limit of {TextBytesMax}");
             try
             {
                 return Utf8.GetString(Take(sizeBytes));
             }
             catch (DecoderFallbackException)
             {
-                Fail("a text is not UTF-8");
+                Fail("a string is not valid UTF-8");
                 return "";
             }
         }
@@ -210,7 +210,7 @@ internal static class ConfigurationFormat
         private ReadOnlySpan<byte> Take(int sizeBytes)
         {
             if (!Failed && rest.Length < sizeBytes)
-                Fail("the bytes end too soon");
+                Fail("unexpected end of data");
             if (Failed)
                 return [];
             var taken = rest[..sizeBytes];

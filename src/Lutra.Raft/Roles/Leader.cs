@@ -167,7 +167,7 @@ internal sealed class Leader : Role
     {
         if (followers.Find(follower) is not { } progress)
             return;
-        Invariant.Holds(position.Index <= RaftState.Commit, "A state holds only what is committed.");
+        Invariant.Holds(position.Index <= RaftState.Commit, "A snapshot must contain only committed entries.");
         if (position.Index < log.Start.Index)
         {
             CoveragePoints.SnapshotOvertakenByCut.Hit();

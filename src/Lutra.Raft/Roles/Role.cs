@@ -34,7 +34,7 @@ internal abstract class Role(RaftState state)
             case TimeoutNow timeout: OnTimeoutNow(timeout); break;
             case ReadIndexRequest request: OnReadIndexRequest(request); break;
             case ReadIndexReply reply: OnReadIndexReply(reply); break;
-            default: throw new InvariantBrokenException($"There is no rule for {message.GetType().Name}.");
+            default: throw new InvariantBrokenException($"Unexpected message type {message.GetType().Name}.");
         }
     }
 

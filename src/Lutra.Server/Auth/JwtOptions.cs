@@ -18,9 +18,9 @@ public sealed record JwtOptions(string SignMethod, ReadOnlyMemory<byte>? PublicK
     {
         var parts = option.Split(',', StringSplitOptions.TrimEntries);
         if (parts[0] is "simple" or "")
-            return parts.Length == 1 ? null : throw new FormatException($"simple tokens have no options, but \"{option}\" gives some");
+            return parts.Length == 1 ? null : throw new FormatException($"simple tokens take no options, but got \"{option}\"");
         if (parts[0] != "jwt")
-            throw new FormatException($"\"{parts[0]}\" is not a kind of token; use {Shape}");
+            throw new FormatException($"\"{parts[0]}\" is not a token type; use {Shape}");
         var given = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var part in parts[1..])
         {

@@ -64,7 +64,7 @@ internal sealed class ClusterCheck
             return;
         if (own.Text("role") == "waiting")
         {
-            Add(FindingLevel.Problem, "The cluster is not created yet: this node waits for others.", string.Join(' ', own.List("waiting").Select(line => line.GetString())));
+            Add(FindingLevel.Problem, "The cluster has not formed yet: this node is waiting for its peers.", string.Join(' ', own.List("waiting").Select(line => line.GetString())));
             return;
         }
 
@@ -73,7 +73,7 @@ internal sealed class ClusterCheck
         Add(
             FindingLevel.Problem, "There is no leader, so writes are refused.", silent.Length > 0
                 ? $"A majority ({(voters / 2) + 1} of {voters}) must be up. Start these nodes again: {string.Join(", ", silent)}."
-                : "An election usually ends within seconds. If this stays, check the network between the nodes.",
+                : "An election usually ends within seconds. If this persists, check the network between the nodes.",
             over: "There is a leader again.");
     }
 
@@ -92,13 +92,13 @@ internal sealed class ClusterCheck
             else if (member.IsSilent)
             {
                 Add(
-                    FindingLevel.Problem, $"Node {member.Name} does not answer.",
-                    "Check whether its process runs, and start it again: it catches up by itself. If its disk is lost, replace the member:", $"lutra member replace {member.Name}",
-                    over: $"Node {member.Name} answers again.");
+                    FindingLevel.Problem, $"Node {member.Name} is unreachable.",
+                    "Check its process and restart it; it catches up automatically. If its disk is lost, replace the member:", $"lutra member replace {member.Name}",
+                    over: $"Node {member.Name} is reachable again.");
             }
             else if (member.Fault is { } fault)
             {
-                Add(FindingLevel.Note, $"Node {member.Name} gave no report.", fault);
+                Add(FindingLevel.Note, $"Node {member.Name} did not report its status.", fault);
             }
         }
 
@@ -109,22 +109,22 @@ internal sealed class ClusterCheck
     private void CheckNode(ReportedMember member)
     {
         if (member.Flag("hangs"))
-            Add(FindingLevel.Problem, $"Node {member.Name} does not react.", "Its disk may hang. Look at its log, then restart it.", over: $"Node {member.Name} reacts again.");
+            Add(FindingLevel.Problem, $"Node {member.Name} is stalled.", "Its disk may be hanging. Check its log, then restart it.", over: $"Node {member.Name} is no longer stalled.");
         if (member.Text("leader") is null && own.Text("leader") is not null && member.Text("role") != "waiting")
-            Add(FindingLevel.Problem, $"Node {member.Name} knows no leader.", "Check the network between it and the others.", over: $"Node {member.Name} knows the leader again.");
+            Add(FindingLevel.Problem, $"Node {member.Name} has no leader.", "Check the network between it and the others.", over: $"Node {member.Name} has a leader again.");
         if (member.Samples("sync_slowest", RecentSamples).Count(millis => millis > SlowSyncMillis) >= SlowSamples)
-            Add(FindingLevel.Warning, $"The disk of node {member.Name} is slow, and so is every write.", $"One sync in a hundred takes longer than {SlowSyncMillis} ms. Check what else uses the disk.",
-                over: $"The disk of node {member.Name} is as fast as before.");
+            Add(FindingLevel.Warning, $"The disk of node {member.Name} is slow, which can delay writes.", $"The 99th percentile of sync latency exceeds {SlowSyncMillis} ms. Check for other load on the disk.",
+                over: $"The disk latency of node {member.Name} is back to normal.");
     }
 
     private void CheckDisk(ReportedMember member)
     {
         var (free, total) = (member.Number("disk_free"), member.Number("disk_total"));
-        var over = $"The disk of node {member.Name} has room again.";
+        var over = $"The disk of node {member.Name} has free space again.";
         if (member.Flag("out_of_space") && !IsQuotaReached(member))
         {
             Add(
-                FindingLevel.Problem, $"The disk of node {member.Name} is full.", "Writes are refused until there is room. Delete other files, or move the data to a larger disk.",
+                FindingLevel.Problem, $"The disk of node {member.Name} is full.", "Writes are refused until there is free space. Delete other files, or move the data to a larger disk.",
                 over: over);
         }
         else if (total > 0 && free < Math.Max(total / 20, DiskFreeMin))
@@ -137,7 +137,7 @@ internal sealed class ClusterCheck
         {
             Add(
                 FindingLevel.Warning, $"The disk of node {member.Name} will be full in about {Math.Max(1, Math.Round(left.TotalHours))} hours.",
-                $"{Figures.Size(free)} are free, and the last minutes used them up at that rate.", over: over);
+                $"{Figures.Size(free)} are free; the estimate is based on growth in the last few minutes.", over: over);
         }
     }
 
@@ -185,7 +185,7 @@ internal sealed class ClusterCheck
         var date = DateTimeOffset.FromUnixTimeMilliseconds(end).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
         Add(
             left < CertificateAlarm ? FindingLevel.Problem : FindingLevel.Warning, $"The certificate of node {member.Name} {(left < TimeSpan.Zero ? "expired" : "expires")} on {date}.",
-            "Put a new one into the same file. The node uses it without a restart.", over: $"The certificate of node {member.Name} was renewed.");
+            "Replace the certificate file. The node reloads it without a restart.", over: $"The certificate of node {member.Name} was renewed.");
     }
 
     private void CheckLag()
@@ -196,7 +196,7 @@ internal sealed class ClusterCheck
             {
                 var name = peer.GetProperty("name").GetString();
                 Add(
-                    FindingLevel.Warning, $"Node {name} is {entries} entries behind.", "It catches up by itself. If the lag grows, its disk or network is too slow.",
+                    FindingLevel.Warning, $"Node {name} is {entries} entries behind.", "It catches up automatically. If the lag grows, its disk or network is too slow.",
                     over: $"Node {name} has caught up.");
             }
         }
@@ -207,8 +207,8 @@ internal sealed class ClusterCheck
         if (own.LeaderAmong(members)?.List("different").Select(label => label.GetString()).ToArray() is not { Length: > 0 } different)
             return;
         Add(
-            FindingLevel.Problem, $"The data of nodes {string.Join(", ", different)} differs, and no majority tells who is right.",
-            "Compare what each has (lutra get KEY --local), let the right one lead (lutra leader transfer), and replace the others:", "lutra member replace ID",
+            FindingLevel.Problem, $"The data of nodes {string.Join(", ", different)} differs, and no majority agrees on one copy.",
+            "Compare the copies (lutra get KEY --local), make a correct node the leader (lutra leader transfer), and replace the others:", "lutra member replace ID",
             "The data of all members is the same again.");
     }
 
@@ -219,9 +219,9 @@ internal sealed class ClusterCheck
             var where = members.FirstOrDefault(member => member.Member.Id == alarm.GetProperty("member").GetString()) is { } member ? $" for node {member.Name}" : "";
             var kind = alarm.GetProperty("kind").GetString();
             if (kind == "CORRUPT")
-                Add(FindingLevel.Problem, $"The alarm CORRUPT is raised{where}: its data differ from the others'.", "Replace the member.", "lutra member replace ID", $"The alarm CORRUPT is cleared{where}.");
+                Add(FindingLevel.Problem, $"The alarm CORRUPT is active{where}: its data differs from that of the other members.", "Replace the member.", "lutra member replace ID", $"The alarm CORRUPT is cleared{where}.");
             else
-                Add(FindingLevel.Problem, $"The alarm {kind} is raised{where}.", "Make room, then clear the alarm:", "etcdctl alarm disarm", $"The alarm {kind} is cleared{where}.");
+                Add(FindingLevel.Problem, $"The alarm {kind} is active{where}.", "Free space, then clear the alarm:", "etcdctl alarm disarm", $"The alarm {kind} is cleared{where}.");
         }
     }
 
@@ -230,9 +230,9 @@ internal sealed class ClusterCheck
         ReportedMember[] reports = [.. members.Where(member => member.Report is not null)];
         var versions = reports.Select(member => member.Text("version")).Distinct().Order(StringComparer.Ordinal).ToArray();
         if (versions.Length > 1)
-            Add(FindingLevel.Note, $"The nodes run different versions: {string.Join(", ", versions)}.", "That is fine during an upgrade. Finish it soon.");
+            Add(FindingLevel.Note, $"The nodes run different versions: {string.Join(", ", versions)}.", "This is expected during a rolling upgrade. Upgrade the remaining nodes.");
         if (reports.Select(member => member.Number("quota")).Distinct().Count() > 1)
-            Add(FindingLevel.Warning, "The nodes have different quotas.", "That of the leader decides, so it changes with the leader. Set --quota alike on all nodes.");
+            Add(FindingLevel.Warning, "The nodes have different quotas.", "The leader's quota applies, so an election can change it. Set the same --quota on all nodes.");
         if (reports.Length < 2)
             return;
         var apart = TimeSpan.FromMilliseconds(reports.Max(member => member.Number("now")) - reports.Min(member => member.Number("now")));
@@ -247,6 +247,6 @@ internal sealed class ClusterCheck
             return;
         var last = members.Max(member => member.Number("last_snapshot"));
         if (last > 0 ? own.Number("now") - last > BackupInterval.TotalMilliseconds : members.All(member => member.Number("up_seconds") > BackupInterval.TotalSeconds))
-            Add(FindingLevel.Warning, "No backup was taken for a week.", "Take one, and keep it on another machine:", "lutra snapshot save FILE", "A backup was taken.");
+            Add(FindingLevel.Warning, "No backup has been taken in the last week.", "Take one, and keep it on another machine:", "lutra snapshot save FILE", "A backup was taken.");
     }
 }

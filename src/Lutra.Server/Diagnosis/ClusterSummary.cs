@@ -16,7 +16,7 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
         return own.Text("leader") is { } leader
             ? new ClusterSummary($"Node {leader} is the leader", DetailOf(members), [.. FactsOf(own, reports, prefixes)])
             : new ClusterSummary(
-                own.Text("role") == "waiting" ? "Waiting for other nodes" : "There is no leader", "Writes are refused. Reads show what this node last knew.",
+                own.Text("role") == "waiting" ? "Waiting for other nodes" : "There is no leader", "Writes are refused. Local reads may return stale data.",
                 [.. FactsOf(own, reports, prefixes)]);
     }
 
@@ -25,7 +25,7 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
         ReportedMember[] voters = [.. members.Where(member => !member.Member.IsLearner)];
         var answering = voters.Count(member => !member.IsSilent);
         var spare = answering - (voters.Length / 2) - 1;
-        var answers = answering == voters.Length ? $"All {Figures.Count(voters.Length, "voter")} answer." : $"{answering} of {Figures.Count(voters.Length, "voter")} answer.";
+        var answers = answering == voters.Length ? $"All {Figures.Count(voters.Length, "voter")} are reachable." : $"{answering} of {Figures.Count(voters.Length, "voter")} are reachable.";
         return voters.Length == 1 ? "With a single voter, the store is down whenever that node is."
             : spare > 0 ? $"{answers} The cluster survives the loss of {Figures.Count(spare, "more node")}."
             : $"{answers} If another one fails, writes stop.";
@@ -36,7 +36,7 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
         if (reports.Any(member => member.Samples("writes").Any()))
             yield return new ClusterFact("Speed", Speed(reports));
         if (reports.Where(member => member.Number("disk_total") > 0).MinBy(member => member.Number("disk_free")) is { } fullest)
-            yield return new ClusterFact("Disk", $"{Figures.Size(fullest.Number("disk_free"))} of {Figures.Size(fullest.Number("disk_total"))} are free{(reports.Length > 1 ? $" on node {fullest.Name}, the least of all" : "")}.");
+            yield return new ClusterFact("Disk", $"{Figures.Size(fullest.Number("disk_free"))} of {Figures.Size(fullest.Number("disk_total"))} are free{(reports.Length > 1 ? $" on node {fullest.Name}, which has the least" : "")}.");
         var leader = own.LeaderAmong(reports) ?? own;
         var (store, quota) = (leader.Number("store_bytes"), leader.Number("quota"));
         yield return new ClusterFact("Store", $"{Figures.Count(leader.Number("keys"), "key")}, {Figures.Size(store)}"
@@ -71,17 +71,17 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
         if (reports.Where(member => member.Number("certificate_end") > 0).MinBy(member => member.Number("certificate_end")) is not { } first)
             return "The nodes run without TLS.";
         var left = TimeSpan.FromMilliseconds(first.Number("certificate_end") - first.Number("now"));
-        return $"That of node {first.Name} ends {(reports.Length > 1 ? "first, " : "")}on {Date(first.Number("certificate_end"), "yyyy-MM-dd")}"
+        return $"The certificate of node {first.Name} expires {(reports.Length > 1 ? "first, " : "")}on {Date(first.Number("certificate_end"), "yyyy-MM-dd")}"
             + (left > TimeSpan.Zero ? $", in {Figures.Duration(left)}." : ": it has expired.");
     }
 
     private static string Backup(ReportedMember own, ReportedMember[] reports)
     {
         var last = reports.MaxBy(member => member.Number("last_snapshot"));
-        var text = last?.Number("last_snapshot") is not (> 0 and var time) ? reports.Length == 1 ? $"Node {own.Name} has sent none." : "No node has sent one."
-            : $"Node {last.Name} sent the last one whole on {Date(time, "yyyy-MM-dd HH:mm")} UTC, {Figures.Duration(TimeSpan.FromMilliseconds(Math.Max(0, own.Number("now") - time)))} ago.";
+        var text = last?.Number("last_snapshot") is not (> 0 and var time) ? reports.Length == 1 ? $"No backup has been taken from node {own.Name}." : "No backup has been taken."
+            : $"Last completed on {Date(time, "yyyy-MM-dd HH:mm")} UTC, {Figures.Duration(TimeSpan.FromMilliseconds(Math.Max(0, own.Number("now") - time)))} ago, from node {last.Name}.";
         return reports.MaxBy(member => member.Number("unfinished_snapshot"))?.Number("unfinished_snapshot") is > 0 and var cut && cut > last?.Number("last_snapshot")
-            ? $"{text} One that began later ended too early, on {Date(cut, "yyyy-MM-dd HH:mm")} UTC."
+            ? $"{text} A later backup was interrupted on {Date(cut, "yyyy-MM-dd HH:mm")} UTC."
             : text;
     }
 

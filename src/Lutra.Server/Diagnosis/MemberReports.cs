@@ -52,9 +52,9 @@ internal sealed class MemberReports : IDisposable
 
         // The connection adds TLS itself.
         if (!Uri.TryCreate($"http://{member.ClientAddress}{Path}", UriKind.Absolute, out var address))
-            return new ReportedMember(member, null, $"Its address for clients ({member.ClientAddress}) is invalid.", IsSilent: false);
+            return new ReportedMember(member, null, $"Its client address ({member.ClientAddress}) is invalid.", IsSilent: false);
         if (!hasTls && authorization.Length > 0 && !address.IsLoopback)
-            return ReportedMember.SeenBy(own, member, "It was not asked: without TLS this node sends a password only to nodes on the same machine.");
+            return ReportedMember.SeenBy(own, member, "It was not queried: without TLS, credentials are sent only to nodes on the same machine.");
         try
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, address);
@@ -62,25 +62,27 @@ internal sealed class MemberReports : IDisposable
                 request.Headers.Authorization = credentials;
             using var answer = await client.SendAsync(request, stop);
             if (answer.StatusCode == HttpStatusCode.NotFound)
-                return new ReportedMember(member, null, "It runs an older version, which has no reports.", IsSilent: false);
+                return new ReportedMember(member, null,
+                    "It runs an older version, which does not support status reports.", IsSilent: false);
             var body = await answer.Content.ReadAsByteArrayAsync(stop);
             if (!answer.IsSuccessStatusCode)
-                return new ReportedMember(member, null, $"It answers, but refuses to report (HTTP {(int)answer.StatusCode}).", IsSilent: false);
+                return new ReportedMember(member, null, $"It refused the status request (HTTP {(int)answer.StatusCode}).", IsSilent: false);
 
             using var parsed = JsonDocument.Parse(body);
             return new ReportedMember(member, parsed.RootElement.Clone(), null, IsSilent: false);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            return new ReportedMember(member, null, "It did not answer within a second.", IsSilent: true);
+            return new ReportedMember(member, null, "The status request timed out after 1 second.", IsSilent: true);
         }
         catch (JsonException)
         {
-            return new ReportedMember(member, null, "It answered something that is not a report.", IsSilent: false);
+            return new ReportedMember(member, null, "Its response is not a valid status report.", IsSilent: false);
         }
         catch (HttpRequestException fault)
         {
-            return new ReportedMember(member, null, $"It does not answer: {(fault.InnerException ?? fault).Message}", IsSilent: true);
+            return new ReportedMember(member, null,
+                $"The status request failed: {(fault.InnerException ?? fault).Message}", IsSilent: true);
         }
     }
 

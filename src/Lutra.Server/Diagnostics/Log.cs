@@ -23,7 +23,8 @@ internal static partial class Log
     [LoggerMessage(120, LogLevel.Debug, "Closed the connection from {Remote}: it sent nothing for {Seconds} seconds")]
     public static partial void ProtocolNotDetected(this ILogger logger, string? remote, double seconds);
 
-    [LoggerMessage(121, LogLevel.Warning, "Closed the connection from {Remote}: there are {Limit} silent connections already")]
+    [LoggerMessage(121, LogLevel.Warning,
+        "Closed the connection from {Remote}: the limit of {Limit} connections without a request is reached")]
     public static partial void TooManySilentConnections(this ILogger logger, string? remote, int limit);
 
     [LoggerMessage(122, LogLevel.Information, "{Remote} used TLS at a cleartext address")]

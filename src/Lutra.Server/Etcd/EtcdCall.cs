@@ -47,7 +47,7 @@ internal sealed class EtcdCall(
 
     public GrpcException NotSupportedForLearner => WithLeaderHint(EtcdErrors.NotSupportedForLearner, "This node is a learner and does not serve this through etcd's API. Nothing was changed.");
 
-    public GrpcException NoLeader => WithLeaderHint(EtcdErrors.NoLeader, "This node knows no leader.");
+    public GrpcException NoLeader => WithLeaderHint(EtcdErrors.NoLeader, "This node has no leader.");
 
     /// <summary>Throws if this node cannot answer the method in its current state.</summary>
     public ValueTask CheckNodeAsync(EtcdMethod method)
@@ -108,5 +108,5 @@ internal sealed class EtcdCall(
 
     private static string Checked(string key) => key.Length > 0 && System.Text.Encoding.UTF8.GetByteCount(key) <= WriteOptions.IdempotencyKeyBytesMax
         ? key
-        : throw new GrpcException(GrpcStatusCode.InvalidArgument, $"lutra: an idempotency key has from 1 to {WriteOptions.IdempotencyKeyBytesMax} bytes");
+        : throw new GrpcException(GrpcStatusCode.InvalidArgument, $"lutra: an idempotency key must have from 1 to {WriteOptions.IdempotencyKeyBytesMax} bytes");
 }

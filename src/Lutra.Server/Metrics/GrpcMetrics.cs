@@ -14,29 +14,29 @@ internal static class GrpcMetrics
 
     public static void Write(MetricsText text, GrpcCounters counters)
     {
-        text.Family("grpc_server_started_total", MetricKind.Counter, "Calls that began.");
+        text.Family("grpc_server_started_total", MetricKind.Counter, "RPCs started.");
         foreach (var method in counters.InOrder)
             text.Sample(method.Started.Value, "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
-        text.Family("grpc_server_handled_total", MetricKind.Counter, "Calls that ended, by their status.");
+        text.Family("grpc_server_handled_total", MetricKind.Counter, "RPCs completed, by status code.");
         foreach (var method in counters.InOrder)
         {
             for (var code = 0; code < CodeNames.Length; code++)
                 text.Sample(method.Handled((GrpcStatusCode)code), "grpc_code", CodeNames[code], "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
         }
 
-        text.Family("grpc_server_msg_received_total", MetricKind.Counter, "Messages of clients.");
+        text.Family("grpc_server_msg_received_total", MetricKind.Counter, "gRPC messages received from clients.");
         foreach (var method in counters.InOrder)
             text.Sample(method.MessagesReceived.Value, "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
-        text.Family("grpc_server_msg_sent_total", MetricKind.Counter, "Messages to clients.");
+        text.Family("grpc_server_msg_sent_total", MetricKind.Counter, "gRPC messages sent to clients.");
         foreach (var method in counters.InOrder)
             text.Sample(method.MessagesSent.Value, "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
-        text.Family("grpc_server_handling_seconds", MetricKind.Histogram, "From the beginning of a call to its end, of methods that were called.");
+        text.Family("grpc_server_handling_seconds", MetricKind.Histogram, "RPC duration, for methods that have been called.");
         foreach (var method in counters.InOrder.Where(method => method.Started.Value > 0))
             text.Sample(method.Duration.Read(), "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
-        text.One("etcd_network_client_grpc_received_bytes_total", MetricKind.Counter, "Bytes of clients' messages.", counters.ReceivedBytes.Value);
-        text.One("etcd_network_client_grpc_sent_bytes_total", MetricKind.Counter, "Bytes of messages to clients.", counters.SentBytes.Value);
+        text.One("etcd_network_client_grpc_received_bytes_total", MetricKind.Counter, "Bytes received from gRPC clients.", counters.ReceivedBytes.Value);
+        text.One("etcd_network_client_grpc_sent_bytes_total", MetricKind.Counter, "Bytes sent to gRPC clients.", counters.SentBytes.Value);
         text.One(
-            "etcd_debugging_mvcc_watch_stream_total", MetricKind.Gauge, "Streams of watches that are open.",
+            "etcd_debugging_mvcc_watch_stream_total", MetricKind.Gauge, "Open watch streams.",
             counters.Of("/etcdserverpb.Watch/Watch") is { } watch ? watch.Started.Value - Ended(watch) : null);
     }
 

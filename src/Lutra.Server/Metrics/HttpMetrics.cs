@@ -11,7 +11,7 @@ internal sealed class HttpMetrics
 
     public void Write(MetricsText text)
     {
-        text.Family("lutra_http_answers_total", MetricKind.Counter, "Answers over REST, by the class of their status. Watches count when they end.");
+        text.Family("lutra_http_answers_total", MetricKind.Counter, "REST responses by status class. Watches are counted when they end.");
         for (var first = 1; first < byClass.Length; first++)
             text.Sample(byClass[first].Value, "status", $"{first}xx");
     }

@@ -12,21 +12,21 @@ internal sealed class ProcessMetrics
     public void Write(MetricsText text)
     {
         text.One("process_cpu_seconds_total", MetricKind.Counter, "Processor time used, in user and system mode.", Environment.CpuUsage.TotalTime.TotalSeconds);
-        text.One("process_resident_memory_bytes", MetricKind.Gauge, "Memory of the process that is in RAM.", Environment.WorkingSet);
-        text.One("process_virtual_memory_bytes", MetricKind.Gauge, "Address space of the process; Linux only.", VirtualBytes());
+        text.One("process_resident_memory_bytes", MetricKind.Gauge, "Resident memory size.", Environment.WorkingSet);
+        text.One("process_virtual_memory_bytes", MetricKind.Gauge, "Virtual memory size; Linux only.", VirtualBytes());
         text.One("process_start_time_seconds", MetricKind.Gauge, "When the process started, in Unix time.", startSeconds);
         text.One("process_open_fds", MetricKind.Gauge, "Open file descriptors; Linux only.", OpenFiles());
-        text.One("process_max_fds", MetricKind.Gauge, "How many there may be; Linux only.", OpenFileLimit.Current());
-        text.One("os_fd_used", MetricKind.Gauge, "The same as process_open_fds, as etcd calls it.", OpenFiles());
-        text.One("os_fd_limit", MetricKind.Gauge, "The same as process_max_fds, as etcd calls it.", OpenFileLimit.Current());
-        text.One("dotnet_gc_heap_bytes", MetricKind.Gauge, "The managed heap, as of the last collection.", GC.GetGCMemoryInfo().HeapSizeBytes);
+        text.One("process_max_fds", MetricKind.Gauge, "Maximum number of open file descriptors; Linux only.", OpenFileLimit.Current());
+        text.One("os_fd_used", MetricKind.Gauge, "etcd's name for process_open_fds.", OpenFiles());
+        text.One("os_fd_limit", MetricKind.Gauge, "etcd's name for process_max_fds.", OpenFileLimit.Current());
+        text.One("dotnet_gc_heap_bytes", MetricKind.Gauge, "Size of the managed heap at the last garbage collection.", GC.GetGCMemoryInfo().HeapSizeBytes);
         text.One("dotnet_gc_allocated_bytes_total", MetricKind.Counter, "Bytes allocated on the managed heap.", GC.GetTotalAllocatedBytes());
-        text.One("dotnet_gc_pause_seconds_total", MetricKind.Counter, "How long collections held the process up.", GC.GetTotalPauseDuration().TotalSeconds);
+        text.One("dotnet_gc_pause_seconds_total", MetricKind.Counter, "Total garbage collection pause time.", GC.GetTotalPauseDuration().TotalSeconds);
         text.Family("dotnet_gc_collections_total", MetricKind.Counter, "Garbage collections, by generation.");
         for (var generation = 0; generation <= GC.MaxGeneration; generation++)
             text.Sample(CollectionsOf(generation), "generation", generation.ToString(CultureInfo.InvariantCulture));
-        text.One("dotnet_threadpool_threads", MetricKind.Gauge, "Threads of the pool.", ThreadPool.ThreadCount);
-        text.One("dotnet_threadpool_queue_length", MetricKind.Gauge, "Work items that wait for a thread of the pool.", ThreadPool.PendingWorkItemCount);
+        text.One("dotnet_threadpool_threads", MetricKind.Gauge, "Thread pool threads.", ThreadPool.ThreadCount);
+        text.One("dotnet_threadpool_queue_length", MetricKind.Gauge, "Work items queued in the thread pool.", ThreadPool.PendingWorkItemCount);
     }
 
     // The runtime also counts a collection for every younger generation.

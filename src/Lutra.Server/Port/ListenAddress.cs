@@ -21,17 +21,17 @@ public sealed record ListenAddress(string Host, int Port)
     {
         var colon = text.LastIndexOf(':');
         if (colon < 0 || !int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port > IPEndPoint.MaxPort)
-            throw new FormatException($"'{text}' is not an address to listen on: it must be host:port with a port from 0 to 65535, such as localhost:2379.");
+            throw new FormatException($"'{text}' is not a valid listen address: it must be host:port with a port from 0 to 65535, such as localhost:2379.");
         var host = text[..colon];
         if (host.Length == 0 || host.Equals(Localhost, StringComparison.OrdinalIgnoreCase))
             return new ListenAddress(Localhost, port);
         if (host is ['[', .. var inner, ']'])
             host = inner;
         else if (host.Contains(':'))
-            throw new FormatException($"'{text}' is not an address to listen on: an IPv6 address must be in brackets, such as [::1]:2379.");
+            throw new FormatException($"'{text}' is not a valid listen address: an IPv6 address must be in brackets, such as [::1]:2379.");
         return IPAddress.TryParse(host, out var ip)
             ? new ListenAddress(ip.ToString(), port)
-            : throw new FormatException($"'{text}' is not an address to listen on: '{host}' is neither localhost nor an IP address; 0.0.0.0 means all interfaces.");
+            : throw new FormatException($"'{text}' is not a valid listen address: '{host}' is neither localhost nor an IP address; 0.0.0.0 means all interfaces.");
     }
 
     public override string ToString() => Host.Contains(':') ? $"[{Host}]:{Port}" : $"{Host}:{Port}";

@@ -12,8 +12,8 @@ public sealed class ListenException : IOException
     }
 
     internal static ListenException NotLoopback(ListenAddress address) => new(
-        $"{address} is reachable from other machines without TLS, so anyone there could read and write everything. Listen on localhost, or give "
-        + "--insecure-listen (LUTRA_INSECURE_LISTEN=true) if the network is trusted.",
+        $"{address} is reachable from other machines without TLS, so anyone there could read and write everything. Listen on localhost, or "
+        + "set --insecure-listen (LUTRA_INSECURE_LISTEN=true) if the network is trusted.",
         null);
 
     /// <returns>Null for a failure without an explanation.</returns>

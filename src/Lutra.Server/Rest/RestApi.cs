@@ -175,7 +175,8 @@ internal sealed class RestApi
 
     // Lower limits of the host, and incomplete bodies. The text is Kestrel's.
     private static Problem FromHost(BadHttpRequestException refused) => refused.StatusCode == StatusCodes.Status413PayloadTooLarge
-        ? new Problem(refused.StatusCode, ProblemCodes.TooLarge, "Too large", $"A limit of the host application: {refused.Message}")
+        ? new Problem(refused.StatusCode, ProblemCodes.TooLarge, "Too large",
+            $"The request exceeds a limit of the host application: {refused.Message}")
         : new Problem(refused.StatusCode, ProblemCodes.InvalidArgument, "Malformed request", refused.Message);
 
     private static void Refuse(HttpContext http, Problem problem)

@@ -60,10 +60,10 @@ internal sealed class RestCall(HttpContext http, RestApi api, PathValues path, R
         if (Path.First is { IsEmpty: false } inPath)
         {
             if (inQuery is not null)
-                throw new RefusedException(Problem.Malformed("The key is both in the path and in the query. Give only one."));
+                throw new RefusedException(Problem.Malformed("The key is both in the path and in the query. Specify only one."));
             if (!PercentEncoding.TryDecode(inPath.Span, plusIsBlank: false, out key))
                 throw new RefusedException(Problem.Malformed(
-                    "The key in the path is not percent-encoded: a percent sign needs two hexadecimal digits, and only ASCII may stand for itself."));
+                    "The key in the path is not percent-encoded: a percent sign needs two hexadecimal digits, and non-ASCII characters must be escaped."));
         }
         else
         {

@@ -7,8 +7,8 @@ namespace Lutra.Server.Tls;
 /// <summary>The answer to cleartext at a TLS address, and to TLS at a cleartext address: always readable HTTP.</summary>
 internal static class WrongProtocolAnswer
 {
-    public static readonly string SpeakTls = Problem("This address speaks TLS: use https:// instead of http://.");
-    public static readonly string SpeakClear = Problem("This address does not speak TLS: use http:// instead of https://.");
+    public static readonly string SpeakTls = Problem("This address requires TLS: use https:// instead of http://.");
+    public static readonly string SpeakClear = Problem("This address does not use TLS: use http:// instead of https://.");
 
     private static string Problem(string detail) =>
         $$"""{"type":"urn:lutra:problem:{{ProblemCodes.InvalidArgument}}","title":"Wrong protocol","status":400,"detail":"{{detail}}","error":"Wrong protocol","code":"{{ProblemCodes.InvalidArgument}}"}""" + "\n";

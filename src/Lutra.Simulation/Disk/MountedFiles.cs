@@ -65,7 +65,7 @@ internal sealed class MountedFiles(SimulatedDisk disk, SimulatedProcess process,
     {
         RequireAlive();
         if (!disk.Image.Current.Folders.Contains(path))
-            throw new DiskException(path, "sync of folder", "no such folder");
+            throw new DiskException(path, "sync of folder", "no such directory");
         BeginSync(path);
         if (disk.Faults.IsSyncFailing(path))
         {
@@ -247,7 +247,7 @@ internal sealed class MountedFiles(SimulatedDisk disk, SimulatedProcess process,
     private void RequireFolder(string path, string operation)
     {
         if (!disk.Image.Current.Folders.Contains(DirectoryTree.FolderOf(path)))
-            throw new DiskException(path, operation, "no such folder");
+            throw new DiskException(path, operation, "no such directory");
     }
 
     private sealed class HeldLock(SimulatedDisk disk, string path, int incarnation) : IDisposable

@@ -55,7 +55,7 @@ internal sealed class SimulatedConnection(NetworkFabric fabric, SimulatedNetwork
             return;
 
         outgoing!.End();
-        Finish(CloseReason.Closed, "closed by this end");
+        Finish(CloseReason.Closed, "closed by this node");
     }
 
     /// <summary>Whether bytes can be delivered now.</summary>
@@ -77,7 +77,7 @@ internal sealed class SimulatedConnection(NetworkFabric fabric, SimulatedNetwork
     });
 
     /// <summary>The other end has closed, and everything it sent was read.</summary>
-    public void Ended() => Finish(CloseReason.Ended, "closed by the other end");
+    public void Ended() => Finish(CloseReason.Ended, "closed by the peer");
 
     public void Break(string message) => Finish(CloseReason.Failed, message);
 

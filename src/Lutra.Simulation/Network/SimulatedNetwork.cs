@@ -54,7 +54,7 @@ public sealed class SimulatedNetwork : INetwork
             if (!fabric.IsOpen(to, Host))
                 Fail(handler, NetworkFabric.DialTimeout, CloseReason.Failed, $"{address} does not answer");
             else if (isRefused)
-                Fail(handler, fabric.DrawDelay(), CloseReason.Refused, $"nobody listens at {address}");
+                Fail(handler, fabric.DrawDelay(), CloseReason.Refused, $"connection refused by {address}");
             else
                 Connect(address, handler, machine!, accept!());
         });

@@ -78,15 +78,15 @@ public sealed class BoltCursor
         var fields = bytes[element..];
         var flags = BinaryPrimitives.ReadUInt32LittleEndian(fields);
         if (flags is not (PlainFlag or BucketFlag))
-            throw Damaged(level, $"an element has the flags {flags:x}, which are not known");
+            throw Damaged(level, $"a page element has unknown flags {flags:x}");
         IsBucket = flags == BucketFlag;
         long place = BinaryPrimitives.ReadUInt32LittleEndian(fields[4..]);
         long keyBytes = BinaryPrimitives.ReadUInt32LittleEndian(fields[8..]);
         long valueBytes = BinaryPrimitives.ReadUInt32LittleEndian(fields[12..]);
         if (keyBytes is 0 or > KeyBytesMax)
-            throw Damaged(level, $"a key cannot have {keyBytes} bytes");
+            throw Damaged(level, $"invalid key length {keyBytes}");
         if (element + place + keyBytes + valueBytes > bytes.Length)
-            throw Damaged(level, "an element lies outside its page");
+            throw Damaged(level, "an element extends beyond its page");
         key = ((int)(element + place), (int)keyBytes);
         value = (key.At + key.Length, (int)valueBytes);
         if (lastKeyBytes >= 0 && Key.SequenceCompareTo(lastKey.AsSpan(0, lastKeyBytes)) <= 0)
@@ -100,13 +100,13 @@ public sealed class BoltCursor
     private void Descend(ulong number)
     {
         if (depth == DepthMax)
-            throw file.Damaged(PageOffsetBytes, $"its pages lie more than {DepthMax} deep in one another");
+            throw file.Damaged(PageOffsetBytes, $"the page tree is more than {DepthMax} levels deep");
         if (levels.Count == depth)
             levels.Add(new Level());
         var level = levels[depth];
         var (page, bytes) = file.ReadPage(number, ref level.Buffer);
         if (page.Overflow + 1UL > pagesLeft)
-            throw file.Damaged(PageOffsetBytes, "a page is reached more than once");
+            throw file.Damaged(PageOffsetBytes, "a page is referenced more than once");
         pagesLeft -= page.Overflow + 1UL;
         Enter(page, bytes, (long)number * file.PageSizeBytes);
     }
@@ -118,11 +118,11 @@ public sealed class BoltCursor
         var level = levels[depth++];
         (level.Bytes, level.Offset, level.Next, level.Count, level.IsLeaf) = (bytes, offset, 0, page.Count, page.Kind == BoltPageKind.Leaf);
         if (page.Kind is not (BoltPageKind.Leaf or BoltPageKind.Branch))
-            throw Damaged(level, $"a page of a tree is of kind {(int)page.Kind:x}");
+            throw Damaged(level, $"unexpected page type {(int)page.Kind:x}");
         if (BoltPage.HeaderBytes + ((long)page.Count * BoltPage.ElementBytes) > bytes.Length)
-            throw Damaged(level, $"a page has no room for the {page.Count} elements that it counts");
+            throw Damaged(level, $"a page is too small for its {page.Count} elements");
         if (!level.IsLeaf && page.Count == 0)
-            throw Damaged(level, "a page that branches has no branches");
+            throw Damaged(level, "a branch page is empty");
     }
 
     private DamagedFileException Damaged(Level level, string reason) => file.Damaged(level.Offset, reason);

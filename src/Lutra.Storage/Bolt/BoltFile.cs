@@ -45,11 +45,11 @@ public sealed class BoltFile
     {
         ArgumentNullException.ThrowIfNull(file);
         if (Newest(file) is not { } meta)
-            throw new DamagedFileException(file.Path, 0, "this is no database of etcd's: neither of its first two pages describes it");
+            throw new DamagedFileException(file.Path, 0, "not an etcd database: both meta pages are invalid");
         if (meta.PageCount > (ulong)(file.Length / meta.PageSizeBytes))
         {
             throw new DamagedFileException(
-                file.Path, file.Length, $"the database has {meta.PageCount} pages of {meta.PageSizeBytes} bytes and the file ends before: it was cut off, so copy it again from where it is whole");
+                file.Path, file.Length, $"the file is truncated (expected {meta.PageCount} pages of {meta.PageSizeBytes} bytes); copy it again from its source");
         }
         return new BoltFile(file, meta);
     }
@@ -58,19 +58,19 @@ public sealed class BoltFile
     internal (BoltPage Page, ReadOnlyMemory<byte> Bytes) ReadPage(ulong number, ref byte[] buffer)
     {
         if (number < 2 || number >= PageCount)
-            throw Damaged(0, $"it points to page {number} of {PageCount}");
+            throw Damaged(0, $"page {number} is out of range (the file has {PageCount} pages)");
         var offset = (long)number * PageSizeBytes;
         Span<byte> head = stackalloc byte[BoltPage.HeaderBytes];
         ReadExactly(head, offset);
         var page = BoltPage.Read(head);
         if (page.Number != number)
-            throw Damaged(offset, $"page {number} says that it is page {page.Number}");
+            throw Damaged(offset, $"page {number} has the page ID {page.Number} in its header");
         if (page.Overflow >= PageCount - number)
-            throw Damaged(offset, $"page {number} goes on behind the end of the database");
+            throw Damaged(offset, $"page {number} extends beyond the end of the database");
         var lengthBytes = (page.Overflow + 1L) * PageSizeBytes;
         var lengthBytesMax = page.Kind == BoltPageKind.Branch ? BranchBytesMax : PageBytesMax;
         if (lengthBytes > lengthBytesMax)
-            throw Damaged(offset, $"page {number} has {lengthBytes} bytes; the most that are read are {lengthBytesMax}");
+            throw Damaged(offset, $"page {number} has {lengthBytes} bytes; the limit is {lengthBytesMax}");
         if (buffer.Length < lengthBytes)
             buffer = new byte[lengthBytes];
         ReadExactly(buffer.AsSpan(0, (int)lengthBytes), offset);
@@ -82,7 +82,7 @@ public sealed class BoltFile
     private void ReadExactly(Span<byte> target, long offset)
     {
         if (file.Read(target, offset) < target.Length)
-            throw Damaged(file.Length, "the file ends too early");
+            throw Damaged(file.Length, "the file is truncated");
     }
 
     /// <summary>

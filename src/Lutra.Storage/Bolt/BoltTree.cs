@@ -22,12 +22,12 @@ public readonly record struct BoltTree
     public static BoltTree OfBucket(ReadOnlySpan<byte> value)
     {
         if (value.Length < HeaderBytes)
-            throw new FormatException("a bucket has no beginning");
+            throw new FormatException("a bucket header is truncated");
         var root = BinaryPrimitives.ReadUInt64LittleEndian(value);
         if (root != 0)
             return new BoltTree(root, default);
         if (value.Length < HeaderBytes + BoltPage.HeaderBytes)
-            throw new FormatException("a bucket is neither on a page nor in its place");
+            throw new FormatException("a bucket has neither a root page nor valid inline data");
         return new BoltTree(0, value[HeaderBytes..].ToArray());
     }
 }

@@ -31,7 +31,7 @@ public ref struct ByteReader(ReadOnlyMemory<byte> source)
     {
         0 => false,
         1 => true,
-        var other => throw new FormatException($"A flag is {other}; it can be 0 or 1."),
+        var other => throw new FormatException($"Invalid boolean {other}; expected 0 or 1."),
     };
 
     public ushort UInt16() => BinaryPrimitives.ReadUInt16LittleEndian(Take(sizeof(ushort)));
@@ -66,7 +66,7 @@ public ref struct ByteReader(ReadOnlyMemory<byte> source)
     public int VarintInt32(int max = int.MaxValue)
     {
         var value = Varint();
-        return value <= (ulong)max ? (int)value : throw new FormatException($"{value} is above {max}.");
+        return value <= (ulong)max ? (int)value : throw new FormatException($"The value {value} exceeds the maximum of {max}.");
     }
 
     public uint VarintUInt32()
@@ -102,7 +102,7 @@ public ref struct ByteReader(ReadOnlyMemory<byte> source)
         }
         catch (DecoderFallbackException fault)
         {
-            throw new FormatException("A text is not UTF-8.", fault);
+            throw new FormatException("A string is not valid UTF-8.", fault);
         }
     }
 
@@ -128,5 +128,5 @@ public ref struct ByteReader(ReadOnlyMemory<byte> source)
         return span.Slice(position - count, count);
     }
 
-    private readonly FormatException TooShort(int count) => new($"The bytes end where {count} more were expected ({Remaining} are left).");
+    private readonly FormatException TooShort(int count) => new($"Unexpected end of data: {count} more bytes expected, {Remaining} left.");
 }

@@ -13,15 +13,15 @@ public sealed class DiskFullException(string path, string operation, Exception? 
 
 /// <summary>An operation has not returned for <paramref name="seconds"/>. Whether it was done is unknown.</summary>
 public sealed class DiskStuckException(string path, string operation, int seconds)
-    : DiskException(path, operation, $"the disk has not ended it within {seconds} s");
+    : DiskException(path, operation, $"timed out after {seconds} s; check the disk");
 
 /// <summary>Another process holds the data folder.</summary>
 public sealed class FolderInUseException(string location, string? holder)
-    : DiskException(location, "lock", $"another process uses this folder{(holder is null ? "" : $" ({holder})")}");
+    : DiskException(location, "lock", $"the directory is in use by another process{(holder is null ? "" : $" ({holder})")}");
 
 /// <summary>The bytes on disk are not the bytes that were written: the checksum, the format or the order is wrong.</summary>
 public class DamagedFileException(string path, long offsetBytes, string reason)
-    : DiskException(path, "read", $"damaged at byte {offsetBytes}: {reason}")
+    : DiskException(path, "read", $"corrupt at byte {offsetBytes}: {reason}")
 {
     public long OffsetBytes { get; } = offsetBytes;
 }

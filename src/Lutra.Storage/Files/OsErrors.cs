@@ -22,7 +22,7 @@ internal static class OsErrors
     {
         DiskException known => known,
         UnauthorizedAccessException => NoPermission(path, operation, exception),
-        FileNotFoundException or DirectoryNotFoundException => new DiskException(path, operation, "no such file or folder", exception),
+        FileNotFoundException or DirectoryNotFoundException => new DiskException(path, operation, "no such file or directory", exception),
         IOException { HResult: WindowsDiskFull or WindowsHandleDiskFull } => new DiskFullException(path, operation, exception),
         IOException { HResult: var error } when !OperatingSystem.IsWindows() && UnixCalls.IsNoSpace(error) =>
             new DiskFullException(path, operation, exception),
@@ -35,6 +35,6 @@ internal static class OsErrors
     private static DiskException NoPermission(string path, string operation, Exception? inner) => new(
         path,
         operation,
-        $"permission denied for user '{Environment.UserName}': the data folder and all in it must be this user's to read and write",
+        $"permission denied for user '{Environment.UserName}', who needs read and write access to the data directory and its contents",
         inner);
 }

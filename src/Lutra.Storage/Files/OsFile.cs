@@ -40,7 +40,7 @@ internal sealed class OsFile : IFile
             }
             catch (Exception exception) when (OsErrors.IsKnown(exception))
             {
-                throw OsErrors.Of(Path, "read of the length", exception);
+                throw OsErrors.Of(Path, "stat", exception);
             }
         }
     }
@@ -89,11 +89,11 @@ internal sealed class OsFile : IFile
         }
         catch (NotSupportedException exception)
         {
-            throw new DiskException(Path, "set length", "opened for reading only", exception);
+            throw new DiskException(Path, "resize", "opened for reading only", exception);
         }
         catch (Exception exception) when (OsErrors.IsKnown(exception))
         {
-            throw OsErrors.Of(Path, "set length", exception);
+            throw OsErrors.Of(Path, "resize", exception);
         }
     }
 

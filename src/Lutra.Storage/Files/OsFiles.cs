@@ -50,7 +50,7 @@ public sealed class OsFiles : IFiles
         }
         catch (Exception exception) when (OsErrors.IsKnown(exception))
         {
-            throw OsErrors.Of(full, "read of the length", exception);
+            throw OsErrors.Of(full, "stat", exception);
         }
     }
 
@@ -146,7 +146,7 @@ public sealed class OsFiles : IFiles
         }
         catch (Exception exception) when (OsErrors.IsKnown(exception))
         {
-            throw OsErrors.Of(full, "create of folder", exception);
+            throw OsErrors.Of(full, "mkdir", exception);
         }
     }
 
@@ -156,7 +156,7 @@ public sealed class OsFiles : IFiles
         {
             // Windows has no such call: NTFS journals names in order.
             if (!Directory.Exists(full))
-                throw new DiskException(full, "sync of folder", "no such folder");
+                throw new DiskException(full, "directory sync", "no such directory");
             return;
         }
         if (UnixCalls.SyncFolder(full) is var error and not 0)
@@ -167,7 +167,7 @@ public sealed class OsFiles : IFiles
     {
         // A peer may send names of tables: none may lead out of the folder.
         if (Path.IsPathRooted(path) || path.Split('/', '\\').Contains(".."))
-            throw new ArgumentException($"'{path}' is not a path inside the data folder.", nameof(path));
+            throw new ArgumentException($"'{path}' is not a path inside the data directory.", nameof(path));
         return path.Length == 0 ? root : Path.Combine(root, path);
     }
 }

@@ -222,7 +222,7 @@ public sealed class ReplicatedLog : IStage, IDisposable
         if (entry.Index > terms.Last.Index.Next || entry.Index <= terms.Start.Index)
             throw new ArgumentException($"Entry {entry.Position} does not follow {terms.Last} in a log that begins after {terms.Start}.");
         if (entry.Payload.Length > options.EntryBytesMax)
-            throw new ArgumentException($"Entry {entry.Position} has {entry.Payload.Length} bytes; the log takes at most {options.EntryBytesMax}.");
+            throw new ArgumentException($"Entry {entry.Position} has {entry.Payload.Length} bytes; the limit is {options.EntryBytesMax}.");
     }
 
     private Term? TermAt(LogIndex index, int epoch)

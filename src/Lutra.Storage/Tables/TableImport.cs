@@ -31,7 +31,7 @@ public sealed class TableImport : IDisposable
         files.CreateDirectory(ManifestFile.Folder);
         files.SyncDirectory("");
         if (files.Exists(ManifestFile.Path))
-            throw new DiskException($"{files.Location}/{ManifestFile.Path}", "create", "the folder has tables already");
+            throw new DiskException($"{files.Location}/{ManifestFile.Path}", "create", "the directory already contains tables");
         return new TableImport(files, keyCountMax) { file = files.Create(ManifestTable.PathOf(Number)) };
     }
 

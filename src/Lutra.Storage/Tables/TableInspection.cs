@@ -24,7 +24,7 @@ public static class TableInspection
                 // The next part of the table.
             }
             return verification.LengthBytes == table.LengthBytes && verification.Checksum == table.Checksum
-                ? null : "it is another table than the manifest names";
+                ? null : "the table does not match the manifest";
         }
         catch (DiskException fault)
         {

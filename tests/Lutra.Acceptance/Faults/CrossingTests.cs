@@ -27,7 +27,7 @@ public sealed class CrossingTests : IDisposable
         one.Kill(2);
         other.Kill(2);
         var lost = Start("3", one.FolderOf(2), other.PeerAddress(2), Enumerable.Range(0, 3).Select(node => $"{node + 1}={other.PeerAddress(node)}"), other.ClientAddress(2));
-        await one.UntilAsync(() => Task.FromResult((lost.Output + other.Story()).Contains("two clusters that began apart cannot be joined", StringComparison.Ordinal)));
+        await one.UntilAsync(() => Task.FromResult((lost.Output + other.Story()).Contains("Separate clusters cannot be merged", StringComparison.Ordinal)));
         for (var node = 0; node < 2; node++)
         {
             Assert.Equal("one", await TextAsync(one.Clients[node]));
@@ -51,7 +51,7 @@ public sealed class CrossingTests : IDisposable
         var first = Start("1", nodes.Path, all[0], all);
         var second = Start("2", nodes.Path, all[1], all);
         var third = Start("3", nodes.Path, all[2], all[1..]);
-        await SaysAsync([first, second, third], "--peers of", "differ");
+        await SaysAsync([first, second, third], "peer list of", "differ");
         await NoClusterAsync(all);
 
         // The third node claims the label of the second. Then the mistake is corrected.

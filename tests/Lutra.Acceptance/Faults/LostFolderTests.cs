@@ -49,7 +49,8 @@ public sealed partial class LostFolderTests
         Directory.Move(folder, newest);
         Directory.Move(copy, folder);
         cluster.Start(node);
-        await cluster.UntilAsync(() => Task.FromResult(cluster.Story().Contains("went back to an older copy", StringComparison.Ordinal)));
+        await cluster.UntilAsync(() => Task.FromResult(cluster.Story().Contains(
+            "was rolled back to an older copy", StringComparison.Ordinal)));
         await work.ProgressAsync(50);
         Assert.True(cluster.Process(node).HasExited || !await AnswersAsync(cluster.Clients[node]), "A node with an older copy of its folder serves.");
 

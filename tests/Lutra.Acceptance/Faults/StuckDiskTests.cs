@@ -40,7 +40,7 @@ public sealed class StuckDiskTests
 
         await process.ExitedAsync(LinkedCluster.Patience);
         Assert.NotEqual(0, process.ExitCode);
-        Assert.Contains("the disk has not ended it", process.Output, StringComparison.Ordinal);
+        Assert.Contains("s; check the disk", process.Output, StringComparison.Ordinal);
         cluster.Start(stuck);
         figures.Tell($"ended after {Stopwatch.GetElapsedTime(held).TotalSeconds:0} s. {await work.JudgeAsync()}");
     }

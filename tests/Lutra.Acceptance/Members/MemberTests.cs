@@ -47,7 +47,7 @@ public sealed class MemberTests
         Assert.Contains("was removed from the cluster", cluster.Process(leader).Output, StringComparison.Ordinal);
         var (code, said) = await LutraProcess.RunAsync("member", "remove", "9", "--server", fourth.Address);
         Assert.NotEqual(0, code);
-        Assert.Contains("There is no member '9'", said, StringComparison.Ordinal);
+        Assert.Contains("Member '9' does not exist", said, StringComparison.Ordinal);
 
         await stop.CancelAsync();
         await Task.WhenAll(writing);

@@ -40,7 +40,7 @@ public sealed class PromptRowTests : IDisposable
     public async Task Row_0_7_without_sync_a_put_gives_a_ticket_and_tells_its_outcome_later()
     {
         var node = Serve("--interactive", "--sync=false", $"--addr=localhost:{LoopbackPorts.Next()}");
-        await node.UntilAsync(() => node.Output.Contains("This node leads", StringComparison.Ordinal));
+        await node.UntilAsync(() => node.Output.Contains("This node is the leader", StringComparison.Ordinal));
         await node.WriteAsync("put name KnociDB\n");
         await node.UntilAsync(() => node.Output.Contains("\nTicket 1: Success (revision ", StringComparison.Ordinal));
         Assert.True(node.Output.IndexOf("\nTicket 1\n", StringComparison.Ordinal) is > 0 and var ticket && ticket < node.Output.IndexOf("Ticket 1: Success", StringComparison.Ordinal));
@@ -56,8 +56,8 @@ public sealed class PromptRowTests : IDisposable
         await node.UntilAsync(() => node.Output.Contains("Type help", StringComparison.Ordinal));
         foreach (var line in (string[])["Node ID:         1", "Cluster ID:      1", $"Address:         localhost:{port}", "Data directory:", "Sync mode:       true", "Cluster members:", "Log:"])
             Assert.Contains(line, node.Output, StringComparison.Ordinal);
-        await node.UntilAsync(() => File.Exists(Path.Combine(nodes.Path, "1.log")) && ReadShared(Path.Combine(nodes.Path, "1.log")).Contains("This node leads", StringComparison.Ordinal));
-        Assert.DoesNotContain("This node leads", node.Output, StringComparison.Ordinal);
+        await node.UntilAsync(() => File.Exists(Path.Combine(nodes.Path, "1.log")) && ReadShared(Path.Combine(nodes.Path, "1.log")).Contains("This node is the leader", StringComparison.Ordinal));
+        Assert.DoesNotContain("This node is the leader", node.Output, StringComparison.Ordinal);
         await node.WriteAsync("put k 'two words'\r");
         await node.UntilAsync(() => node.Output.Contains("Success", StringComparison.Ordinal));
         await node.WriteAsync("get k\r");
@@ -75,7 +75,7 @@ public sealed class PromptRowTests : IDisposable
         var peers = $"--peers=1=localhost:{ports[0]},2=localhost:{ports[1]}";
         Serve("--id=1", $"--addr=localhost:{ports[0]}", peers, "--interactive=false");
         var node = Serve("--id=2", $"--addr=localhost:{ports[1]}", peers, "--interactive");
-        await node.UntilAsync(() => nodes.Started.Any(each => each.Output.Contains("This node leads", StringComparison.Ordinal)));
+        await node.UntilAsync(() => nodes.Started.Any(each => each.Output.Contains("This node is the leader", StringComparison.Ordinal)));
         await LutraProcess.RunAsync("leader", "transfer", "1", "--server", $"localhost:{ports[0]}");
         await node.WriteAsync("PUT name KnociDB\nget name\nget nothing\nleader\nmembers\nfrobnicate\nput name\n\ndelete name\nget name\nhelp\nexit\n");
         await node.ExitedAsync(Soon);
@@ -94,7 +94,7 @@ public sealed class PromptRowTests : IDisposable
     public async Task Row_0_20_at_the_prompt_SIGTERM_shuts_the_node_down()
     {
         var node = Serve("--interactive", $"--addr=localhost:{LoopbackPorts.Next()}");
-        await node.UntilAsync(() => node.Output.Contains("This node leads", StringComparison.Ordinal));
+        await node.UntilAsync(() => node.Output.Contains("This node is the leader", StringComparison.Ordinal));
         node.Terminate();
         await node.ExitedAsync(Soon);
         Assert.Equal(0, node.ExitCode);
@@ -116,7 +116,7 @@ public sealed class PromptRowTests : IDisposable
     public async Task Row_2_14_the_timings_of_the_seeds_elect_a_leader()
     {
         var node = Serve($"--addr=localhost:{LoopbackPorts.Next()}", "--heartbeat-interval=50", "--election-timeout=300");
-        await node.UntilAsync(() => node.Output.Contains("This node leads", StringComparison.Ordinal));
+        await node.UntilAsync(() => node.Output.Contains("This node is the leader", StringComparison.Ordinal));
     }
 
     // The log is written at any time, so its lines may stand between two answers.

@@ -32,14 +32,14 @@ public sealed class RowTests : IDisposable
     {
         var (code, output) = await LutraProcess.RunAsync("serve", "--id=0", $"--dir={nodes.Path}", $"--addr=localhost:{LoopbackPorts.Next()}");
         Assert.Equal(2, code);
-        Assert.Contains("an integer id is positive", output, StringComparison.Ordinal);
+        Assert.Contains("an integer id must be positive", output, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Row_0_8_commands_from_a_pipe_at_a_nodes_own_prompt_end_with_a_graceful_stop()
     {
         var node = Serve("--id=1", $"--addr=localhost:{LoopbackPorts.Next()}", $"--dir={nodes.Path}", "--interactive");
-        await node.UntilAsync(() => node.Output.Contains("This node leads", StringComparison.Ordinal));
+        await node.UntilAsync(() => node.Output.Contains("This node is the leader", StringComparison.Ordinal));
         await node.WriteAsync("put name KnociDB\nget name\nleader\nhelp\nexit\n");
         await node.ExitedAsync(Soon);
         Assert.Equal(0, node.ExitCode);
@@ -86,7 +86,7 @@ public sealed class RowTests : IDisposable
     {
         var node = Serve("--node-id", "node1", "--raft-addr", $"localhost:{LoopbackPorts.Next()}", "--dir", nodes.Path);
         string Address() => System.Text.RegularExpressions.Regex.Match(node.Output, "http://(localhost:80[0-9]+)").Groups[1].Value;
-        await node.UntilAsync(() => node.Output.Contains("This node leads", StringComparison.Ordinal) && Address().Length > 0);
+        await node.UntilAsync(() => node.Output.Contains("This node is the leader", StringComparison.Ordinal) && Address().Length > 0);
         var address = Address();
         Assert.Equal("OK", await LutraProcess.LineAsync("put", "mykey", "myvalue", "--server", address));
     }

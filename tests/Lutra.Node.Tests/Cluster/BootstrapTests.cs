@@ -76,13 +76,13 @@ public sealed class BootstrapTests
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(5));
         Assert.Empty(Begun(cluster));
         var (first, fourth) = (cluster.Nodes[0], cluster.Nodes[3]);
-        RequireTold(first, "Node 4 at n4:2379 lists this node, but is not in its --peers: it is not counted.");
-        RequireTold(first, "Waiting for n3:2379: it has not answered");
-        RequireTold(fourth, "Waiting for n3:2379: it has not answered");
+        RequireTold(first, "Ignoring node 4 at n4:2379: it lists this node, but is not in this node's --peers.");
+        RequireTold(first, "Waiting for n3:2379: it has not responded");
+        RequireTold(fourth, "Waiting for n3:2379: it has not responded");
 
         cluster.Nodes[2].Start();
         Assert.True(cluster.Scheduler.RunUntil(() => fourth.Failure is not null && cluster.Leader is not null, Long), Told(cluster));
-        Assert.Contains("and this node (4 at n4:2379) is not among them", fourth.Failure!.Message, StringComparison.Ordinal);
+        Assert.Contains("This node (4 at n4:2379) is not a member", fourth.Failure!.Message, StringComparison.Ordinal);
         Assert.Contains("of 1 at n1:2379, 2 at n2:2379, 3 at n3:2379", fourth.Failure.Message, StringComparison.Ordinal);
         Assert.Equal(3, cluster.Leader!.Loop!.Replica!.Raft.Configuration.Voters.Count);
         Assert.Single(Begun(cluster).Distinct());
@@ -98,7 +98,7 @@ public sealed class BootstrapTests
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(20));
         Assert.Empty(Begun(cluster));
         RequireTold(cluster.Nodes[3], "Waiting for 1 at n1:2379, which itself waits for n3:2379.");
-        RequireTold(cluster.Nodes[0], "Node 4 at n4:2379 lists this node, but is not in its --peers: it is not counted.");
+        RequireTold(cluster.Nodes[0], "Ignoring node 4 at n4:2379: it lists this node, but is not in this node's --peers.");
     }
 
     private static void LoseAtEveryEvent(int victim, bool wipe)
@@ -141,7 +141,7 @@ public sealed class BootstrapTests
         var others = cluster.Nodes.Where(each => each != node).ToArray();
         Assert.True(RunWatched(cluster, () => others.All(HasBegun) && LeaderOf(cluster.Nodes) && (HasBegun(node) || node.Failure is not null)), $"{where}: {Told(cluster)}");
         if (node.Failure is { } failure)
-            Assert.Contains($"id {node.Label} is bound to another data folder", failure.Message, StringComparison.Ordinal);
+            Assert.Contains($"id {node.Label} is bound to another data directory", failure.Message, StringComparison.Ordinal);
         Assert.All(others, other => Assert.Null(other.Failure));
         cluster.MustPut(others[0], "name", "otter");
         Assert.Equal("otter", cluster.Get(others[1], "name"));

@@ -45,10 +45,10 @@ public sealed class DataComparisonTests
         var wrong = StoredValue.Change(node.Loop!.Replica!, "key 50"u8);
         string Health() => StatusReport.Status(cluster.Leader!.Loop!, cluster.Leader.Options).Health;
         Assert.True(cluster.Scheduler.RunUntil(() => Health() != "ok", Long), "Nobody has found it.");
-        Assert.StartsWith("the data of nodes 1, 2 differs, and no majority tells who is right", Health(), StringComparison.Ordinal);
+        Assert.StartsWith("the data of nodes 1, 2 differs, and no majority agrees on one copy", Health(), StringComparison.Ordinal);
         cluster.Scheduler.RunFor(Long);
         Assert.True(wrong.IsAt(node));
-        Assert.Single(cluster.Leader!.LogLines, line => line.Text.Contains("no majority tells", StringComparison.Ordinal));
+        Assert.Single(cluster.Leader!.LogLines, line => line.Text.Contains("no majority agrees", StringComparison.Ordinal));
 
         cluster.MustPut(cluster.Leader!, "key 50", "another");
         cluster.Leader!.Requests.Write(new Keyspace.Commands.CompactCommand(cluster.Leader.Loop!.Replica!.Keyspace.Revision), null, _ => { });

@@ -129,7 +129,7 @@ public sealed class DiskErrorTests
             refused = response is { Error: LutraError.NoSpace } ? response : null;
         }
 
-        Assert.Contains("Nothing was done", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("Nothing was changed", refused.Message, StringComparison.Ordinal);
         foreach (var node in cluster.Nodes)
         {
             Assert.Equal("otter", cluster.Get(node, "name"));
@@ -157,7 +157,7 @@ public sealed class DiskErrorTests
 
         var response = Assert.IsType<Response>(cluster.Put(leader, "refused", "x"));
         Assert.Equal(LutraError.NoSpace, response.Error);
-        Assert.Contains("No room on the disks of 2 of 3 members. Nothing was done", response.Message, StringComparison.Ordinal);
+        Assert.Contains("The disks of 2 of 3 members are full. Nothing was changed", response.Message, StringComparison.Ordinal);
         Assert.Equal(leader, cluster.Leader);
         foreach (var node in cluster.Nodes)
             node.Disk.Faults.QuotaBytes = null;

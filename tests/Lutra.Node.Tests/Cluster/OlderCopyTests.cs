@@ -13,7 +13,7 @@ public sealed class OlderCopyTests
     {
         var (cluster, follower, copy) = WithOlderCopy(1);
         PutBack(follower, copy);
-        IsRefused(cluster, follower, "its log ends with entry");
+        IsRefused(cluster, follower, "its log ends at entry");
     }
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class OlderCopyTests
         follower.Start();
         Assert.True(cluster.Converge(Long));
         PutBack(follower, copy);
-        IsRefused(cluster, follower, "another process was met here under that number");
+        IsRefused(cluster, follower, "was already used by another process");
     }
 
     [Fact]

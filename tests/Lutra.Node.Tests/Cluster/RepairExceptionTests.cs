@@ -16,5 +16,5 @@ public sealed class RepairExceptionTests
         Assert.True(RepairException.Of(Damage("tables/1.table", 20), other).ReadsAgain);
     }
 
-    private static DamagedFileException Damage(string path, long offset) => new(path, offset, "the checksum of a block is wrong");
+    private static DamagedFileException Damage(string path, long offset) => new(path, offset, "block checksum mismatch");
 }

@@ -78,7 +78,7 @@ public sealed class TableRepairTests
         var node = cluster.Nodes.First(each => each != cluster.Leader);
         var log = node.Disk.Paths.First(path => path.EndsWith(".log", StringComparison.Ordinal) && UsedBytes(node, path) > 0);
         node.Disk.Corrupt(log, UsedBytes(node, log) - 300, 1);
-        Assert.True(cluster.Scheduler.RunUntil(() => node.LogLines.Any(line => line.Text.Contains("would not start again", StringComparison.Ordinal)), Long));
+        Assert.True(cluster.Scheduler.RunUntil(() => node.LogLines.Any(line => line.Text.Contains("Do not restart this node", StringComparison.Ordinal)), Long));
         for (var filler = 0; filler < 60; filler++)
             cluster.MustPut(cluster.Leader!, "filler", new string('y', 1000));
         Assert.True(cluster.Converge(Long));
@@ -121,7 +121,7 @@ public sealed class TableRepairTests
             // A wrong read of the log stops the node, which is started again by whoever runs it.
             if (node.IsUp)
                 Assert.NotNull(node.Loop!.Replica);
-            readsAgain |= node.LogLines.Any(line => line.Text.Contains("reads its tables once more", StringComparison.Ordinal));
+            readsAgain |= node.LogLines.Any(line => line.Text.Contains("Reopening this node's tables", StringComparison.Ordinal));
         }
 
         Assert.True(readsAgain);
@@ -144,8 +144,8 @@ public sealed class TableRepairTests
             for (var key = 0; key < 20; key++)
                 cluster.MustPut(cluster.Leader!, $"key {key}", "new");
             cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
-            Assert.DoesNotContain(node.LogLines, line => line.Text.Contains("cannot go on with its tables", StringComparison.Ordinal));
-            readsAgain |= node.LogLines.Any(line => line.Text.Contains("reads its tables once more", StringComparison.Ordinal));
+            Assert.DoesNotContain(node.LogLines, line => line.Text.Contains("tables are unusable", StringComparison.Ordinal));
+            readsAgain |= node.LogLines.Any(line => line.Text.Contains("Reopening this node's tables", StringComparison.Ordinal));
         }
 
         Assert.True(readsAgain);
@@ -163,7 +163,7 @@ public sealed class TableRepairTests
             cluster.MustPut(cluster.Leader!, "filler", new string('y', 1000));
         Assert.True(cluster.Converge(Long));
         Assert.True(node.IsUp, $"{node.Failure}");
-        Assert.Contains(node.LogLines, line => line.Text.Contains("reads its tables once more", StringComparison.Ordinal));
+        Assert.Contains(node.LogLines, line => line.Text.Contains("Reopening this node's tables", StringComparison.Ordinal));
     }
 
     private static SimulatedCluster Filled(ulong seed, int blockCacheBytes = 1024 * 1024)

@@ -193,7 +193,7 @@ public sealed class CreationTests
     {
         if (world.Nodes[victim].Process!.Outcome is CannotJoin stopped)
         {
-            Assert.Contains("bound to another data folder", stopped.Message, StringComparison.Ordinal);
+            Assert.Contains("bound to another data directory", stopped.Message, StringComparison.Ordinal);
             var rest = world.Nodes.Where((_, place) => place != victim).Select(node => node.Process!.Outcome as ClusterFound).ToList();
             Assert.True(rest.TrueForAll(outcome => outcome is not null), Describe(world, 0));
             Assert.Single(rest.Select(outcome => outcome!.Cluster).Distinct());

@@ -135,7 +135,7 @@ public sealed class IdentityFileTests
         disk.Corrupt(IdentityFile.Path, IdentityFormat.SlotBytes + 3, 1);
         var damage = Assert.Throws<DamagedFileException>(() => Open());
         Assert.Contains("identity", damage.Message, StringComparison.Ordinal);
-        Assert.Contains("its checksum is wrong", damage.Message, StringComparison.Ordinal);
+        Assert.Contains("checksum mismatch", damage.Message, StringComparison.Ordinal);
         Assert.Throws<DamagedFileException>(() => Open());
     }
 
@@ -156,9 +156,9 @@ public sealed class IdentityFileTests
     {
         Open().Dispose();
         var otherLabel = Assert.Throws<LutraException>(() => Open(label: "2"));
-        Assert.Contains("belongs to the node with --id=1, and --id is 2. Start it with --id=1, or give this node another --dir.", otherLabel.Message, StringComparison.Ordinal);
+        Assert.Contains("belongs to node 1, but --id is 2. Start with --id=1, or use a different --dir.", otherLabel.Message, StringComparison.Ordinal);
         var otherCluster = Assert.Throws<LutraException>(() => Open(cluster: "seals"));
-        Assert.Contains("belongs to the cluster --cluster=otters, and --cluster is seals", otherCluster.Message, StringComparison.Ordinal);
+        Assert.Contains("belongs to the cluster named 'otters', but --cluster is seals", otherCluster.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class IdentityFileTests
     {
         disk.Plant("log/0000000000000001.log", [1]);
         var damage = Assert.Throws<DamagedFileException>(() => Open());
-        Assert.Contains("the file is missing, but the folder 'log' beside it holds data", damage.Message, StringComparison.Ordinal);
+        Assert.Contains("the file is missing, but 'log' in", damage.Message, StringComparison.Ordinal);
     }
 
     [Fact]

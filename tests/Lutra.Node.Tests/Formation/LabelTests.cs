@@ -16,12 +16,12 @@ public sealed class LabelTests
     [InlineData("0", "positive")]
     [InlineData("01", "leading zeros")]
     [InlineData("18446744073709551616", "at most 18446744073709551615")]
-    [InlineData("..", "starts with a letter or a digit")]
-    [InlineData("-1", "starts with a letter or a digit")]
-    [InlineData("a/b", "made of letters")]
-    [InlineData("a b", "made of letters")]
-    [InlineData("ä", "starts with a letter")]
-    [InlineData("a\0", "made of letters")]
+    [InlineData("..", "must start with a letter or a digit")]
+    [InlineData("-1", "must start with a letter or a digit")]
+    [InlineData("a/b", "only letters")]
+    [InlineData("a b", "only letters")]
+    [InlineData("ä", "must start with a letter")]
+    [InlineData("a\0", "only letters")]
     public void What_is_no_label_is_refused_with_the_rule(string text, string rule)
     {
         Assert.Null(Label.TryParse(text, out var error));

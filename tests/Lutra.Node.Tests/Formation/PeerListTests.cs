@@ -17,15 +17,15 @@ public sealed class PeerListTests
 
     [Theory]
     [InlineData("localhost", "port is missing")]
-    [InlineData("localhost:", "'' is no port")]
-    [InlineData("localhost:0", "'0' is no port")]
-    [InlineData("localhost:65536", "'65536' is no port")]
-    [InlineData("localhost:+1", "'+1' is no port")]
+    [InlineData("localhost:", "'' is not a port")]
+    [InlineData("localhost:0", "'0' is not a port")]
+    [InlineData("localhost:65536", "'65536' is not a port")]
+    [InlineData("localhost:+1", "'+1' is not a port")]
     [InlineData("::1:8001", "in brackets")]
-    [InlineData("[localhost]:8001", "no IPv6 address")]
-    [InlineData("[127.0.0.1]:8001", "no IPv6 address")]
-    [InlineData("http://localhost:8001", "host:port is all")]
-    [InlineData("a b:1", "no host name")]
+    [InlineData("[localhost]:8001", "not a valid IPv6 address")]
+    [InlineData("[127.0.0.1]:8001", "not a valid IPv6 address")]
+    [InlineData("http://localhost:8001", "without a scheme")]
+    [InlineData("a b:1", "not a valid host name")]
     public void What_is_no_address_is_refused_with_the_reason(string text, string reason)
     {
         Assert.Null(PeerAddress.TryParse(text, out var error));
@@ -56,12 +56,12 @@ public sealed class PeerListTests
         Assert.Null(Parse("1=localhost,x y=:1,:8001,:8001,4=:8004,4=:8005,99999,0=:7", "2", errors));
         Assert.Equal(
             [
-                "--peers: '1=localhost': the port is missing: host:port.",
-                "--peers: 'x y=:1': an id is made of letters, digits, '.', '_' and '-'.",
-                "--peers: ':8001': address localhost:8001 stands in the list twice (also as localhost:8001).",
-                "--peers: '4=:8005': id 4 stands in the list twice (also as 4=localhost:8004).",
-                "--peers: '99999': it would stand for port 8002 - 2 + 99999 = 107999, which is none; write 99999=host:port.",
-                "--peers: '0=:7': an integer id is positive and has no leading zeros.",
+                "--peers: '1=localhost': the port is missing; expected host:port.",
+                "--peers: 'x y=:1': an id can contain only letters, digits, '.', '_' and '-'.",
+                "--peers: ':8001': address localhost:8001 is listed twice (also as localhost:8001).",
+                "--peers: '4=:8005': id 4 is listed twice (also as 4=localhost:8004).",
+                "--peers: '99999': the derived port 8002 - 2 + 99999 = 107999 is out of range; write 99999=host:port.",
+                "--peers: '0=:7': an integer id must be positive, without leading zeros.",
             ],
             errors);
     }
@@ -72,11 +72,11 @@ public sealed class PeerListTests
         var errors = new List<string>();
         Assert.Null(Parse(string.Join(',', Enumerable.Repeat("x y", 10_000)), "2", errors));
         Assert.Equal(21, errors.Count);
-        Assert.Contains("was not read", errors[^1], StringComparison.Ordinal);
+        Assert.Contains("was not checked", errors[^1], StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("node2", "1,3", "only where this node's own id is an integer")]
+    [InlineData("node2", "1,3", "requires this node's id to be an integer")]
     [InlineData("2", "2=localhost:8001,1=localhost:8002", "both must be in one entry")]
     [InlineData("2", "1=localhost:8002,3=localhost:8003", "has this node's address, but --id is 2; give --id=1")]
     public void A_list_that_contradicts_the_node_is_refused(string label, string list, string reason)
@@ -92,7 +92,7 @@ public sealed class PeerListTests
         var errors = new List<string>();
         Assert.NotNull(Parse(string.Join(',', Enumerable.Range(1, 63)), "2", errors));
         Assert.Null(Parse(string.Join(',', Enumerable.Range(1, 64)), "2", errors));
-        Assert.Equal(["--peers: '64': a list has at most 63 entries."], errors);
+        Assert.Equal(["--peers: '64': a list can have at most 63 entries."], errors);
     }
 
     private static PeerList? Parse(string list, string label, List<string> errors) =>

@@ -15,7 +15,7 @@ public sealed class PeerValidatorTests
     {
         Assert.Null(validator.Validate(Subject.HelloOf(2, FormationStage.Begun)));
         var refusal = validator.Validate(Subject.HelloOf(12, FormationStage.Begun));
-        Assert.Contains("Id 2 is bound to another data folder (node 2) than yours (node c)", refusal, StringComparison.Ordinal);
+        Assert.Contains("Id 2 is bound to another data directory (node 2, not node c)", refusal, StringComparison.Ordinal);
         Assert.Contains("lutra member replace 2", refusal, StringComparison.Ordinal);
     }
 
@@ -62,7 +62,7 @@ public sealed class PeerValidatorTests
         Assert.Null(validator.Validate(hello with { Boots = 7 }));
         Assert.Null(validator.Validate(hello with { Boots = 7 }));
         var refusal = validator.Validate(hello with { Boots = 6 });
-        Assert.Contains("it was started 6 times, and was met here at its start number 7", refusal, StringComparison.Ordinal);
+        Assert.Contains("its boot count is 6, but boot count 7 was seen earlier", refusal, StringComparison.Ordinal);
         Assert.Null(validator.Validate(hello with { Boots = 8 }));
         Assert.Null(validator.Validate(Subject.HelloOf(3, FormationStage.Begun)));
     }
@@ -74,7 +74,7 @@ public sealed class PeerValidatorTests
         Assert.Null(validator.Validate(hello));
         Assert.Null(validator.Validate(hello));
         var refusal = validator.Validate(hello with { Run = 2 });
-        Assert.Contains("this is its start number 7, and another process was met here under that number", refusal, StringComparison.Ordinal);
+        Assert.Contains("its boot count 7 was already used by another process", refusal, StringComparison.Ordinal);
         Assert.Null(validator.Validate(hello with { Boots = 8, Run = 2 }));
     }
 

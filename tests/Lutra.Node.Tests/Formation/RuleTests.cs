@@ -174,7 +174,7 @@ public sealed class RuleTests
         one.GetsPeerView(2, 1, 2, 3);
         one.GetsPeerView(3, 1, 2, 3);
         Assert.Null(one.Writing);
-        Assert.Contains("belongs to a cluster that has begun", one.Waiting, StringComparison.Ordinal);
+        Assert.Contains("belongs to an existing cluster", one.Waiting, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -216,7 +216,7 @@ public sealed class RuleTests
     {
         var four = new Subject(4, "", join: true);
         Assert.Null(four.Writing);
-        Assert.Contains("Waiting to be invited", four.Waiting, StringComparison.Ordinal);
+        Assert.Contains("Waiting to be added", four.Waiting, StringComparison.Ordinal);
         four.Formation.HelloReceived(null, Subject.HelloOf(1, FormationStage.Begun));
         four.Gets(1, new ClusterAnnouncement(Subject.DraftOf(1, 1, 1, 2, 3)));
         Assert.Null(four.Formation.Outcome);
@@ -230,7 +230,7 @@ public sealed class RuleTests
         three.Gets(1, new ClusterAnnouncement(Subject.DraftOf(1, 1, 1, 2, 3)));
         three.TicksFor(ClusterJoining.PatienceMs + ClusterFormation.RepeatMs);
         var message = Assert.IsType<CannotJoin>(three.Formation.Outcome).Message;
-        Assert.Contains("id 3 is bound to another data folder (node 3)", message, StringComparison.Ordinal);
+        Assert.Contains("id 3 is bound to another data directory (node 3)", message, StringComparison.Ordinal);
         Assert.Contains("lutra member replace 3", message, StringComparison.Ordinal);
         Assert.Null(three.Writing);
     }
@@ -245,7 +245,7 @@ public sealed class RuleTests
         Assert.Null(four.Formation.Outcome);
         four.TicksFor(ClusterFormation.RepeatMs);
         var message = Assert.IsType<CannotJoin>(four.Formation.Outcome).Message;
-        Assert.Contains("At localhost:3001 there is a cluster", message, StringComparison.Ordinal);
+        Assert.Contains(") at localhost:3001 with the members", message, StringComparison.Ordinal);
         Assert.Contains("1 at localhost:3001, 2 at localhost:3002, 3 at localhost:3003", message, StringComparison.Ordinal);
         Assert.Contains("start it with --join", message, StringComparison.Ordinal);
     }

@@ -13,7 +13,7 @@ public sealed class WaitingTests
         var one = new Subject(1, List);
         one.Formation.Unreachable("localhost:3003", "connection refused\u001b[2J");
         Assert.Equal(
-            ["Waiting for 2=localhost:3002: it has not answered.", "Waiting for 3=localhost:3003: it has not answered (connection refused?[2J)."],
+            ["Waiting for 2=localhost:3002: it has not responded.", "Waiting for 3=localhost:3003: it has not responded (connection refused?[2J)."],
             one.Formation.Waiting);
     }
 
@@ -37,7 +37,7 @@ public sealed class WaitingTests
         world.RunFairly();
         var four = world.Nodes[2].Process!.Waiting;
         Assert.Contains(four, line => line.StartsWith("Waiting for 3=localhost:3003", StringComparison.Ordinal));
-        Assert.Contains(world.Nodes[0].Process!.Waiting, line => line == "Node 4 at localhost:3004 lists this node, but is not in its --peers: it is not counted.");
+        Assert.Contains(world.Nodes[0].Process!.Waiting, line => line == "Ignoring node 4 at localhost:3004: it lists this node, but is not in this node's --peers.");
 
         world.Nodes.Add(new ModelNode(new Start("3", "localhost:3003", [List]), new Random(3)));
         world.RunFairly(rounds: 1);
@@ -56,7 +56,7 @@ public sealed class WaitingTests
         four.GetsPeerView(1, 1, 2, 3);
         four.GetsPeerView(2, 1, 2, 4);
         Assert.Equal(
-            "The --peers of 1 at localhost:3001 differ: it has 3 at localhost:3003, which this node's lacks; it lacks 4 at localhost:3004, which this node's has. Give all nodes the same list.",
+            "The peer list of 1 at localhost:3001 differs: it has the extra entries 3 at localhost:3003; it lacks 4 at localhost:3004. Set the same --peers on all nodes.",
             four.Waiting);
     }
 
@@ -66,7 +66,7 @@ public sealed class WaitingTests
         var one = new Subject(1, "localhost:3001,localhost:3002,localhost:3003");
         one.Hears(2, label: "3");
         one.Hears(3);
-        Assert.Equal("Two nodes claim id 3: node 2 at localhost:3002 and node 3 at localhost:3003. Start each with an --id of its own.", one.Waiting.Split(Environment.NewLine)[0]);
+        Assert.Equal("Two nodes claim id 3: node 2 at localhost:3002 and node 3 at localhost:3003. Start each with a unique --id.", one.Waiting.Split(Environment.NewLine)[0]);
         one.GetsPeerView(2, 1, 2, 3);
         one.GetsPeerView(3, 1, 2, 3);
         Assert.Null(one.Writing);
@@ -90,14 +90,14 @@ public sealed class WaitingTests
         one.GetsPeerView(2, 1, 2, 3);
         one.GetsPeerView(3, 1, 2, 3);
         one.Gets(2, new ProposalAccepted(proposal.Ballot));
-        Assert.Equal("All listed nodes are here; waiting until each has stored the draft of the cluster (missing: 3).", one.Waiting);
+        Assert.Equal("All listed nodes are connected; waiting for each to store the initial membership (missing: 3).", one.Waiting);
 
         var two = new Subject(2, List);
         two.Hears(1);
         two.Hears(3);
         two.GetsPeerView(1, 1, 2, 3);
         two.GetsPeerView(3, 1, 2, 3);
-        Assert.Equal("All listed nodes are here; waiting for 1 at localhost:3001, which has the smallest id, to create the cluster.", two.Waiting);
+        Assert.Equal("All listed nodes are connected; waiting for 1 at localhost:3001, which has the smallest id, to create the cluster.", two.Waiting);
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class WaitingTests
         var one = new Subject(1, List);
         one.Formation.HelloReceived(null, Subject.HelloOf(2));
         one.GetsPeerView(2, 1, 2);
-        Assert.DoesNotContain("is not in its --peers", one.Waiting, StringComparison.Ordinal);
+        Assert.DoesNotContain("is not in this node's --peers", one.Waiting, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -114,9 +114,9 @@ public sealed class WaitingTests
     {
         var one = new Subject(1, List);
         one.Hears(2, label: "../2");
-        Assert.Contains("Waiting for 2=localhost:3002: it has not answered (the node there has an impossible id", one.Waiting, StringComparison.Ordinal);
+        Assert.Contains("Waiting for 2=localhost:3002: it has not responded (the node there has an invalid id", one.Waiting, StringComparison.Ordinal);
         one.Formation.HelloReceived("localhost:3003", Subject.HelloOf(3) with { PeerAddress = "nowhere" });
-        Assert.Contains("says that its own address is 'nowhere'", one.Waiting, StringComparison.Ordinal);
+        Assert.Contains("advertises the invalid address 'nowhere'", one.Waiting, StringComparison.Ordinal);
         one.Formation.HelloReceived("localhost:3003", Subject.HelloOf(3) with { ClientAddress = new string('a', 301) });
         Assert.Contains("more than 300 bytes", one.Waiting, StringComparison.Ordinal);
     }

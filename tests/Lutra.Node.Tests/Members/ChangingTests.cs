@@ -100,7 +100,7 @@ public sealed class ChangingTests
         down.Kill();
         var answer = cluster.Change(leader, new MoveLeader(down.Label));
         Assert.Equal(LutraError.ChangeRefused, answer.Error);
-        Assert.Contains("goes on to lead", answer.Message, StringComparison.Ordinal);
+        Assert.Contains("is still the leader", answer.Message, StringComparison.Ordinal);
         cluster.MustPut(leader, "name", "otter");
     }
 
@@ -229,22 +229,22 @@ public sealed class ChangingTests
         var leader = cluster.Leader!;
         var others = cluster.Nodes.Take(3).Where(node => node != leader).ToArray();
         Refused(new AddMember("n4"), LutraError.InvalidArgument, "the port is missing");
-        Refused(new AddMember("n4:2379", "-"), LutraError.InvalidArgument, "is no id");
+        Refused(new AddMember("n4:2379", "-"), LutraError.InvalidArgument, "is not a valid id");
         Refused(new AddMember("n4:2379", "1"), LutraError.MemberExists, "Id 1 belongs to the member at n1:2379");
         Refused(new AddMember("n1:2379", "4"), LutraError.MemberExists, "The address n1:2379 belongs to member 1");
         Refused(new RemoveMember("otter"), LutraError.MemberNotFound, "the members are 1, 2, 3");
-        Refused(new PromoteMember("otter"), LutraError.MemberNotFound, "There is no member 'otter'");
-        Refused(new MoveLeader("otter"), LutraError.MemberNotFound, "There is no member 'otter'");
+        Refused(new PromoteMember("otter"), LutraError.MemberNotFound, "Member 'otter' does not exist");
+        Refused(new MoveLeader("otter"), LutraError.MemberNotFound, "Member 'otter' does not exist");
         Refused(new ReplaceMember("1"), LutraError.ChangeRefused, "Member 1 is up");
         Assert.False(cluster.MustChange(leader, new MoveMember(others[0].Label, "n4:2379")).Changed);
         Refused(new MoveMember("1", "n2:2379"), LutraError.MemberExists, "belongs to member 2");
         Refused(new MoveMember("1", "n4"), LutraError.InvalidArgument, "the port is missing");
-        Refused(new MoveMember("otter", "n4:2379"), LutraError.MemberNotFound, "There is no member 'otter'");
+        Refused(new MoveMember("otter", "n4:2379"), LutraError.MemberNotFound, "Member 'otter' does not exist");
         Refused(new ReplaceMember("1", "n2:2379"), LutraError.MemberExists, "belongs to member 2");
-        Refused(new ReplaceMember("1", "n4:2379", "1"), LutraError.MemberExists, "in use until the new node has taken over");
+        Refused(new ReplaceMember("1", "n4:2379", "1"), LutraError.MemberExists, "in use until the replacement is complete");
         cluster.MustChange(leader, new AddMember("n4:2379", "4", Promotion: MemberPromotion.Manual));
         Refused(new PromoteMember("4"), LutraError.ChangeRefused, "has never started");
-        Refused(new MoveLeader("4"), LutraError.ChangeRefused, "only a voter can lead");
+        Refused(new MoveLeader("4"), LutraError.ChangeRefused, "is not a voter");
         others[0].Kill();
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(3));
         Refused(new RemoveMember(others[1].Label), LutraError.ChangeRefused, "only 1 of its 2 voters answer");

@@ -47,7 +47,7 @@ public sealed class JoiningTests
         cluster.Nodes[3].Start();
         cluster.Becomes("1 2 3 4");
         Assert.True(cluster.Converge(Long));
-        Assert.Contains(cluster.Nodes[3].LogLines, line => line.Text.Contains("Took over the state", StringComparison.Ordinal));
+        Assert.Contains(cluster.Nodes[3].LogLines, line => line.Text.Contains("Installed a snapshot", StringComparison.Ordinal));
         Assert.Equal(new string('x', 300), cluster.Get(cluster.Nodes[3], "key 7"));
     }
 
@@ -180,7 +180,7 @@ public sealed class JoiningTests
         cluster.MustChange(cluster.Nodes[0], new AddMember("n4:2379", "4"));
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(10));
         Assert.Equal("mine", cluster.Get(alone, "name"));
-        Assert.Contains(alone.LogLines, line => line.Text.Contains("two clusters that began apart cannot be joined", StringComparison.Ordinal));
+        Assert.Contains(alone.LogLines, line => line.Text.Contains("Separate clusters cannot be merged", StringComparison.Ordinal));
         Assert.Equal("(4)+ 1 2 3", cluster.Members());
     }
 

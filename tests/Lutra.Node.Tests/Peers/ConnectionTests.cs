@@ -83,7 +83,7 @@ public sealed class ConnectionTests
         world.RunFor(60);
         Assert.InRange(one.Exchange.Counters.Dialled, 32, 68);
         Assert.Equal(0, one.Count("self"));
-        Assert.Equal(one.Exchange.Counters.Dialled, one.Count("unreachable n1:1: this node itself answers there"));
+        Assert.Equal(one.Exchange.Counters.Dialled, one.Count("unreachable n1:1: the address points to this node itself"));
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class ConnectionTests
 
         // 50 ms, 100 ms, … 2 s, each with random jitter of up to half: 30 to 60 attempts a minute in the end.
         Assert.InRange(one.Exchange.Counters.Dialled, 32, 68);
-        Assert.Equal(one.Exchange.Counters.Dialled, one.Count("unreachable n2:1: nobody listens at n2:1"));
+        Assert.Equal(one.Exchange.Counters.Dialled, one.Count("unreachable n2:1: connection refused by n2:1"));
         Assert.Equal(0, one.Count("died"));
 
         world.Start(2);

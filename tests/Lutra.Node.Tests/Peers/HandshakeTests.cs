@@ -21,7 +21,7 @@ public sealed class HandshakeTests
         world.RunFor(10);
 
         AssertStrangers(one, two);
-        Assert.Contains(one.Events, line => line.StartsWith("unreachable n2:1: refused by the other end: This node belongs to the cluster 0", StringComparison.Ordinal));
+        Assert.Contains(one.Events, line => line.StartsWith("unreachable n2:1: refused by the peer: This node belongs to the cluster 0", StringComparison.Ordinal));
         Assert.Contains(one.Events, line => line.Contains($"{PeerWorld.ClusterB}, not {PeerWorld.ClusterA}", StringComparison.Ordinal));
         Assert.InRange(one.Exchange.Counters.RejectedHandshakes, 1, 60);
     }
@@ -68,7 +68,7 @@ public sealed class HandshakeTests
         one.SetTargets(new PeerTarget(PeerWorld.Address(2), new NodeId(3)));
         world.RunFor(2);
         AssertStrangers(one, two);
-        Assert.Contains(one.Events, line => line.Contains("Node 2 (label 2) answers at this address, not node 3", StringComparison.Ordinal));
+        Assert.Contains(one.Events, line => line.Contains("Node 2 (label 2) is listening at this address, not node 3", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class HandshakeTests
         network.Listen("n1:1", () => raw = new RawPeer(PeerWorld.Hello(1, PeerWorld.ClusterA)));
         world.RunFor(1);
         Assert.Equal(0, two.Count("heard"));
-        Assert.Contains("answers at this address, not node 7", raw!.Refusal, StringComparison.Ordinal);
+        Assert.Contains("is listening at this address, not node 7", raw!.Refusal, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class HandshakeTests
         world.RunFor(1);
         AssertStrangers(one, two);
         Assert.Contains(
-            "unreachable n2:1: refused by the other end: Label 1 is bound to another node: run 'lutra member rejoin'.", one.Events);
+            "unreachable n2:1: refused by the peer: Label 1 is bound to another node: run 'lutra member rejoin'.", one.Events);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class HandshakeTests
         world.RunFor(1);
         AssertStrangers(one, copy);
         Assert.Equal(0, one.Count("self"));
-        Assert.Contains(one.Events, line => line.Contains("a data folder was copied", StringComparison.Ordinal));
+        Assert.Contains(one.Events, line => line.Contains("a data directory was copied", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class RecoverTests
         Assert.Null(cluster.Get(survivor, "old"));
         Assert.Null(cluster.Get(old[0], "new"));
         Assert.Empty(survivor.Loop!.Peers.Status);
-        Assert.Contains(survivor.LogLines.Concat(old[0].LogLines), line => line.Text.Contains("two clusters that began apart cannot be joined", StringComparison.Ordinal));
+        Assert.Contains(survivor.LogLines.Concat(old[0].LogLines), line => line.Text.Contains("Separate clusters cannot be merged", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class RecoverTests
         one.Nodes[1].Kill();
         other.Nodes[0].Kill();
         var mixed = Assert.Throws<LutraException>(() => Recovery.Open([Mount(one, one.Nodes[0].Disk), Mount(one, other.Nodes[0].Disk)]));
-        Assert.Contains("are of different clusters", mixed.Message, StringComparison.Ordinal);
+        Assert.Contains("belong to different clusters", mixed.Message, StringComparison.Ordinal);
 
         var saved = one.Nodes[0].Disk.Save();
         var copy = new SimulatedDisk(one.Scheduler, "copy");

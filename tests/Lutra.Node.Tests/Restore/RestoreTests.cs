@@ -48,9 +48,9 @@ public sealed class RestoreTests
     }
 
     [Theory]
-    [InlineData("empty", "is empty: restore it from the same file")]
-    [InlineData("other file", "was restored from another snapshot")]
-    [InlineData("other jump", "was restored from another snapshot")]
+    [InlineData("empty", "is empty. Restore it from the same file")]
+    [InlineData("other file", "was restored from a different snapshot")]
+    [InlineData("other jump", "was restored from a different snapshot")]
     public void Nodes_that_begin_with_different_states_never_make_a_cluster_and_say_why(string difference, string said)
     {
         var snapshot = Snapshot(old.Leader!);
@@ -87,7 +87,7 @@ public sealed class RestoreTests
         Make(old, node, snapshot);
         node.Start();
         old.Scheduler.RunUntil(() => !node.IsUp, Long);
-        Assert.Contains("it begins a cluster of its own and can join no other", node.Failure?.Message, StringComparison.Ordinal);
+        Assert.Contains("cannot join the existing cluster", node.Failure?.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -167,7 +167,7 @@ public sealed class RestoreTests
         if (disk.Paths.Contains(IdentityFile.Path))
             return; // The rename was the last that happened: then it is whole.
         var refusal = Assert.Throws<LutraException>(() => OpenIdentity(scheduler, disk));
-        Assert.Contains("was not finished. Run it again", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("was interrupted. Run it again", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -177,7 +177,7 @@ public sealed class RestoreTests
         var disk = new SimulatedDisk(scheduler, "disk");
         disk.Plant("tables/0000000000000001.table", "mine"u8);
         var refusal = Assert.Throws<LutraException>(() => Make(scheduler, disk, "1", Snapshot(old.Leader!)));
-        Assert.Contains("is not empty: it holds tables/0000000000000001.table", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("is not empty: it contains tables/0000000000000001.table", refusal.Message, StringComparison.Ordinal);
         Assert.Equal("mine"u8.ToArray(), disk.ReadAll("tables/0000000000000001.table"));
     }
 

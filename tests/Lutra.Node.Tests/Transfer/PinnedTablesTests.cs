@@ -16,7 +16,7 @@ public sealed class PinnedTablesTests
         cluster.Nodes.First(node => node != leader).Kill();
         var number = 0;
         Put(100);
-        Assert.True(cluster.Scheduler.RunUntil(() => leader.LogLines.Any(line => line.ToString().Contains("sending it the tables", StringComparison.Ordinal)), Long), "No state was to be sent.");
+        Assert.True(cluster.Scheduler.RunUntil(() => leader.LogLines.Any(line => line.ToString().Contains("sending a snapshot", StringComparison.Ordinal)), Long), "No state was to be sent.");
 
         for (var round = 0; round < 10; round++)
         {

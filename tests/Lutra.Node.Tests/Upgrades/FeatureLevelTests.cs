@@ -34,6 +34,6 @@ public sealed class FeatureLevelTests
     {
         var hello = Subject.HelloOf(2) with { FeatureLevel = 5 };
         Assert.Null(FeatureLevels.Validate(hello, inUse: 5));
-        Assert.Contains("feature level 6, and node 2 (label 2) reads levels up to 5: start it with a later release", FeatureLevels.Validate(hello, inUse: 6), StringComparison.Ordinal);
+        Assert.Contains("feature level 6, but node 2 (label 2) supports levels up to 5: start it with a later release", FeatureLevels.Validate(hello, inUse: 6), StringComparison.Ordinal);
     }
 }

@@ -9,8 +9,8 @@ public sealed class ConfigurationChangeTests
     {
         { "nobody", [], "no voter" },
         { "learners only", [Learner(4), Learner(5)], "no voter" },
-        { "a member twice", [Voter(1), Voter(2), Voter(2)], "member 2 is there twice" },
-        { "a node twice", [Voter(1), Voter(2), Voter(3), Learner(7) with { Node = new NodeId(3) }], "node 3 is there twice" },
+        { "a member twice", [Voter(1), Voter(2), Voter(2)], "member 2 is listed twice" },
+        { "a node twice", [Voter(1), Voter(2), Voter(3), Learner(7) with { Node = new NodeId(3) }], "node 3 is listed twice" },
         { "an address twice", [Voter(1), Voter(2), Voter(3) with { PeerAddress = "a2" }], "address a2" },
         { "the member 0", [Voter(1), Voter(2), Learner(0)], "id 0" },
         { "the node 0", [Voter(1), Voter(2), Learner(7) with { Node = new NodeId(0) }], "node id 0" },
@@ -21,10 +21,10 @@ public sealed class ConfigurationChangeTests
         { "a node under another id", [Voter(1), Voter(2), Learner(9) with { Node = new NodeId(3) }], "node 3 is bound to the member 3" },
         { "M10: a voter nobody knew", [Voter(1), Voter(2), Voter(3), Voter(7)], "must be a learner" },
         { "M10: a learner that lags", [Voter(1), Voter(2), Voter(3), Voter(5)], "not caught up" },
-        { "M10: a voter without a node", [Voter(1), Voter(2), Voter(3), Unbound(6) with { Role = MemberRole.Voter }], "never answered" },
+        { "M10: a voter without a node", [Voter(1), Voter(2), Voter(3), Unbound(6) with { Role = MemberRole.Voter }], "never connected" },
         { "M13: no majority that lives", [Voter(1), Voter(3)], "only 1 of its 2 voters" },
         { "too long a text", [Voter(1), Voter(2), Voter(3) with { Label = new string('x', 1025) }], "longer than 1024" },
-        { "no text", [Voter(1), Voter(2), Voter(3) with { Label = "\ud800" }], "no Unicode" },
+        { "no text", [Voter(1), Voter(2), Voter(3) with { Label = "\ud800" }], "not valid Unicode" },
     };
 
     [Theory]

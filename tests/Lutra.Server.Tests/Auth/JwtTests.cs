@@ -146,7 +146,7 @@ public sealed class JwtTests
     [InlineData("jwt,sign-method=RS256,priv-key=k", "cannot be used")]
     [InlineData("jwt,sign-method=HS256,priv-key=k,ttl=5", "5m or 1h30m")]
     [InlineData("jwt,sign-method=HS256,priv-key=k,colour=red", "not a token option")]
-    [InlineData("oauth", "not a kind of token")]
+    [InlineData("oauth", "not a token type")]
     public void An_invalid_token_option_is_explained(string option, string words) =>
         Assert.Contains(words, Assert.Throws<FormatException>(() => JwtOptions.Parse(option, _ => "k"u8.ToArray())).Message, StringComparison.Ordinal);
 

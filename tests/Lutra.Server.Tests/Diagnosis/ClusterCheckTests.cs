@@ -17,13 +17,13 @@ public sealed class ClusterCheckTests
     [InlineData("\"out_of_space\":true", "The disk of node 2 is full.")]
     [InlineData("\"disk_free\":1000000000", "The disk of node 2 is nearly full: 954 MiB of 931 GiB are free.")]
     [InlineData("\"store_bytes\":1073741824,\"history_bytes\":805306368", "Old versions of keys take 768 MiB of the 1 GiB on node 2.")]
-    [InlineData("\"hangs\":true", "Node 2 does not react.")]
+    [InlineData("\"hangs\":true", "Node 2 is stalled.")]
     [InlineData("\"certificate_end\":1000000100000", "The certificate of node 2 expires on 2001-09-09.")]
     [InlineData("\"certificate_end\":900000000000", "The certificate of node 2 expired on 1998-07-09.")]
     [InlineData("\"leader\":null", "Node 2 knows no leader.")]
     [InlineData("\"version\":\"0.1.0\"", "The nodes run different versions: 0.1.0, 0.2.0.")]
     [InlineData("\"now\":1000000010000", "The clocks of the nodes are 10 seconds apart.")]
-    [InlineData("\"samples\":{\"sync_slowest\":[200,200,200,200,200,200]}", "The disk of node 2 is slow, and so is every write.")]
+    [InlineData("\"samples\":{\"sync_slowest\":[200,200,200,200,200,200]}", "The disk of node 2 is slow, which can delay writes.")]
     public void Each_fault_is_named_with_advice(string fault, string text)
     {
         // Of two properties with the same name the last one counts.
@@ -44,7 +44,7 @@ public sealed class ClusterCheckTests
     [Fact]
     public void Data_that_differs_without_a_majority_is_a_problem() => Assert.Contains(
         Check($"{Healthy},\"different\":[\"1\",\"2\"]", Healthy),
-        finding => finding.Level == FindingLevel.Problem && finding.Text == "The data of nodes 1, 2 differs, and no majority tells who is right.");
+        finding => finding.Level == FindingLevel.Problem && finding.Text == "The data of nodes 1, 2 differs, and no majority agrees on one copy.");
 
     [Fact]
     public void A_reached_quota_is_not_a_full_disk() =>
@@ -62,10 +62,10 @@ public sealed class ClusterCheckTests
     public void A_week_without_a_backup_is_a_warning()
     {
         const string Old = $"{Healthy},\"up_seconds\":1000000";
-        Assert.Contains(Check(Old, Old, Old), finding => finding.Text == "No backup was taken for a week.");
+        Assert.Contains(Check(Old, Old, Old), finding => finding.Text == "No backup has been taken in the last week.");
         Assert.Empty(Check(Old, $"{Old},\"last_snapshot\":999999999000", Old));
         Assert.Empty(Check(Old, Healthy, Old));
-        Assert.Contains(Check($"{Healthy},\"last_snapshot\":1"), finding => finding.Text == "No backup was taken for a week.");
+        Assert.Contains(Check($"{Healthy},\"last_snapshot\":1"), finding => finding.Text == "No backup has been taken in the last week.");
     }
 
     /// <param name="reports">The members' reports as JSON without braces; null: no answer.</param>

@@ -93,7 +93,7 @@ public sealed class ClusterTests
         Assert.Equal(503, (await HealthAsync(server, "")).Status);
         var ready = await server.SendAsync("GET", "/readyz");
         Assert.Equal(503, ready.Status);
-        Assert.Contains("[-]linearizable_read failed: no answer within 0.05 seconds", ready.Text, StringComparison.Ordinal);
+        Assert.Contains("[-]linearizable_read failed: timed out after 0.05 seconds", ready.Text, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -94,10 +94,10 @@ public sealed class BoltFormatTests
     }
 
     [Theory]
-    [InlineData(0, "says that it is page")]
-    [InlineData(8, "of kind")]
-    [InlineData(11, "no room for")]
-    [InlineData(15, "behind the end")]
+    [InlineData(0, "has the page ID")]
+    [InlineData(8, "unexpected page type")]
+    [InlineData(11, "too small for")]
+    [InlineData(15, "beyond the end")]
     public void An_impossible_page_is_refused(int at, string fault)
     {
         var bytes = BoltFixture.File([("a"u8.ToArray(), "b"u8.ToArray())]);

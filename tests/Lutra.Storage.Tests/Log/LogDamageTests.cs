@@ -150,7 +150,7 @@ public sealed class LogDamageTests
         Assert.EndsWith("hard-state", Assert.Throws<DamagedFileException>(() => node.Open()).Path, StringComparison.Ordinal);
         node.Disk.Restore(saved);
         node.Disk.Mount(node.Scheduler.StartProcess("administrator")).Delete("log/hard-state");
-        Assert.Contains("no longer knows whom it voted for", Assert.Throws<DamagedFileException>(() => node.Open()).Message, StringComparison.Ordinal);
+        Assert.Contains("term and vote are lost", Assert.Throws<DamagedFileException>(() => node.Open()).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -105,10 +105,12 @@ public sealed class DamageTests
         Assert.Contains("the manifest says", Assert.Throws<DamagedFileException>(() => fixture.Restart()).Message, StringComparison.Ordinal);
         fixture.Disk.Restore(saved);
         Remove(fixture, path);
-        Assert.Contains("not there", Assert.Throws<DamagedFileException>(() => fixture.Restart()).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "the file is missing", Assert.Throws<DamagedFileException>(() => fixture.Restart()).Message, StringComparison.Ordinal);
         fixture.Disk.Restore(saved);
         Remove(fixture, "tables/manifest");
-        Assert.Contains("no manifest", Assert.Throws<DamagedFileException>(() => fixture.Restart()).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "the manifest is missing", Assert.Throws<DamagedFileException>(() => fixture.Restart()).Message, StringComparison.Ordinal);
         Assert.Equal([path], fixture.TablePaths);
     }
 

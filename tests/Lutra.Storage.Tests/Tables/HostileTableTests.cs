@@ -65,15 +65,15 @@ public sealed class HostileTableTests
     [Fact]
     public void An_index_that_names_another_last_entry_is_refused()
     {
-        AssertRefused("index expects", Forge(newest, older, newestIndexKey: "c"));
-        AssertRefused("index expects", Forge(newest, older, olderIndexKey: "c"));
+        AssertRefused("does not match its index entry", Forge(newest, older, newestIndexKey: "c"));
+        AssertRefused("does not match its index entry", Forge(newest, older, olderIndexKey: "c"));
     }
 
     [Fact]
     public void An_index_of_another_depth_is_refused()
     {
-        AssertRefused("does not name a block", Forge(newest, older, change: footer => footer with { Newest = footer.Newest with { IndexLevels = 2 } }));
-        AssertRefused("does not name a block", Forge(newest, older, change: footer => footer with { Older = footer.Older with { IndexLevels = 2 } }));
+        AssertRefused("invalid block reference", Forge(newest, older, change: footer => footer with { Newest = footer.Newest with { IndexLevels = 2 } }));
+        AssertRefused("invalid block reference", Forge(newest, older, change: footer => footer with { Older = footer.Older with { IndexLevels = 2 } }));
         foreach (var levels in (int[])[0, -1, 41, 1_000_000])
         {
             AssertRefused("contradicts", Forge(newest, older, change: footer => footer with { Newest = footer.Newest with { IndexLevels = levels } }));
@@ -91,9 +91,9 @@ public sealed class HostileTableTests
     [InlineData(16, int.MaxValue)]
     public void A_root_or_filter_outside_the_file_is_refused_before_anything_of_its_size_is_allocated(long offset, int length)
     {
-        AssertRefused("within the table", Forge(newest, older, change: footer => footer with { Newest = new(new(offset, length), 1) }));
-        AssertRefused("within the table", Forge(newest, older, change: footer => footer with { Older = new(new(offset, length), 1) }));
-        AssertRefused("within the table", Forge(newest, older, change: footer => footer with { Filter = new(offset, length) }));
+        AssertRefused("beyond the table", Forge(newest, older, change: footer => footer with { Newest = new(new(offset, length), 1) }));
+        AssertRefused("beyond the table", Forge(newest, older, change: footer => footer with { Older = new(new(offset, length), 1) }));
+        AssertRefused("beyond the table", Forge(newest, older, change: footer => footer with { Filter = new(offset, length) }));
     }
 
     [Fact]

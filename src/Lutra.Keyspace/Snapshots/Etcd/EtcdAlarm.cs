@@ -42,7 +42,7 @@ internal static class EtcdAlarm
                 continue;
             state = state.With(alarm);
             if (state.All.Length > KeyspaceLimits.AlarmsMax)
-                throw new FormatException($"there are more alarms than {KeyspaceLimits.AlarmsMax}");
+                throw new FormatException($"the number of alarms exceeds the limit of {KeyspaceLimits.AlarmsMax}");
         }
 
         return state;

@@ -40,7 +40,7 @@ internal static class EtcdLease
             }
         }
         if (number == 0 || key.Length != sizeof(long) || BinaryPrimitives.ReadInt64BigEndian(key) != number)
-            throw new FormatException("a lease has another number than its place");
+            throw new FormatException("a lease ID does not match its record key");
         if (ttlSeconds < 1 || remainingSeconds < 0)
             throw new FormatException($"lease {number:x} has no time to live");
         return new GrantedLease(number, ttlSeconds, Math.Min(remainingSeconds, ttlSeconds));

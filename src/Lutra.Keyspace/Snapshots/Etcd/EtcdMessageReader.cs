@@ -20,7 +20,7 @@ internal ref struct EtcdMessageReader(ReadOnlyMemory<byte> message)
             return 0;
         var tag = source.Varint();
         type = (int)(tag & 7);
-        return tag >> 3 is >= 1 and <= FieldMax and var field ? (int)field : throw new FormatException("a message has a field of no number");
+        return tag >> 3 is >= 1 and <= FieldMax and var field ? (int)field : throw new FormatException("a protobuf message has an invalid field number");
     }
 
     public long Number() => type == EtcdMessage.VarintType ? source.VarintSigned() : throw WrongType();
@@ -48,5 +48,5 @@ internal ref struct EtcdMessageReader(ReadOnlyMemory<byte> message)
         }
     }
 
-    private static FormatException WrongType() => new("a field of a message is of another type than it must be");
+    private static FormatException WrongType() => new("a protobuf field has the wrong wire type");
 }

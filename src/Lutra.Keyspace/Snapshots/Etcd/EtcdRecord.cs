@@ -32,7 +32,7 @@ internal static class EtcdRecord
         if (value.IsEmpty)
             return null;
         if (revision.Main < 1 || revision.Sub > uint.MaxValue)
-            throw new FormatException($"a key cannot be of revision {revision.Main}, change {revision.Sub}");
+            throw new FormatException($"a key has the invalid revision {revision.Main}, sub-revision {revision.Sub}");
         ReadOnlyMemory<byte> key = default, bytes = default;
         var (createRevision, modRevision, version, lease) = (0L, 0L, 0L, 0L);
         var message = new EtcdMessageReader(value);
@@ -68,7 +68,7 @@ internal static class EtcdRecord
         if (revision.IsTombstone)
             return (key, new KeyVersion(revision.Main, IsTombstone: true, (uint)revision.Sub, 0, 0, 0, default));
         if (modRevision != revision.Main || createRevision < 1 || createRevision > modRevision || version < 1)
-            throw new FormatException($"the key of revision {revision.Main} has impossible revisions");
+            throw new FormatException($"the key of revision {revision.Main} has inconsistent revisions");
         return (key, new KeyVersion(modRevision, IsTombstone: false, (uint)revision.Sub, createRevision, version, lease, bytes));
     }
 }

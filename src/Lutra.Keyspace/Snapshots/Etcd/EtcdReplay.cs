@@ -36,7 +36,7 @@ public sealed class EtcdReplay : IDisposable
         ArgumentOutOfRangeException.ThrowIfNegative(revisionJump);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(revisionJump, StateImport.RevisionJumpMax);
         if (contents.Revision.Value > StateImport.RevisionMax)
-            throw new LutraException(LutraError.InvalidArgument, $"The store is at revision {contents.Revision}, beyond which no revision can jump.");
+            throw new LutraException(LutraError.InvalidArgument, $"Revision {contents.Revision} is too high for the requested revision jump.");
         (this.contents, this.tables, this.revisionJump) = (contents, tables, revisionJump);
         reader = new EtcdSnapshotReader(file);
         leases = new LeaseTable(tables);
@@ -85,7 +85,7 @@ public sealed class EtcdReplay : IDisposable
     private void Grant(in GrantedLease lease)
     {
         if (Leases == KeyspaceLimits.LeasesMax)
-            throw new LutraException(LutraError.TooLarge, $"There are more leases than {KeyspaceLimits.LeasesMax}, and no more may be.");
+            throw new LutraException(LutraError.TooLarge, $"The snapshot exceeds the limit of {KeyspaceLimits.LeasesMax} leases.");
         Leases++;
         leases.Import(lease, index);
     }
@@ -133,7 +133,8 @@ public sealed class EtcdReplay : IDisposable
     private void End()
     {
         if (!reader.Digest.AsSpan().SequenceEqual(contents.Digest.AsSpan()))
-            throw new LutraException(LutraError.InvalidArgument, "The snapshot was changed while it was read. Restore again.");
+            throw new LutraException(LutraError.InvalidArgument,
+                "The snapshot file changed while it was being read. Run the restore again.");
         index++;
         value.Clear();
         var level = reader.Alarms.All.Length > 0 ? KeyspaceLimits.AlarmFeatureLevel

@@ -53,7 +53,7 @@ internal static class EtcdRole
             }
         }
         if (AuthRecords.ReadText(key) != name)
-            throw new FormatException("a role has another name than its place");
+            throw new FormatException("a role name does not match its record key");
 
         // etcd stores one permission per range, so a second one is ambiguous.
         permissions.Sort((left, right) => AuthRules.Compare(left.Range, right.Range));
@@ -89,7 +89,7 @@ internal static class EtcdRole
             }
         }
         if (kind is < 0 or > (long)PermissionKind.ReadWrite)
-            throw new FormatException("a permission is of a kind that is not known");
+            throw new FormatException("unknown permission type");
         var range = end.IsEmpty ? KeyRange.Single(key.ToArray())
             : end.Span.SequenceEqual(EndOfStore) ? new KeyRange(key.ToArray(), ReadOnlyMemory<byte>.Empty)
             : new KeyRange(key.ToArray(), end.ToArray());

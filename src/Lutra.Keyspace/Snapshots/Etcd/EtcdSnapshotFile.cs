@@ -36,7 +36,7 @@ public static class EtcdSnapshotFile
         {
             throw new LutraException(
                 LutraError.InvalidArgument,
-                $"{file.Path} has no hash at its end, as 'etcdctl snapshot save' writes it: it was cut off, or it is a copy of a member's member/snap/db. If it is such a copy, made while etcd did not run, say --skip-hash-check.");
+                $"{file.Path} has no trailing hash: it is truncated, or it is a copy of member/snap/db rather than the output of 'etcdctl snapshot save'. For a copy made while etcd was stopped, use --skip-hash-check.");
         }
         var imageBytes = file.Length - (hasHash ? SHA256.HashSizeInBytes : 0);
         var hash = HashOf(file, imageBytes, progress);
@@ -68,7 +68,7 @@ public static class EtcdSnapshotFile
         {
             var read = file.Read(buffer.AsSpan(0, (int)Math.Min(buffer.Length, lengthBytes - at)), at);
             if (read == 0)
-                throw new DamagedFileException(file.Path, at, "the file became shorter while it was read");
+                throw new DamagedFileException(file.Path, at, "the file was truncated while it was being read");
             hash.AppendData(buffer.AsSpan(0, read));
             at += read;
             progress((double)at / lengthBytes / 2);
@@ -80,7 +80,7 @@ public static class EtcdSnapshotFile
     {
         var said = new byte[SHA256.HashSizeInBytes];
         if (file.Read(said, imageBytes) < said.Length || !hash.AsSpan().SequenceEqual(said))
-            throw new DamagedFileException(file.Path, imageBytes, "its SHA-256 is not that of its bytes: copy it again from where it is whole");
+            throw new DamagedFileException(file.Path, imageBytes, "SHA-256 mismatch; copy the file again from its source");
     }
 }
 

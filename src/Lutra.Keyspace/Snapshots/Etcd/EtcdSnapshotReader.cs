@@ -99,7 +99,7 @@ internal sealed class EtcdSnapshotReader : IDisposable
         try
         {
             if (cursor.IsBucket)
-                throw new FormatException("a bucket lies where a record must be");
+                throw new FormatException("found a bucket where a record was expected");
             return isAtKeys ? ReadVersion() : ReadLease();
         }
         catch (FormatException damage)
@@ -112,7 +112,7 @@ internal sealed class EtcdSnapshotReader : IDisposable
     {
         Lease = EtcdLease.Read(cursor.Key, cursor.Value);
         if (Lease.TtlSeconds > KeyspaceLimits.LeaseTtlSecondsMax)
-            throw new FormatException($"lease {Lease.Lease:x} lives longer than a lease can");
+            throw new FormatException($"the TTL of lease {Lease.Lease:x} exceeds the maximum");
         return true;
     }
 
@@ -120,7 +120,7 @@ internal sealed class EtcdSnapshotReader : IDisposable
     {
         var revision = EtcdRevision.Read(cursor.Key);
         if ((revision.Main, revision.Sub).CompareTo((last.Main, last.Sub)) <= 0)
-            throw new FormatException($"revision {revision.Main} has change {revision.Sub} twice");
+            throw new FormatException($"revision {revision.Main} has the duplicate sub-revision {revision.Sub}");
         last = revision;
         Revision = new Revision(Math.Max(Revision.Value, revision.Main));
         if (EtcdRecord.Read(revision, cursor.Value) is not { } found)
@@ -139,7 +139,7 @@ internal sealed class EtcdSnapshotReader : IDisposable
     }
 
     private LutraException TooLarge(string what, int bytesMax) =>
-        new(LutraError.TooLarge, $"Revision {Version.ModRevision} cannot be restored: it has {what}, and Lutra takes {bytesMax}. Delete the key in etcd, compact, and save again.");
+        new(LutraError.TooLarge, $"Revision {Version.ModRevision} cannot be restored: it has {what}, and the limit is {bytesMax}. Delete the key in etcd, compact, and save again.");
 
     private void ReadBuckets()
     {
@@ -149,7 +149,7 @@ internal sealed class EtcdSnapshotReader : IDisposable
             while (cursor.Next())
             {
                 if (!cursor.IsBucket)
-                    throw new FormatException("what lies in the tree of buckets is none");
+                    throw new FormatException("the root bucket contains an entry that is not a bucket");
                 if (buckets.Count == BucketsMax)
                     throw new FormatException($"it has more than {BucketsMax} buckets");
                 buckets.Add(Convert.ToHexString(cursor.Key), BoltTree.OfBucket(cursor.Value.Span));
@@ -160,7 +160,7 @@ internal sealed class EtcdSnapshotReader : IDisposable
             throw Damaged(damage.Message);
         }
         if (!buckets.ContainsKey(Convert.ToHexString(EtcdBuckets.Key)))
-            throw new DamagedFileException(path, 0, "it is a database of bbolt, and no bucket of it is etcd's");
+            throw new DamagedFileException(path, 0, "it is a bbolt database, but contains no etcd buckets");
         pagesBefore += cursor.PagesRead;
     }
 
@@ -232,7 +232,7 @@ internal sealed class EtcdSnapshotReader : IDisposable
         for (var count = 0; cursor.Next(); count++)
         {
             if (cursor.IsBucket || count == countMax)
-                throw Damaged($"a bucket holds another, or more than {countMax} records");
+                throw Damaged($"a bucket contains a nested bucket or more than {countMax} records");
             digest.AppendData(cursor.Key);
             digest.AppendData(cursor.Value.Span);
             yield return (cursor.Key.ToArray(), cursor.Value);

@@ -54,7 +54,7 @@ public sealed class EtcdSnapshotWriter : IDisposable
     /// <summary>Produces the next chunk of about 64 KiB, and finally the hash; false after that.</summary>
     public bool Next()
     {
-        Invariant.Holds(isMeasured, "A file that names its own length is measured before it is written.");
+        Invariant.Holds(isMeasured, "The snapshot size must be computed before the snapshot is written.");
         if (hasEnded)
             return false;
         piece.ResetWrittenCount();
@@ -66,7 +66,7 @@ public sealed class EtcdSnapshotWriter : IDisposable
             hash.AppendData(piece.WrittenSpan);
             return true;
         }
-        Invariant.Holds(image.Size == size, "A pinned state is the same each time.");
+        Invariant.Holds(image.Size == size, "A pinned state must not change between passes.");
         hash.GetHashAndReset(piece.GetSpan(SHA256.HashSizeInBytes));
         piece.Advance(SHA256.HashSizeInBytes);
         return hasEnded = true;

@@ -52,7 +52,7 @@ internal static class EtcdUser
         }
         return AuthRecords.ReadText(key) == name
             ? new UserAccount(name, password, noPassword, roles.ToImmutable())
-            : throw new FormatException("a user has another name than its place");
+            : throw new FormatException("a user name does not match its record key");
     }
 
     private static bool ReadOptions(ReadOnlyMemory<byte> options)

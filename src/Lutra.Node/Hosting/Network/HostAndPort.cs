@@ -10,7 +10,7 @@ internal readonly record struct HostAndPort(string Host, int Port)
     {
         var colon = address.LastIndexOf(':');
         if (colon < 0 || !int.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port > 65_535)
-            throw new FormatException($"'{address}' is no address: host:port is expected.");
+            throw new FormatException($"'{address}' is not a valid address: host:port is expected.");
 
         var host = address[..colon];
         return new HostAndPort(host.Length == 0 ? "localhost" : host.Trim('[', ']'), port);

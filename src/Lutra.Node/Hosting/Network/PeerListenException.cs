@@ -9,9 +9,9 @@ internal sealed class PeerListenException(string address, SocketException fault)
     private static string Reason(SocketException fault) => fault.SocketErrorCode switch
     {
         SocketError.AddressAlreadyInUse => "the port is in use by another process; choose another one or stop that process",
-        SocketError.AccessDenied => "this user may not listen on that port; ports below 1024 often need a privilege",
+        SocketError.AccessDenied => "permission denied; ports below 1024 usually require privileges",
         SocketError.AddressNotAvailable => "this machine has no such address",
-        SocketError.HostNotFound or SocketError.NoData => "the name is not known",
+        SocketError.HostNotFound or SocketError.NoData => "the host name cannot be resolved",
         _ => fault.Message,
     };
 }

@@ -173,7 +173,7 @@ internal sealed class PeerListener : IDisposable
         }
         catch (Exception fault) when (fault is System.Security.Authentication.AuthenticationException or IOException)
         {
-            Refuse($"Refused a peer at {remote[..remote.LastIndexOf(':')]}: {proof?.Fault?.TrimEnd('.') ?? $"it does not speak TLS as peers do ({fault.Message.TrimEnd('.')})"}.");
+            Refuse($"Refused a peer at {remote[..remote.LastIndexOf(':')]}: {proof?.Fault?.TrimEnd('.') ?? $"the TLS handshake failed ({fault.Message.TrimEnd('.')})"}.");
             return null;
         }
     }

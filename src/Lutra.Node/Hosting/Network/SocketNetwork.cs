@@ -58,7 +58,7 @@ internal sealed class SocketNetwork(PeerTls? tls = null, string pathPrefix = "")
         catch (SocketException fault)
         {
             var refused = fault.SocketErrorCode == SocketError.ConnectionRefused;
-            handler.Closed(null, refused ? CloseReason.Refused : CloseReason.Failed, refused ? $"nobody listens at {address}" : fault.Message);
+            handler.Closed(null, refused ? CloseReason.Refused : CloseReason.Failed, refused ? $"connection refused by {address}" : fault.Message);
             return;
         }
         catch (Exception fault) when (fault is IOException or FormatException or AuthenticationException)
@@ -68,7 +68,9 @@ internal sealed class SocketNetwork(PeerTls? tls = null, string pathPrefix = "")
         }
         catch (OperationCanceledException)
         {
-            handler.Closed(null, CloseReason.Failed, stopping.IsCancellationRequested ? "this node stops" : $"{address} does not answer");
+            handler.Closed(null, CloseReason.Failed, stopping.IsCancellationRequested ? "this node is "
+                + "stopping" : $"the connection to {address} "
+                + "timed out");
             return;
         }
 
@@ -99,13 +101,13 @@ internal sealed class SocketNetwork(PeerTls? tls = null, string pathPrefix = "")
 
             if (await AskAsync(stream, address, deadline.Token) is not var (head, behind))
             {
-                throw new IOException($"{address} did not answer as a node does; " + (tls is null
-                    ? "if it speaks TLS, this node needs certificates for peers, too."
+                throw new IOException($"The peer handshake with {address} failed; " + (tls is null
+                    ? "if it uses TLS, this node needs peer certificates too."
                     : "if it refused this node's certificate, its log says why."));
             }
 
             if (!UpgradeHandshake.IsAccepted(head))
-                throw new IOException($"{address} answered '{UpgradeHandshake.FirstLine(head)}': no node of Lutra takes peers there.");
+                throw new IOException($"{address} is not a Lutra peer address: it responded '{UpgradeHandshake.FirstLine(head)}'.");
 
             return (stream, behind);
         }
@@ -138,7 +140,7 @@ internal sealed class SocketNetwork(PeerTls? tls = null, string pathPrefix = "")
         }
         catch (Exception fault) when (fault is AuthenticationException or IOException)
         {
-            throw new IOException($"{address} cannot be spoken to by TLS: {fault.Message} {fault.InnerException?.Message}".TrimEnd(), fault);
+            throw new IOException($"The TLS handshake with {address} failed: {fault.Message} {fault.InnerException?.Message}".TrimEnd(), fault);
         }
     }
 

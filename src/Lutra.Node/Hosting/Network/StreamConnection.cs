@@ -98,7 +98,7 @@ internal sealed class StreamConnection(Stream stream, string remote, IConnection
         await writing;
         await stream.DisposeAsync();
         if (closedHere)
-            (reason, message) = (CloseReason.Closed, "closed by this end");
+            (reason, message) = (CloseReason.Closed, "closed by this node");
         else if (writeFault is not null)
             (reason, message) = (CloseReason.Failed, writeFault.Message);
         handler.Closed(this, reason, message);
@@ -115,7 +115,7 @@ internal sealed class StreamConnection(Stream stream, string remote, IConnection
                     await waiting.WaitAsync(closing.Token);
                 var count = await stream.ReadAsync(buffer, closing.Token);
                 if (count == 0)
-                    return (CloseReason.Ended, "closed by the other end");
+                    return (CloseReason.Ended, "closed by the peer");
 
                 handler.Received(this, buffer.AsSpan(0, count));
             }

@@ -19,7 +19,7 @@ internal static class UpgradeHandshake
     public static readonly byte[] NotFound = Encoding.ASCII.GetBytes(
         $"HTTP/1.1 404 Not Found\r\nConnection: close\r\nContent-Type: text/plain\r\nContent-Length: {NotFoundText.Length}\r\n\r\n{NotFoundText}");
 
-    private const string NotFoundText = "Only Lutra nodes talk to each other at this address.\n";
+    private const string NotFoundText = "This address accepts only connections from Lutra peers.\n";
 
     private static ReadOnlySpan<byte> EndOfHead => "\r\n\r\n"u8;
 

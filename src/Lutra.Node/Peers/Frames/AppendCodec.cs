@@ -19,7 +19,7 @@ internal static class AppendCodec
     {
         var entries = request.Entries.Span;
         if (entries.Length > EntriesMax)
-            throw new InvalidOperationException($"{entries.Length} entries in one append, where at most {EntriesMax} are accepted.");
+            throw new InvalidOperationException($"An append of {entries.Length} entries exceeds the limit of {EntriesMax}.");
 
         writer.BeginFrame(FrameKind.AppendRequest);
         writer.Term(request.Term);
@@ -31,7 +31,7 @@ internal static class AppendCodec
         foreach (ref readonly var entry in entries)
         {
             if (entry.Index != expected)
-                throw new InvalidOperationException($"Entry {entry.Index} stands where {expected} must follow.");
+                throw new InvalidOperationException($"Found entry {entry.Index} where entry {expected} was expected.");
 
             writer.Term(entry.Term);
             writer.Byte((byte)entry.Kind);
@@ -48,7 +48,7 @@ internal static class AppendCodec
         var round = reader.Varint();
         var count = reader.Count(EntryBytesMin, EntriesMax);
         if (previous.Index.Value > ulong.MaxValue - (ulong)count)
-            throw new FormatException($"{count} entries do not fit behind {previous}.");
+            throw new FormatException($"{count} entries after {previous} would overflow the log index.");
 
         var entries = count == 0 ? [] : new Entry[count];
         var index = previous.Index.Next;
@@ -57,7 +57,7 @@ internal static class AppendCodec
             var entryTerm = reader.Term();
             var kind = (EntryKind)reader.Byte();
             if (kind is not (EntryKind.Empty or EntryKind.Command or EntryKind.Configuration))
-                throw new FormatException($"No entry has kind {(byte)kind}.");
+                throw new FormatException($"Unknown entry type {(byte)kind}.");
 
             entry = new Entry(index, entryTerm, kind, reader.Bytes());
             index = index.Next;

@@ -28,7 +28,7 @@ internal static class ComparisonCodec
         var number = reader.Varint();
         var (from, end) = (ReadPlace(ref reader), ReadPlace(ref reader));
         if (from.Key.IsEmpty)
-            throw new FormatException("A piece of the history begins after its end.");
+            throw new FormatException("The start of a comparison range is after its end.");
         var applied = reader.Index();
         return new HashWantedFrame(number, new HistoryPiece(from, end, applied, reader.VarintLong(), reader.VarintLong() - 1));
     }
@@ -76,7 +76,7 @@ internal static class ComparisonCodec
     {
         var place = new HistoryPlace(reader.Bytes(), reader.Varint());
         if (place.Key.Length > HistoryPlace.KeyBytesMax)
-            throw new FormatException($"A key of {place.Key.Length} bytes, where at most {HistoryPlace.KeyBytesMax} are accepted.");
-        return place.Key.IsEmpty || place.IsInHistory ? place : throw new FormatException("A piece of the history is none of the clients' keys.");
+            throw new FormatException($"A key of {place.Key.Length} bytes exceeds the limit of {HistoryPlace.KeyBytesMax}.");
+        return place.Key.IsEmpty || place.IsInHistory ? place : throw new FormatException("A comparison range is outside the client keyspace.");
     }
 }

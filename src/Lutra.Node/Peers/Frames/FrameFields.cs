@@ -67,6 +67,6 @@ internal static class FrameFields
     public static LutraError Error(this ref ByteReader reader, byte outcome)
     {
         var error = (LutraError)(outcome - 1);
-        return Enum.IsDefined(error) ? error : throw new FormatException($"No error has number {outcome}.");
+        return Enum.IsDefined(error) ? error : throw new FormatException($"Unknown error code {outcome}.");
     }
 }

@@ -46,7 +46,7 @@ internal sealed class FrameParser
         }
 
         if (Crc32C.Compute(body) != header.Checksum)
-            throw new FormatException("A frame fails its checksum.");
+            throw new FormatException("Frame checksum mismatch.");
 
         whole = body;
         headerFilled = 0;
@@ -66,9 +66,9 @@ internal sealed class FrameParser
 
         header = FrameHeader.Read(headerBytes);
         if (header.BodyLengthBytes == 0)
-            throw new FormatException("A frame without a kind.");
+            throw new FormatException("Received an empty frame.");
         if (header.BodyLengthBytes > BodyBytesMax)
-            throw new FormatException($"A frame of {header.BodyLengthBytes} bytes, where at most {BodyBytesMax} are accepted.");
+            throw new FormatException($"A frame of {header.BodyLengthBytes} bytes exceeds the limit of {BodyBytesMax}.");
 
         return true;
     }

@@ -58,7 +58,7 @@ internal static class HelloCodec
     public static Hello? ReadHello(ByteReader reader, out ushort protocolMin, out ushort protocolMax)
     {
         if (reader.UInt32() != Magic)
-            throw new FormatException("The hello does not begin as one.");
+            throw new FormatException("The peer handshake has an invalid magic number.");
 
         protocolMin = reader.UInt16();
         protocolMax = reader.UInt16();
@@ -68,16 +68,16 @@ internal static class HelloCodec
         var clusterName = reader.Text(NameBytesMax);
         var stage = (FormationStage)reader.Byte();
         if (!Enum.IsDefined(stage))
-            throw new FormatException($"No stage has number {(byte)stage}.");
+            throw new FormatException($"Unknown formation stage {(byte)stage}.");
 
         var flags = reader.Byte();
         var node = new NodeId(reader.UInt64());
         ClusterId? cluster = (flags & HasCluster) != 0 ? new ClusterId(reader.UInt128()) : null;
         NodeId? expected = (flags & HasExpected) != 0 ? new NodeId(reader.UInt64()) : null;
         if (node.Value == 0)
-            throw new FormatException("No node has the id 0.");
+            throw new FormatException("The node ID must not be 0.");
         if (cluster is not null != (stage is FormationStage.Begun or FormationStage.Alone))
-            throw new FormatException($"A node in stage {stage} {(cluster is null ? "must name" : "has no")} cluster.");
+            throw new FormatException($"A node in stage {stage} {(cluster is null ? "must name a" : "must not name a")} cluster.");
 
         var label = reader.Text(NameBytesMax);
         var boots = reader.Varint();

@@ -86,7 +86,7 @@ internal static class MemberFrameCodec
             MoveLeaderKind => new MoveLeader(Optional(ref reader)),
             AdmitKind => new AdmitNode(Node(reader.UInt64()), Text(ref reader), reader.Flag(), Text(ref reader), Text(ref reader), new LogIndex(reader.Varint())),
             MoveKind => new MoveMember(Text(ref reader), Text(ref reader)),
-            var kind => throw new FormatException($"No change of members has kind {kind}."),
+            var kind => throw new FormatException($"Unknown membership change type {kind}."),
         };
         return new MemberChangeFrame(request, isRepeated, change);
     }
@@ -140,5 +140,5 @@ internal static class MemberFrameCodec
 
     private static string Text(ref ByteReader reader) => reader.Text(TextBytesMax);
 
-    private static NodeId Node(ulong value) => value == 0 ? throw new FormatException("No node has the id 0.") : new NodeId(value);
+    private static NodeId Node(ulong value) => value == 0 ? throw new FormatException("The node ID must not be 0.") : new NodeId(value);
 }

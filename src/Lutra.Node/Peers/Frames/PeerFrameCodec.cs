@@ -79,7 +79,7 @@ internal static class PeerFrameCodec
             FrameKind.HashWanted => ComparisonCodec.ReadHashWanted(ref reader),
             FrameKind.Hash => ComparisonCodec.ReadHash(ref reader),
             FrameKind.DataDiffers => ComparisonCodec.ReadDataDiffers(ref reader),
-            _ => throw new FormatException($"No frame has kind {(byte)kind}."),
+            _ => throw new FormatException($"Unknown frame type {(byte)kind}."),
         };
         reader.ExpectEnd();
         return frame;

@@ -79,6 +79,6 @@ internal static class ProposalCodec
     private static void RequireFew(int count)
     {
         if (count > CommandsMax)
-            throw new InvalidOperationException($"{count} commands in one frame, where at most {CommandsMax} are accepted.");
+            throw new InvalidOperationException($"A frame of {count} commands exceeds the limit of {CommandsMax}.");
     }
 }

@@ -34,7 +34,7 @@ internal static class TransferCodec
     public static void Write(ByteWriter writer, TransferBeginFrame begin)
     {
         if (begin.Files.Count > FilesMax)
-            throw new InvalidOperationException($"{begin.Files.Count} files in one transfer, where at most {FilesMax} are accepted.");
+            throw new InvalidOperationException($"A transfer of {begin.Files.Count} files exceeds the limit of {FilesMax}.");
 
         writer.BeginFrame(FrameKind.TransferBegin);
         writer.Varint(begin.Transfer);

@@ -12,11 +12,11 @@ internal static class Handshake
         // A node in an unused cluster of its own may be about to join the other cluster. Until then only formation messages pass.
         if (own.Cluster is { } ownCluster && theirs.Cluster is { } theirCluster && ownCluster != theirCluster
             && own.Stage == FormationStage.Alone == (theirs.Stage == FormationStage.Alone))
-            return $"This node belongs to the cluster {ownCluster}, not {theirCluster}: two clusters that began apart cannot be joined. The node of one of them must be started with an empty folder.";
+            return $"This node belongs to the cluster {ownCluster}, not {theirCluster}. Separate clusters cannot be merged; to move a node, start it with an empty data directory.";
         if (theirs.Expected is { } expected && expected != own.Node)
-            return $"Node {own.Node} (label {own.Label}) answers at this address, not node {expected}.";
+            return $"Node {own.Node} (label {own.Label}) is listening at this address, not node {expected}.";
         if (dialled is { } wanted && wanted != theirs.Node)
-            return $"Node {theirs.Node} (label {theirs.Label}) answers at this address, not node {wanted}.";
+            return $"Node {theirs.Node} (label {theirs.Label}) is listening at this address, not node {wanted}.";
         return null;
     }
 
@@ -25,10 +25,10 @@ internal static class Handshake
     public static string? ValidateProof(Hello theirs, Func<string, bool>? proves) =>
         proves is null || (Formation.PeerAddress.TryParse(theirs.PeerAddress, out _) is { } address && proves(address.Host.Trim('[', ']')))
             ? null
-            : $"The certificate that was shown does not cover {theirs.PeerAddress}, where this node says that it is reached.";
+            : $"The peer certificate does not cover the advertised address {theirs.PeerAddress}.";
 
     public static string WrongProtocol(ushort offeredMin, ushort offeredMax) =>
-        $"This node speaks the peer protocol {PeerProtocol.Min} to {PeerProtocol.Max}, not {offeredMin} to {offeredMax}.";
+        $"This node supports peer protocol versions {PeerProtocol.Min} to {PeerProtocol.Max}, not {offeredMin} to {offeredMax}.";
 
     /// <summary>False if the other end runs a copy of this node's data folder.</summary>
     public static bool IsSameProcess(Hello own, Hello theirs) => theirs.Boots == own.Boots && theirs.Label == own.Label && theirs.PeerAddress == own.PeerAddress;

@@ -41,11 +41,11 @@ internal sealed class LinkReader(LinkSet links, IPeerEvents events)
             case FrameKind.Refused:
                 return new ReceivedFrame(kind, Refusal: HelloCodec.ReadRefused(reader));
             case var _ when link.State != LinkState.Established:
-                throw new FormatException($"A frame of kind {(byte)kind} before the hello.");
+                throw new FormatException($"Received a frame of type {(byte)kind} before the handshake.");
             case FrameKind.Ping or FrameKind.Pong:
                 return new ReceivedFrame(kind, PingToken: HelloCodec.ReadPing(reader));
             case var _ when kind != FrameKind.Formation && !Handshake.IsSameCluster(links.Own, link.Hello!):
-                throw new FormatException($"A frame of kind {(byte)kind} from a node that is not of this cluster.");
+                throw new FormatException($"Received a frame of type {(byte)kind} from a node outside this cluster.");
             default:
                 return new ReceivedFrame(kind, PeerFrameCodec.Read(kind, reader, link.Hello!.Node, links.Own.Node));
         }
@@ -93,7 +93,7 @@ internal sealed class LinkReader(LinkSet links, IPeerEvents events)
 
         if (link.Hello is { } earlier && (earlier.Node != hello.Node || earlier.Boots != hello.Boots))
         {
-            CloseMalformed(link, "A peer became another one in the middle of a connection.");
+            CloseMalformed(link, "The peer's identity changed during the connection.");
             return;
         }
 
@@ -119,7 +119,7 @@ internal sealed class LinkReader(LinkSet links, IPeerEvents events)
         if (!Handshake.IsSameProcess(links.Own, hello))
         {
             links.Refuse(
-                link, $"Another process runs as node {hello.Node} (started {hello.Boots} and {links.Own.Boots} times): a data folder was copied.");
+                link, $"Another process runs as node {hello.Node} (started {hello.Boots} and {links.Own.Boots} times): a data directory was copied.");
         }
         else if (link.Target is { } target)
         {
@@ -131,12 +131,12 @@ internal sealed class LinkReader(LinkSet links, IPeerEvents events)
                 events.FoundSelf(target.Address);
             }
 
-            links.Drop(link, "this node itself answers there");
+            links.Drop(link, "the address points to this node itself");
         }
         else
         {
             link.Outgoing.TryAddHello(links.Own);
-            links.CloseOnceSent(link, "this node itself dialled");
+            links.CloseOnceSent(link, "the connection came from this node itself");
         }
     }
 

@@ -91,7 +91,7 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
         {
             // Once the other end has this node's hello, it may already send frames on the connection.
             if (target.Link is { State: LinkState.Opening } attempt)
-                Drop(attempt, "its address is no longer asked for");
+                Drop(attempt, "its address is no longer in the peer list");
         }
 
         foreach (var link in links.Values)
@@ -174,7 +174,7 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
     public void RefusedByOther(PeerLink link, string refusal)
     {
         rejected++;
-        Reject(link, $"refused by the other end: {refusal}");
+        Reject(link, $"refused by the peer: {refusal}");
     }
 
     public void Reject(PeerLink link, string reason)
@@ -202,7 +202,7 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
         isClosed = true;
         dialler.Set([], Own.Node);
         foreach (var link in links.Values.ToArray())
-            Drop(link, "this node stops");
+            Drop(link, "this node is stopping");
     }
 
     public void DoWhatIsDue(Func<DialTarget, PeerLink> newLink)
@@ -237,16 +237,16 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
             case LinkState.AwaitingHello when NowMs >= link.DeadlineMs:
                 CoveragePoints.NoHello.Hit();
                 timedOut++;
-                Reject(link, $"no hello within {options.HelloTimeoutMs} ms");
+                Reject(link, $"the handshake timed out after {options.HelloTimeoutMs} ms");
                 break;
             case LinkState.Established when !link.IsPaused && NowMs - link.LastReceivedMs >= options.SilenceMaxMs:
                 CoveragePoints.PeerSilent.Hit();
                 timedOut++;
-                Drop(link, $"nothing was heard for {options.SilenceMaxMs} ms", mayHaveDied: true);
+                Drop(link, $"timed out after {options.SilenceMaxMs} ms without data", mayHaveDied: true);
                 break;
             case LinkState.Established when (link.IsUnwanted || NowMs >= link.RedundantAtMs) && link.Outgoing.IsEmpty:
                 CoveragePoints.SecondConnectionClosed.Hit();
-                Drop(link, "it is not needed any more");
+                Drop(link, "the connection is no longer needed");
                 break;
             case LinkState.Established when NowMs >= link.NextPingMs:
                 SendHello(link);

@@ -10,6 +10,6 @@ internal static class AlarmKindNames
     {
         AlarmKind.NoSpace => AlarmNames.NoSpace,
         AlarmKind.Corrupt => AlarmNames.Corrupt,
-        _ => throw new UnreachableException($"No name for alarm {kind}"),
+        _ => throw new UnreachableException($"Unexpected value: alarm {kind}"),
     };
 }

@@ -95,13 +95,13 @@ internal static class MemberRoutes
         var given = choices.Where(choice => choice.Value is not null).ToArray();
         return given.Select(choice => choice.Value).Distinct().Count() <= 1
             ? given.FirstOrDefault().Value
-            : throw new RefusedException(Problem.Malformed($"{string.Join(" and ", given.Select(choice => $"'{choice.Name}'"))} each give {what}, but different ones. Give only one."));
+            : throw new RefusedException(Problem.Malformed($"{string.Join(" and ", given.Select(choice => $"'{choice.Name}'"))} specify conflicting values for {what}. Specify only one."));
     }
 
     private static MemberPromotion PromotionOf(string? name) => name switch
     {
         null or PromotionNames.Automatic => MemberPromotion.Automatic,
         PromotionNames.Manual => MemberPromotion.Manual,
-        _ => throw new RefusedException(Problem.Malformed($"'promotion' is \"{PromotionNames.Automatic}\" or \"{PromotionNames.Manual}\", not {Quoted.Of(name)}.")),
+        _ => throw new RefusedException(Problem.Malformed($"'promotion' must be \"{PromotionNames.Automatic}\" or \"{PromotionNames.Manual}\", not {Quoted.Of(name)}.")),
     };
 }

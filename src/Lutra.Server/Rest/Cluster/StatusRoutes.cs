@@ -31,7 +31,7 @@ internal static class StatusRoutes
     {
         call.RequireNoQuery();
         var status = await call.Node.StatusAsync(call.Aborted);
-        var leader = status.LeaderLabel ?? throw new LutraException(LutraError.Unavailable, "This node knows no leader. A majority of the cluster may be down.");
+        var leader = status.LeaderLabel ?? throw new LutraException(LutraError.Unavailable, "This node has no leader. A majority of the cluster may be down.");
         call.Reply(new LeaderChangeReply("ok", leader), LutraJson.Lenient.LeaderChangeReply);
     }
 
@@ -90,6 +90,6 @@ internal static class StatusRoutes
         NodeRole.Candidate => ("Candidate", RoleNames.Candidate),
         NodeRole.Leader => ("Leader", RoleNames.Leader),
         NodeRole.Learner => ("Learner", RoleNames.Learner),
-        _ => throw new UnreachableException($"No name for {role}"),
+        _ => throw new UnreachableException($"Unexpected value: {role}"),
     };
 }

@@ -41,7 +41,7 @@ internal sealed class HealthChecks
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            return $"no answer within {options.HealthTimeout.TotalSeconds} seconds";
+            return $"timed out after {options.HealthTimeout.TotalSeconds} seconds";
         }
         catch (LutraException refused)
         {

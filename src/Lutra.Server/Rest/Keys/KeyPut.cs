@@ -28,7 +28,7 @@ internal static class KeyPut
         if (body.RequestKey is { } request)
         {
             if (options.IdempotencyKey is not null)
-                throw new RefusedException(Problem.Malformed("'client_id' with 'request_id' and Idempotency-Key both identify the request. Give only one."));
+                throw new RefusedException(Problem.Malformed("'client_id' with 'request_id' and Idempotency-Key both identify the request. Specify only one."));
             options = options with { IdempotencyKey = request };
         }
 

@@ -23,7 +23,7 @@ internal static class LeaseRoutes
         call.RequireNoQuery();
         var (ttl, id) = await JsonBody.ReadAsync(call, static (body, _) => (body.Ttl, body.Id), LutraJson.Strict.GrantBody);
         if (id < 0)
-            throw new RefusedException(Problem.Malformed($"'id' must be from 1 up, or 0 for any free one, not {id}."));
+            throw new RefusedException(Problem.Malformed($"'id' must be positive, or 0 to generate an ID, not {id}."));
         var granted = await call.Node.GrantLeaseAsync(ttl, id, call.Aborted);
         call.SetRevision(granted.Revision);
         call.Reply(new GrantReply(granted.Lease, granted.TtlSeconds, granted.Revision.Value), LutraJson.Lenient.GrantReply);
@@ -66,6 +66,6 @@ internal static class LeaseRoutes
         var text = call.Path.First!.Value.Span;
         return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var lease) && lease != 0 && !text.ContainsAny('+', '\0')
             ? lease
-            : throw new RefusedException(Problem.Malformed($"A lease is a whole number other than 0, not {Quoted.Of(text)}."));
+            : throw new RefusedException(Problem.Malformed($"A lease ID must be a non-zero integer, not {Quoted.Of(text)}."));
     }
 }

@@ -17,7 +17,7 @@ internal readonly record struct PutLease(long Number, bool IsNew)
         if (!query.Has("ttl"))
             return null;
         if (query.Has("lease"))
-            throw new RefusedException(Problem.Malformed("'ttl' grants a new lease, and 'lease' names an existing one. Give only one."));
+            throw new RefusedException(Problem.Malformed("'ttl' grants a new lease, and 'lease' names an existing one. Specify only one."));
         var seconds = query.Number("ttl");
         return seconds >= 1
             ? TimeSpan.FromSeconds(Math.Min(seconds, SecondsMax))

@@ -32,13 +32,13 @@ internal sealed record Problem(int Status, string Code, string Error, string? De
     /// <summary>The title is one that older clients know.</summary>
     public static Problem KeyRequired { get; } = new(
         StatusCodes.Status400BadRequest, ProblemCodes.InvalidArgument, "Key required",
-        "A key has at least one byte: /key/{key}, percent-encoded, or /key?key_base64={key} in base64url.");
+        "The key must not be empty. Use /key/{key}, percent-encoded, or /key?key_base64={key} in base64url.");
 
     public static Problem KeyNotFound { get; } = new(StatusCodes.Status404NotFound, ProblemCodes.KeyNotFound, "Key not found");
 
     public static Problem NoSuchPath { get; } = new(
         StatusCodes.Status404NotFound, ProblemCodes.NotFound, "Not found",
-        "There is no such path here. Keys are under /key/{key} and /keys, and the node's state under /status.");
+        "Unknown path. Keys are under /key/{key} and /keys, and the node's state under /status.");
 
     public static Problem WrongMethod(string method, IReadOnlyList<string> allowed)
     {
@@ -57,7 +57,7 @@ internal sealed record Problem(int Status, string Code, string Error, string? De
     /// <param name="option">The option that sets the limit; null if it is fixed.</param>
     public static Problem TooLarge(string what, long size, long limit, string unit, string? option) =>
         new(StatusCodes.Status413PayloadTooLarge, ProblemCodes.TooLarge, "Too large",
-            $"{what} has {size} {unit}; the limit is {limit} {unit}{(option is null ? ", and fixed" : $", set by {option}")}.")
+            $"{what} has {size} {unit}; the limit is {limit} {unit}{(option is null ? " and is not configurable" : $", set by {option}")}.")
         {
             Limit = limit,
             Size = size,
@@ -70,7 +70,7 @@ internal sealed record Problem(int Status, string Code, string Error, string? De
 
     public static Problem CompareFailed(long currentRevision) =>
         new(StatusCodes.Status412PreconditionFailed, ProblemCodes.CompareFailed, "Compare failed",
-            currentRevision == 0 ? "The key is not there." : $"The key is at revision {currentRevision}.")
+            currentRevision == 0 ? "The key does not exist." : $"The key is at revision {currentRevision}.")
         {
             CurrentRevision = currentRevision,
         };

@@ -13,7 +13,7 @@ internal static class KeyRangeParser
         if (ways == 0)
             return null;
         if (ways > 1)
-            throw new RefusedException(Problem.Malformed("Give only one of: a key, a prefix, 'from' and 'to'."));
+            throw new RefusedException(Problem.Malformed("Specify only one of: a key, a prefix, 'from' and 'to'."));
         CheckSizes(key, prefix, from, to);
         if (key is not null)
             return key.Length > 0 ? KeyRange.Single(key) : throw new RefusedException(Problem.KeyRequired);

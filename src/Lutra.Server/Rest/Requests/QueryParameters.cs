@@ -81,7 +81,7 @@ internal sealed class QueryParameters
             return absent;
         return WholeNumber.TryParse(text, out var number)
             ? number
-            : throw new RefusedException(Problem.Malformed($"The query parameter '{name}' must be a whole number from 0 up, not {Quoted.Of(text)}."));
+            : throw new RefusedException(Problem.Malformed($"The query parameter '{name}' must be a non-negative integer, not {Quoted.Of(text)}."));
     }
 
     /// <summary>Accepts <c>?name</c>, <c>?name=true</c> and <c>?name=false</c>.</summary>
@@ -118,7 +118,7 @@ internal sealed class QueryParameters
     private static byte[] Decode(ReadOnlyMemory<char> encoded, string what) =>
         PercentEncoding.TryDecode(encoded.Span, plusIsBlank: true, out var bytes)
             ? bytes
-            : throw new RefusedException(Problem.Malformed($"{what} is not percent-encoded: a percent sign needs two hexadecimal digits, and only ASCII may stand for itself."));
+            : throw new RefusedException(Problem.Malformed($"{what} is not percent-encoded: a percent sign needs two hexadecimal digits, and non-ASCII characters must be escaped."));
 
     private ReadOnlyMemory<char>? Find(string name)
     {

@@ -106,7 +106,7 @@ internal static class ValueBody
             return null;
         return reader.TokenType == JsonTokenType.Number && reader.TryGetUInt64(out var number)
             ? number
-            : throw new JsonException("'client_id' and 'request_id' are whole numbers from 0 up.");
+            : throw new JsonException("'client_id' and 'request_id' must be non-negative integers.");
     }
 
     private static void Set<T>(ref T? place, T value)

@@ -20,7 +20,7 @@ internal static class SnapshotRoutes
 
         // Read the first piece before the answer starts, so that a refusal still gets its own status.
         if (!await pieces.MoveNextAsync())
-            throw new InvalidOperationException("A snapshot has a beginning.");
+            throw new InvalidOperationException("The snapshot stream is empty.");
         var response = call.Http.Response;
         var revision = SnapshotHeader.Read(pieces.Current.Span, "snapshot").Revision;
         response.ContentType = MediaTypes.Bytes;

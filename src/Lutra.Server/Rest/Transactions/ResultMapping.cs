@@ -16,7 +16,7 @@ internal static class ResultMapping
         RangeResult range => new OperationReply { Get = ToPage(range) },
         DeleteResult delete => new OperationReply { Delete = ToReply(delete) },
         TransactionResult nested => new OperationReply { Txn = ToReply(nested) },
-        _ => throw new UnreachableException($"No reply for {result}"),
+        _ => throw new UnreachableException($"Unexpected value: {result}"),
     };
 
     private static DeleteReply ToReply(DeleteResult result) =>

@@ -107,7 +107,7 @@ internal sealed class TransactionReader(RestFaceOptions options)
     }
 
     private static long NotNegative(long number, string name) =>
-        number >= 0 ? number : throw Refused($"'{name}' must be from 0 up, not {number}.");
+        number >= 0 ? number : throw Refused($"'{name}' must be at least 0, not {number}.");
 
     private static RefusedException Refused(string detail) => new(Problem.Malformed(detail));
 
@@ -116,6 +116,6 @@ internal sealed class TransactionReader(RestFaceOptions options)
         valueBytes += value.Length;
         if (valueBytes > options.RequestSizeBytesMax)
             throw new RefusedException(
-                Problem.TooLarge("The values together", valueBytes, options.RequestSizeBytesMax, "bytes", options.RequestSizeOption));
+                Problem.TooLarge("The total of all values", valueBytes, options.RequestSizeBytesMax, "bytes", options.RequestSizeOption));
     }
 }

@@ -29,7 +29,7 @@ internal static class TransactionRoutes
         call.RequireNoQuery();
         var revision = await JsonBody.ReadAsync(call, static (body, _) => body.Revision, LutraJson.Strict.CompactBody);
         if (revision < 1)
-            throw new RefusedException(Problem.Malformed($"'revision' must be from 1 up, not {revision}."));
+            throw new RefusedException(Problem.Malformed($"'revision' must be at least 1, not {revision}."));
         var result = await call.Node.CompactAsync(new Revision(revision), call.Aborted);
         call.SetRevision(result.Revision);
         call.Reply(new CompactReply(result.Revision.Value), LutraJson.Lenient.CompactReply);

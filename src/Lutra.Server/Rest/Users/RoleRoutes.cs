@@ -68,7 +68,7 @@ internal static class RoleRoutes
             PermissionNames.Read => PermissionKind.Read,
             PermissionNames.Write => PermissionKind.Write,
             PermissionNames.ReadWrite => PermissionKind.ReadWrite,
-            _ => throw new RefusedException(Problem.Malformed($"'kind' is read, write or readwrite, not {Quoted.Of(body.Kind)}.")),
+            _ => throw new RefusedException(Problem.Malformed($"'kind' must be read, write or readwrite, not {Quoted.Of(body.Kind)}.")),
         };
         return new Permission(kind, RangeOf(
             Bytes(body.Key, body.KeyBase64, "key"), Bytes(body.Prefix, body.PrefixBase64, "prefix"), Bytes(body.From, body.FromBase64, "from"), Bytes(body.To, body.ToBase64, "to")));

@@ -31,9 +31,10 @@ internal static class LogCreation
     private static void RequireNoRemains(IFiles files, LogIdentity identity)
     {
         if (files.Exists(HardStateFile.Path) && HoldsHardState(files, identity))
-            throw new DamagedFileException($"{files.Location}/{LogStart.Path}", 0, "it is missing beside a hard state that is not new");
+            throw new DamagedFileException($"{files.Location}/{LogStart.Path}", 0,
+                "the file is missing, although the node has stored a term or vote");
         if (files.List(SegmentName.Folder).Any(name => SegmentName.TryParse(name, out _)))
-            throw new DamagedFileException($"{files.Location}/{LogStart.Path}", 0, "it is missing beside segments of a log");
+            throw new DamagedFileException($"{files.Location}/{LogStart.Path}", 0, "the file is missing, although log segments exist");
     }
 
     // An interrupted creation leaves an initial or incomplete file.

@@ -40,7 +40,7 @@ internal sealed class LogRecovery
         try
         {
             if (!files.Exists(HardStateFile.Path))
-                throw new DamagedFileException($"{files.Location}/{HardStateFile.Path}", 0, "it is missing: this node no longer knows whom it voted for");
+                throw new DamagedFileException($"{files.Location}/{HardStateFile.Path}", 0, "the file is missing, so this node's term and vote are lost");
             var hardState = HardStateFile.Open(files, identity);
             slots.Add(hardState);
             var startFile = SlotFile.Open(files, LogStart.Path, LogStart.Magic, identity, LogStart.ValueBytes);
@@ -97,9 +97,9 @@ internal sealed class LogRecovery
             opened.Add(new Segment(number, file, (int)Math.Min(length, int.MaxValue)));
             var expected = start.Segment + (ulong)opened.Count - 1;
             if (number != expected)
-                throw new DamagedFileException($"{files.Location}/{SegmentName.PathOf(expected)}", 0, "this segment of the log is missing");
+                throw new DamagedFileException($"{files.Location}/{SegmentName.PathOf(expected)}", 0, "the log segment is missing");
             if (length < SegmentHeader.SizeBytes || length > int.MaxValue)
-                throw new DamagedFileException(file.Path, length, "this is no length of a segment");
+                throw new DamagedFileException(file.Path, length, "invalid segment size");
         }
         return leftovers;
     }
@@ -117,7 +117,7 @@ internal sealed class LogRecovery
             if (header.FirstBatch != lastBatch + 1 || header.PreviousChecksum != link)
             {
                 throw at == 0
-                    ? new DamagedFileException(opened[0].File.Path, 72, $"it begins with batch {header.FirstBatch}; the log begins with {lastBatch + 1}")
+                    ? new DamagedFileException(opened[0].File.Path, 72, $"the first segment starts at batch {header.FirstBatch}; expected batch {lastBatch + 1}")
                     : new DamagedFileException(opened[at - 1].File.Path, end, $"the next segment begins with batch {header.FirstBatch}, and this one ends after {lastBatch}");
             }
             opened[at].FirstBatch = header.FirstBatch;
@@ -213,7 +213,7 @@ internal sealed class LogRecovery
         {
             var offset = scanner.Offset;
             if (!scanner.TryRead(out var header, out var payload) || header.Batch != lastBatch)
-                throw new DamagedFileException(segment.File.Path, offset, "a record that was whole is read as another");
+                throw new DamagedFileException(segment.File.Path, offset, "a record changed between two reads; check the disk");
             var sizeBytes = RecordHeader.RecordBytes(payload.Length);
             if (record.Length < sizeBytes)
                 record = new byte[sizeBytes];
@@ -227,7 +227,8 @@ internal sealed class LogRecovery
     private void WriteHeaderAgain(Segment segment)
     {
         Span<byte> bytes = stackalloc byte[SegmentHeader.SizeBytes];
-        var header = ReadHeader(segment) ?? throw new DamagedFileException(segment.File.Path, 0, "a header that was whole is read as none");
+        var header = ReadHeader(segment) ?? throw new DamagedFileException(segment.File.Path, 0,
+            "a record header became invalid between two reads; check the disk");
         header.Write(bytes);
         segment.File.Write(bytes, 0);
     }

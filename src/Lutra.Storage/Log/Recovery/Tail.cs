@@ -20,7 +20,7 @@ internal sealed class Tail(
         if (confirmedBatches > lastBatch)
         {
             CoveragePoints.ConfirmedBatchNotWhole.Hit();
-            throw Damage($"batch {lastBatch + 1} was durable (as was all up to batch {confirmedBatches}) and is not whole");
+            throw Damage($"batch {lastBatch + 1} is incomplete, although all batches up to {confirmedBatches} were synced");
         }
         Segment? torn = null;
         var (tornFrom, tornTo) = (0L, 0L);
@@ -37,7 +37,7 @@ internal sealed class Tail(
                 continue;
             }
             if (torn is not null)
-                throw Damage($"batch {lastBatch + 1} is not whole, and there are bytes after it in two segments");
+                throw Damage($"batch {lastBatch + 1} is incomplete, but data follows it in two segments");
             (torn, tornFrom, tornTo) = (segments[at], from, written);
         }
         if (torn is null)
@@ -45,7 +45,8 @@ internal sealed class Tail(
         if (!IsPartlyWritten(torn, tornFrom, tornTo))
         {
             CoveragePoints.WholeBatchFailsItsChecksums.Hit();
-            throw new DamagedFileException(torn.File.Path, tornFrom, $"batch {lastBatch + 1} was written whole and fails its checksums");
+            throw new DamagedFileException(torn.File.Path, tornFrom,
+                $"checksum mismatch in batch {lastBatch + 1}, which was written completely");
         }
         CoveragePoints.TornTailDropped.Hit();
         Clear(torn, tornFrom, tornTo);
@@ -71,7 +72,7 @@ internal sealed class Tail(
                 if (RecordHeader.TryRead(bytes[at..], seed, out var header) && header.Batch > lastBatch + 1)
                 {
                     CoveragePoints.LaterBatchFound.Hit();
-                    throw Damage($"batch {lastBatch + 1} is not whole, and a record of batch {header.Batch} lies at byte {chunk + at} of {segment.File.Path}");
+                    throw Damage($"batch {lastBatch + 1} is incomplete, but a record of batch {header.Batch} follows at byte {chunk + at} of {segment.File.Path}");
                 }
             }
         }
@@ -82,7 +83,7 @@ internal sealed class Tail(
     private void ClearSpare(Segment segment, long written)
     {
         if (SegmentHeader.Read(ReadBytes(segment, 0, SegmentHeader.SizeBytes), identity, segment.Number, segment.File.Path) is not null)
-            throw Damage($"batch {lastBatch + 1} is not whole, and segment {segment.Number} was begun after it");
+            throw Damage($"batch {lastBatch + 1} is incomplete, but segment {segment.Number} was started after it");
         Clear(segment, 0, written);
     }
 

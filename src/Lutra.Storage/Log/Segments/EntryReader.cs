@@ -15,9 +15,9 @@ internal static class EntryReader
         {
             var offset = scanner.Offset;
             if (!scanner.TryRead(out var header, out var payload))
-                throw new DamagedFileException(file.Path, offset, $"the record of entry {index} fails its checksum");
+                throw new DamagedFileException(file.Path, offset, $"checksum mismatch in log entry {index}");
             if (header.Index != index)
-                throw new DamagedFileException(file.Path, offset, $"entry {header.Index} lies where entry {index} was written");
+                throw new DamagedFileException(file.Path, offset, $"found entry {header.Index} where entry {index} was expected");
             if (index < range.First)
                 continue;
             var entry = new Entry(header.Position.Index, header.Position.Term, header.Kind, payload);

@@ -130,7 +130,7 @@ internal sealed class SlotFile : IDisposable
         if (sequence == 0)
         {
             throw new DamagedFileException(file.Path, 0, unknownVersion == 0
-                ? "none of its copies is whole, or it belongs to another node"
+                ? "no copy in the file is valid, or the file belongs to another node"
                 : $"its format version is {unknownVersion}; this program reads version {Version}");
         }
     }

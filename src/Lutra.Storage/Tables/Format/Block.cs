@@ -52,13 +52,13 @@ internal sealed class Block
     private static Block Parse(ReadOnlyMemory<byte> memory, NativeBuffer? buffer, ReadOnlySpan<byte> bytes, string path, long fileOffset)
     {
         if (!BlockChecksum.IsSealed(bytes, fileOffset))
-            throw new DamagedFileException(path, fileOffset, "the checksum of a block is wrong");
+            throw new DamagedFileException(path, fileOffset, "block checksum mismatch");
         var count = bytes.Length < TrailerBytes ? 0 : BinaryPrimitives.ReadInt32LittleEndian(bytes[^TrailerBytes..]);
         if (count <= 0 || count > (bytes.Length - TrailerBytes) / (EntryHeaderBytes + sizeof(int)))
             throw new DamagedFileException(path, fileOffset, $"a block of {bytes.Length} bytes cannot hold {count} entries");
         var block = new Block(memory, buffer, bytes.Length - TrailerBytes - (count * sizeof(int)), count);
         if (!block.IsWellFormed())
-            throw new DamagedFileException(path, fileOffset, "the entries of a block do not fill it");
+            throw new DamagedFileException(path, fileOffset, "the block length does not match its entries");
         return block;
     }
 

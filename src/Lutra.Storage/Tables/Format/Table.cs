@@ -52,7 +52,7 @@ internal sealed class Table
     public static Table Open(IFiles files, ManifestTable record, BlockCache cache, Action<Table> unused)
     {
         if (!files.Exists(record.Path))
-            throw new DamagedFileException(record.Path, 0, "the manifest names this table, but it is not there");
+            throw new DamagedFileException(record.Path, 0, "the table is listed in the manifest, but the file is missing");
         return Open(files, record.Path, record, cache, unused);
     }
 
@@ -184,7 +184,7 @@ internal sealed class Table
         var last = block.Count - 1;
         return block.Version(last) == lastVersion && block.Key(last).SequenceEqual(lastKey)
             ? block
-            : throw new DamagedFileException(Path, handle.Offset, "this is not the block that the index expects here");
+            : throw new DamagedFileException(Path, handle.Offset, "the block does not match its index entry");
     }
 
     private byte[] ReadChecked(BlockHandle handle, int lengthBytesMax)
@@ -200,13 +200,13 @@ internal sealed class Table
     {
         var isWithin = handle.Offset >= TableHeader.SizeBytes && handle.Offset <= Record.LengthBytes - handle.LengthBytes;
         if (!isWithin || handle.LengthBytes <= 0 || handle.LengthBytes > lengthBytesMax)
-            throw new DamagedFileException(Path, handle.Offset, $"a block of {handle.LengthBytes} bytes does not lie within the table");
+            throw new DamagedFileException(Path, handle.Offset, $"a block of {handle.LengthBytes} bytes extends beyond the table");
     }
 
     private void ReadInto(Span<byte> target, BlockHandle handle)
     {
         var read = file.Read(target, handle.Offset);
         if (read != target.Length)
-            throw new DamagedFileException(Path, handle.Offset + read, "the table ends within a block");
+            throw new DamagedFileException(Path, handle.Offset + read, "the table is truncated in the middle of a block");
     }
 }

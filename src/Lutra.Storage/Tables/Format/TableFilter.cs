@@ -33,9 +33,9 @@ internal sealed class TableFilter
     public static TableFilter Parse(byte[] bytes, string path, long fileOffset)
     {
         if (!BlockChecksum.IsSealed(bytes, fileOffset))
-            throw new DamagedFileException(path, fileOffset, "the checksum of the filter is wrong");
+            throw new DamagedFileException(path, fileOffset, "filter checksum mismatch");
         if (bytes.Length < LineBytes + BlockChecksum.SizeBytes || (bytes.Length - BlockChecksum.SizeBytes) % LineBytes != 0)
-            throw new DamagedFileException(path, fileOffset, $"a filter cannot have {bytes.Length} bytes");
+            throw new DamagedFileException(path, fileOffset, $"invalid filter length {bytes.Length}");
         return new TableFilter(bytes);
     }
 

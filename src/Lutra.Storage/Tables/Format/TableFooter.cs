@@ -28,7 +28,7 @@ internal sealed record TableFooter(long EntryCount, long KeyCount, TreeRoot Newe
     public static TableFooter Read(ReadOnlySpan<byte> source, string path, long fileOffset)
     {
         if (source.Length < SizeBytes || !BlockChecksum.IsSealed(source[..SizeBytes], fileOffset))
-            throw new DamagedFileException(path, fileOffset, "the checksum of the footer is wrong");
+            throw new DamagedFileException(path, fileOffset, "footer checksum mismatch");
         var footer = new TableFooter(
             BinaryPrimitives.ReadInt64LittleEndian(source), BinaryPrimitives.ReadInt64LittleEndian(source[8..]),
             TreeRoot.Read(source[16..]), TreeRoot.Read(source[32..]),
@@ -36,7 +36,7 @@ internal sealed record TableFooter(long EntryCount, long KeyCount, TreeRoot Newe
         var hasOlder = footer.EntryCount > footer.KeyCount;
         if (footer.KeyCount < 1 || footer.EntryCount < footer.KeyCount || !footer.Newest.IsPlausible
             || (hasOlder ? !footer.Older.IsPlausible : footer.Older != default))
-            throw new DamagedFileException(path, fileOffset, "the footer contradicts itself");
+            throw new DamagedFileException(path, fileOffset, "the table footer is inconsistent");
         return footer;
     }
 }

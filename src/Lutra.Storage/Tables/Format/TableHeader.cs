@@ -22,12 +22,12 @@ internal static class TableHeader
     public static void Check(ReadOnlySpan<byte> source, string path)
     {
         if (source.Length < SizeBytes || !source.StartsWith(Magic))
-            throw new DamagedFileException(path, 0, "this is no table");
+            throw new DamagedFileException(path, 0, "not a table file");
         if (!BlockChecksum.IsSealed(source[..SizeBytes], 0))
-            throw new DamagedFileException(path, 0, "the checksum of the header is wrong");
+            throw new DamagedFileException(path, 0, "header checksum mismatch");
         var version = BinaryPrimitives.ReadUInt32LittleEndian(source[8..]);
         if (version != FormatVersion)
             throw new DiskException(
-                path, "read", $"the table has format version {version}, this build reads {FormatVersion}: start a build that knows it");
+                path, "read", $"the table has format version {version}, this build reads {FormatVersion}; upgrade Lutra");
     }
 }

@@ -98,6 +98,7 @@ internal sealed class TableTree(Table table, TreeRoot start)
     private BlockHandle Handle(Block index, int entry)
     {
         var value = index.ValueSpan(entry);
-        return value.Length == BlockHandle.SizeBytes ? BlockHandle.Read(value) : throw Damaged("an index entry does not name a block");
+        return value.Length == BlockHandle.SizeBytes ? BlockHandle.Read(value) : throw Damaged(
+            "an index entry has an invalid block reference");
     }
 }

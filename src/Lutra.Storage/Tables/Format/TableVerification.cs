@@ -69,18 +69,18 @@ public sealed class TableVerification : IDisposable
         var isBody = checksummedBytes < bodyBytes;
         var piece = buffer.AsSpan(0, (int)Math.Min(buffer.Length, (isBody ? bodyBytes : LengthBytes) - checksummedBytes));
         if (table.ReadRaw(piece, checksummedBytes) != piece.Length)
-            throw new DamagedFileException(table.Path, checksummedBytes, "the table ends early");
+            throw new DamagedFileException(table.Path, checksummedBytes, "the table is truncated");
         checksum = Crc32C.Extend(checksum, piece);
         checksummedBytes += piece.Length;
         if (checksummedBytes == bodyBytes && checksum != table.Footer.BodyChecksum)
-            throw new DamagedFileException(table.Path, 0, "the checksum of the whole table is wrong");
+            throw new DamagedFileException(table.Path, 0, "table checksum mismatch");
         if (checksummedBytes < LengthBytes)
             return;
         buffer = [];
         newest.Seek([], ulong.MaxValue);
         older?.Seek([], ulong.MaxValue);
         if (!newest.IsValid)
-            throw Damaged("the index leads to no entry");
+            throw Damaged("the table index has no entries");
     }
 
     /// <summary>The second pass reads the entries through the index.</summary>
@@ -96,7 +96,7 @@ public sealed class TableVerification : IDisposable
         }
         var (entries, keys) = (table.Footer.EntryCount, table.Footer.KeyCount);
         if (IsAtEnd && (entryCount != entries || keyCount != keys))
-            throw Damaged($"the footer counts {entries} entries of {keys} keys, there are {entryCount} of {keyCount}");
+            throw Damaged($"the footer lists {entries} entries and {keys} keys, but the table has {entryCount} and {keyCount}");
     }
 
     private void Check(ReadOnlySpan<byte> key, ulong version, int valueBytes, bool isOlder)
@@ -111,7 +111,7 @@ public sealed class TableVerification : IDisposable
         if (isFirst)
         {
             if (!table.Filter().MayContain(KeyHash.Of(key)))
-                throw Damaged($"the filter denies the key of entry {entryCount}");
+                throw Damaged($"the key of entry {entryCount} is missing from the Bloom filter");
             keyCount++;
             lastKey = key.ToArray();
         }

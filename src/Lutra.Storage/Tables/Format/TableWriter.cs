@@ -52,7 +52,7 @@ internal sealed class TableWriter
         }
         else if (EntryOrder.Compare(last, lastVersion, key, version) >= 0)
         {
-            throw new InvalidOperationException("The entries of a table must be given in order, each once.");
+            throw new InvalidOperationException("Table entries must be added in order, without duplicates.");
         }
         if (EntryCount == 0 || !last.SequenceEqual(key))
         {

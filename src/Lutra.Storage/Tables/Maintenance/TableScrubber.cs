@@ -133,7 +133,7 @@ internal sealed class TableScrubber(
                 return false;
             CoveragePoints.ScrubFoundMisread.HitIf(verification.Checksum == table.Record.Checksum);
             if (verification.Checksum != table.Record.Checksum)
-                throw new DamagedFileException(table.Path, 0, "the checksum of the table is not the manifest's");
+                throw new DamagedFileException(table.Path, 0, "the table checksum does not match the manifest");
         }
         catch (DamagedFileException damage)
         {

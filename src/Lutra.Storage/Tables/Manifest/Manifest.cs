@@ -51,18 +51,18 @@ internal sealed record Manifest(LogPosition Applied, ulong NextNumber, IReadOnly
     public static Manifest Parse(ReadOnlySpan<byte> bytes, string path)
     {
         if (bytes.Length < HeaderBytes + sizeof(uint) || !bytes.StartsWith(Magic))
-            throw new DamagedFileException(path, 0, "this is no manifest");
+            throw new DamagedFileException(path, 0, "not a manifest file");
         var body = bytes[..^sizeof(uint)];
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes[body.Length..]) != Crc32C.Compute(body))
-            throw new DamagedFileException(path, body.Length, "the checksum of the manifest is wrong");
+            throw new DamagedFileException(path, body.Length, "manifest checksum mismatch");
         var version = BinaryPrimitives.ReadUInt32LittleEndian(body[8..]);
         if (version != FormatVersion)
             throw new DiskException(
-                path, "read", $"the manifest has format version {version}, this build reads {FormatVersion}: start a build that knows it");
+                path, "read", $"the manifest has format version {version}, this build reads {FormatVersion}; upgrade Lutra");
         var count = BinaryPrimitives.ReadInt32LittleEndian(body[12..]);
         var rest = body[HeaderBytes..];
         if (count < 0 || count > rest.Length / TableBytesMin)
-            throw new DamagedFileException(path, 12, $"{rest.Length} bytes cannot name {count} tables");
+            throw new DamagedFileException(path, 12, $"{rest.Length} bytes are too few for {count} table records");
         var index = new LogIndex(BinaryPrimitives.ReadUInt64LittleEndian(body[16..]));
         var term = new Term(BinaryPrimitives.ReadUInt64LittleEndian(body[24..]));
         var nextNumber = BinaryPrimitives.ReadUInt64LittleEndian(body[32..]);
@@ -72,11 +72,11 @@ internal sealed record Manifest(LogPosition Applied, ulong NextNumber, IReadOnly
         {
             var table = ReadTable(ref rest, path, bytes.Length);
             if (table.Number >= nextNumber || !numbers.Add(table.Number) || table.LengthBytes <= 0)
-                throw new DamagedFileException(path, body.Length - rest.Length, $"table {table.Number} cannot be as it is described");
+                throw new DamagedFileException(path, body.Length - rest.Length, $"the record of table {table.Number} is invalid");
             tables.Add(table);
         }
         if (!rest.IsEmpty)
-            throw new DamagedFileException(path, body.Length - rest.Length, "there is more than was announced");
+            throw new DamagedFileException(path, body.Length - rest.Length, "unexpected data after the last table record");
         return new Manifest(new LogPosition(index, term), nextNumber, tables);
     }
 
@@ -90,7 +90,7 @@ internal sealed record Manifest(LogPosition Applied, ulong NextNumber, IReadOnly
     private static ManifestTable ReadTable(ref ReadOnlySpan<byte> rest, string path, int fileLength)
     {
         if (rest.Length < TableBytesMin)
-            throw new DamagedFileException(path, fileLength - sizeof(uint) - rest.Length, "the manifest ends within a table");
+            throw new DamagedFileException(path, fileLength - sizeof(uint) - rest.Length, "the manifest is truncated in a table record");
         var number = BinaryPrimitives.ReadUInt64LittleEndian(rest);
         var length = BinaryPrimitives.ReadInt64LittleEndian(rest[8..]);
         var checksum = BinaryPrimitives.ReadUInt32LittleEndian(rest[16..]);
@@ -104,7 +104,7 @@ internal sealed record Manifest(LogPosition Applied, ulong NextNumber, IReadOnly
     {
         var length = rest.Length < sizeof(int) ? -1 : BinaryPrimitives.ReadInt32LittleEndian(rest);
         if (length < 0 || length > rest.Length - sizeof(int))
-            throw new DamagedFileException(path, fileLength - sizeof(uint) - rest.Length, "the manifest ends within a key");
+            throw new DamagedFileException(path, fileLength - sizeof(uint) - rest.Length, "the manifest is truncated in a key");
         var key = rest.Slice(sizeof(int), length).ToArray();
         rest = rest[(sizeof(int) + length)..];
         return key;

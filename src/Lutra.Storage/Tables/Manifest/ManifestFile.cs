@@ -32,7 +32,7 @@ internal static class ManifestFile
             return Read(files);
         }
         if (files.List(Folder).FirstOrDefault(name => ManifestTable.TryParseName(name, out _)) is { } table)
-            throw new DamagedFileException(Path, 0, $"there is no manifest, but there are tables ({table}): which count is unknown");
+            throw new DamagedFileException(Path, 0, $"the manifest is missing, although tables exist ({table})");
         files.SyncDirectory("");
         Create(files, Manifest.Empty);
         return Manifest.Empty;
@@ -43,7 +43,7 @@ internal static class ManifestFile
         using var file = files.Open(Path, writable: false);
         var length = file.Length;
         if (length > Manifest.LengthBytesMax)
-            throw new DamagedFileException(Path, 0, $"{length} bytes are too many for a manifest");
+            throw new DamagedFileException(Path, 0, $"the manifest is too large ({length} bytes)");
         var bytes = new byte[length];
         var read = file.Read(bytes, 0);
         return Manifest.Parse(bytes.AsSpan(0, read), Path);

@@ -66,7 +66,7 @@ internal sealed class Arena
     private int AddChunk(int sizeBytes)
     {
         if (chunkCount == ChunksMax)
-            throw new InvalidOperationException($"An arena holds at most {ChunksMax} chunks: a flush is long overdue.");
+            throw new InvalidOperationException($"The memtable reached its limit of {ChunksMax} chunks without being flushed.");
         var chunk = GC.AllocateUninitializedArray<byte>(sizeBytes);
         if (chunkCount == chunks.Length)
         {

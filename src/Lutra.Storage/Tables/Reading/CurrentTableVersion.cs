@@ -69,7 +69,7 @@ internal sealed class CurrentTableVersion
         {
             RequireNoInstallation();
             if (applied.Index < published.Applied.Index)
-                throw new InvalidOperationException($"The applied position never goes back (from {published.Applied} to {applied}).");
+                throw new InvalidOperationException($"The applied position must not decrease (from {published.Applied} to {applied}).");
             batchIsOpen = false;
             Volatile.Write(ref published, new Published(published.TableVersion, published.TableVersion.Active.Count, applied));
             return RotateWhereDue();
@@ -127,7 +127,7 @@ internal sealed class CurrentTableVersion
         {
             RequireNoInstallation();
             if (batchIsOpen)
-                throw new InvalidOperationException("A state is installed between batches only.");
+                throw new InvalidOperationException("A snapshot can be installed only between batches.");
             isInstalling = true;
         }
     }
@@ -164,7 +164,7 @@ internal sealed class CurrentTableVersion
     private void RequireNoInstallation()
     {
         if (isInstalling)
-            throw new InvalidOperationException("A state is being installed: nothing is put or published before it is there.");
+            throw new InvalidOperationException("Cannot write or publish while a snapshot is being installed.");
     }
 
     private void Replace(TableVersion version)

@@ -24,7 +24,7 @@ public sealed class KeyCursor
     public ReadOnlySpan<byte> Key => sources[Nearest[0]].Key;
 
     private ReadOnlySpan<int> Nearest =>
-        nearestCount > 0 ? nearest.AsSpan(0, nearestCount) : throw new InvalidOperationException("The cursor stands on no key.");
+        nearestCount > 0 ? nearest.AsSpan(0, nearestCount) : throw new InvalidOperationException("The cursor is not positioned on a key.");
 
     /// <summary>Moves to the first key at or after <paramref name="key"/>.</summary>
     public bool Seek(ReadOnlySpan<byte> key)

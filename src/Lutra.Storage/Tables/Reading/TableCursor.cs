@@ -32,7 +32,7 @@ public sealed class TableCursor : IDisposable
     public ReadOnlyMemory<byte> Value => Current.Value;
 
     private EntryCursor Current =>
-        nearestCount > 0 ? sources[nearest[0]] : throw new InvalidOperationException("The cursor stands on no entry.");
+        nearestCount > 0 ? sources[nearest[0]] : throw new InvalidOperationException("The cursor is not positioned on an entry.");
 
     /// <summary>
     /// Moves to the first entry at or after (<paramref name="key"/>, <paramref name="version"/>). Higher versions of a key come first.

@@ -104,7 +104,7 @@ internal static class VersionDifferences
 
     // Lutra's message for a refused read differs.
     private static bool IsTooLongKey(CallStep call, Answer ours) =>
-        (ours.Text is TooLarge or "lutra: A key has at most 65536 bytes." || (ours.Code == 8 && ours.Text.StartsWith("A key has ", StringComparison.Ordinal))) && HasLongKey(call.Request);
+        (ours.Text is TooLarge or "lutra: A key can have at most 65536 bytes." || (ours.Code == 8 && ours.Text.StartsWith("A key has ", StringComparison.Ordinal))) && HasLongKey(call.Request);
 
     private static bool Writes(CallStep call) => call.Request is Pb.PutRequest or Pb.DeleteRangeRequest or Pb.TxnRequest;
 

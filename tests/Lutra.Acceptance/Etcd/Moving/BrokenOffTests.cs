@@ -95,7 +95,7 @@ public sealed class BrokenOffTests : IAsyncLifetime
         first.Kill();
 
         var (code, said) = await LutraProcess.RunAsync("serve", $"--addr=localhost:{LoopbackPorts.Next()}", $"--dir={folder.Path}");
-        Assert.True(code != 0 && said.Contains("was not finished", StringComparison.Ordinal), said);
+        Assert.True(code != 0 && said.Contains("was interrupted", StringComparison.Ordinal), said);
         Assert.True((await LutraProcess.RunAsync(restore)) is { ExitCode: 0 } done, "The second try failed.");
     }
 
@@ -124,7 +124,7 @@ public sealed class BrokenOffTests : IAsyncLifetime
         {
             string[] where = command == "restore" ? [$"--dir={folder.Path}"] : [];
             var (code, said) = await LutraProcess.RunAsync(["snapshot", command, FilePath, .. where]);
-            Assert.True(code == 1 && said.Contains("damaged at byte", StringComparison.Ordinal), said);
+            Assert.True(code == 1 && said.Contains("corrupt at byte", StringComparison.Ordinal), said);
         }
         Assert.False(Directory.Exists(Path.Combine(folder.Path, "1")));
     }

@@ -101,7 +101,7 @@ public sealed class SocketNetworkTests : IDisposable
         var port = listener.Port;
         listener.Dispose();
         network.Dial($"127.0.0.1:{port}", dialled);
-        Assert.Equal((CloseReason.Refused, $"nobody listens at 127.0.0.1:{port}"), await dialled.Closed);
+        Assert.Equal((CloseReason.Refused, $"connection refused by 127.0.0.1:{port}"), await dialled.Closed);
     }
 
     [Theory]
@@ -116,9 +116,9 @@ public sealed class SocketNetworkTests : IDisposable
 
     [Theory]
     [InlineData("HTTP/1.1 404 Not Found\r\n\r\n", "404 Not Found")]
-    [InlineData("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n", "no node of Lutra")]
-    [InlineData("SSH-2.0-OpenSSH_9.2p1\r\n", "did not answer as a node does")]
-    [InlineData("", "did not answer as a node does")]
+    [InlineData("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n", "not a Lutra peer address")]
+    [InlineData("SSH-2.0-OpenSSH_9.2p1\r\n", "The peer handshake with")]
+    [InlineData("", "The peer handshake with")]
     public async Task Something_else_that_answers_is_named(string answer, string expected)
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);

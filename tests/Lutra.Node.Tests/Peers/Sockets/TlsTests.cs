@@ -70,7 +70,7 @@ public sealed class TlsTests : IDisposable
     {
         var other = Keep(PeerListener.Start("127.0.0.1:0", (_, _, _) => Task.CompletedTask, Tls(peers, host), _ => { }));
         var dialled = Dial(Tls(peers, "127.0.0.1"), other.Port);
-        Assert.Contains("cannot be spoken to by TLS", (await dialled.Closed).Message, StringComparison.Ordinal);
+        Assert.Contains("The TLS handshake with", (await dialled.Closed).Message, StringComparison.Ordinal);
         Assert.False(dialled.WasOpened.Task.IsCompleted);
     }
 
@@ -78,8 +78,8 @@ public sealed class TlsTests : IDisposable
     public async Task N03_a_dialler_in_the_clear_is_hung_up_on()
     {
         var dialled = Dial(tls: null);
-        Assert.Contains("it does not speak TLS", await refused.Task.WaitAsync(Patience), StringComparison.Ordinal);
-        Assert.Contains("if it speaks TLS", (await dialled.Closed).Message, StringComparison.Ordinal);
+        Assert.Contains("the TLS handshake failed", await refused.Task.WaitAsync(Patience), StringComparison.Ordinal);
+        Assert.Contains("if it uses TLS", (await dialled.Closed).Message, StringComparison.Ordinal);
     }
 
     [Theory]
