@@ -10,7 +10,7 @@ public interface ILutraClient : IAsyncDisposable
     /// <summary>
     /// Users and roles. Throws <see cref="LutraException"/> (<see cref="LutraError.InvalidArgument"/>) if this store has none.
     /// </summary>
-    ILutraUsers Users => throw new LutraException(LutraError.InvalidArgument, "This store knows no users.");
+    ILutraUsers Users => throw new LutraException(LutraError.InvalidArgument, "This store does not support user management.");
 
     ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default);
 

@@ -22,12 +22,12 @@ public static class Endpoints
     public static Uri Parse(string text, string scheme = "http")
     {
         if (text.Length > LengthMax)
-            throw new LutraException(LutraError.InvalidArgument, $"An endpoint of {text.Length} characters is none: the most are {LengthMax}.");
+            throw new LutraException(LutraError.InvalidArgument, $"The endpoint is too long: {text.Length} characters, and the limit is {LengthMax}.");
         var whole = text.Contains("://", StringComparison.Ordinal) ? text : $"{scheme}://{Complete(text)}";
         var written = Uri.TryCreate(whole, UriKind.Absolute, out var uri);
         if (!written || uri!.Scheme is not ("http" or "https") || uri.Host.Length == 0 || uri.Query.Length > 0 || uri.Fragment.Length > 0 || uri.UserInfo.Length > 0)
             throw new LutraException(
-                LutraError.InvalidArgument, $"'{text}' is no endpoint: it needs host:port, such as localhost:2379, or a URL, such as http://10.0.0.7:2379/store.");
+                LutraError.InvalidArgument, $"'{text}' is not a valid endpoint: expected host:port, such as localhost:2379, or a URL, such as http://10.0.0.7:2379/store.");
         return uri;
     }
 
@@ -36,9 +36,9 @@ public static class Endpoints
     {
         var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (parts.Length > CountMax)
-            throw new LutraException(LutraError.InvalidArgument, $"There are {parts.Length} endpoints in the list; the most are {CountMax}.");
+            throw new LutraException(LutraError.InvalidArgument, $"There are {parts.Length} endpoints in the list; the limit is {CountMax}.");
         Uri[] list = [.. parts.Select(part => Parse(part))];
-        return list.Length > 0 ? list : throw new LutraException(LutraError.InvalidArgument, "There is no endpoint in the list.");
+        return list.Length > 0 ? list : throw new LutraException(LutraError.InvalidArgument, "The list of endpoints is empty.");
     }
 
     // A URL without a port has that of its scheme, as everywhere.

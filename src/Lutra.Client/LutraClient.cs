@@ -168,9 +168,9 @@ public sealed class LutraClient : ILutraClient
     {
         var size = Encoding.UTF8.GetByteCount(key);
         if (size is 0 || key.Any(char.IsControl) || key.Trim().Length != key.Length)
-            throw new LutraException(LutraError.InvalidArgument, "An idempotency key is not empty, and has no control characters and no blanks at its ends.");
+            throw new LutraException(LutraError.InvalidArgument, "An idempotency key must not be empty, contain control characters, or start or end with a space.");
         if (size > WriteOptions.IdempotencyKeyBytesMax)
             throw new LutraException(LutraError.TooLarge, string.Create(
-                CultureInfo.InvariantCulture, $"The idempotency key has {size} bytes; the limit is {WriteOptions.IdempotencyKeyBytesMax} bytes, and fixed."));
+                CultureInfo.InvariantCulture, $"The idempotency key has {size} bytes; the limit is {WriteOptions.IdempotencyKeyBytesMax} bytes and is not configurable."));
     }
 }

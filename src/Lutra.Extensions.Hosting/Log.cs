@@ -5,13 +5,13 @@ namespace Lutra.Extensions.Hosting;
 /// <summary>The log lines of the integrations.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(1, LogLevel.Information, "This process leads '{Name}', with the fencing token {Token}.")]
+    [LoggerMessage(1, LogLevel.Information, "This process is the leader of '{Name}', with the fencing token {Token}.")]
     public static partial void Leads(this ILogger logger, string name, long token);
 
-    [LoggerMessage(2, LogLevel.Warning, "This process no longer leads '{Name}': its lease could not be renewed.")]
+    [LoggerMessage(2, LogLevel.Warning, "This process lost the leadership of '{Name}': its lease could not be renewed.")]
     public static partial void LostLeadership(this ILogger logger, string name);
 
-    [LoggerMessage(3, LogLevel.Warning, "The election '{Name}' cannot be held now: {Reason}")]
+    [LoggerMessage(3, LogLevel.Warning, "Cannot campaign in the election '{Name}': {Reason}")]
     public static partial void CannotLead(this ILogger logger, string name, string reason);
 
     [LoggerMessage(4, LogLevel.Error, "The leader service '{Name}' failed and will start again.")]

@@ -15,7 +15,7 @@ internal static partial class Log
         },
         line.Message);
 
-    [LoggerMessage(1, LogLevel.Critical, "The node has failed, so this program stops.")]
+    [LoggerMessage(1, LogLevel.Critical, "The Lutra node failed; stopping the application.")]
     public static partial void NodeFailed(this ILogger logger, Exception failure);
 
     [LoggerMessage(EventId = 2, Message = "{Line}")]

@@ -98,7 +98,7 @@ public sealed class Cluster
                         network.Set(one.Number, other.Number, LineState.Normal);
                 }
 
-                Tell(0, "All lines are normal.");
+                Tell(0, "All links are restored.");
                 break;
             case Put put:
                 var taker = put.Node == Put.ToLeader ? Leader ?? nodes[0] : this[put.Node];
@@ -127,7 +127,8 @@ public sealed class Cluster
     private void SetLine(SetLine line)
     {
         network.Set(line.One, line.Other, line.State);
-        Tell(0, $"The line between n{line.One} and n{line.Other} is {line.State switch
+        Tell(0, $"The link between n{line.One} and n{line.Other} is "
+            + $"{line.State switch
         {
             LineState.Cut => "cut",
             LineState.Slow => "slow",
@@ -141,8 +142,8 @@ public sealed class Cluster
         var refuses = $"n{number} refuses “{what}”";
         Tell(number, result switch
         {
-            null => $"n{number} is off: nobody takes “{what}”.",
-            { Outcome: ProposeOutcome.Appended } appended => $"n{number} takes “{what}” as entry {appended.Position.Index.Value}.",
+            null => $"n{number} is down and cannot accept “{what}”.",
+            { Outcome: ProposeOutcome.Appended } appended => $"n{number} accepts “{what}” as entry {appended.Position.Index.Value}.",
             { Outcome: ProposeOutcome.NotLeader } when node.Leader != 0 => $"{refuses}: n{node.Leader} leads.",
             { Outcome: ProposeOutcome.NotLeader } => $"{refuses}: it knows no leader.",
             { Outcome: ProposeOutcome.ConfigurationPending } =>

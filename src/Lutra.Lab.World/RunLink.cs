@@ -59,7 +59,7 @@ public static class RunLink
             Put put => $"put.{put.Node}.{Uri.EscapeDataString(put.Text)}",
             TimeOut timeOut => $"timeout.{timeOut.Node}",
             ChangeVoters change => $"voters.{string.Concat(change.Voters)}",
-            _ => throw new ArgumentException($"There is no word for {timed.Action}.", nameof(timed)),
+            _ => throw new ArgumentException($"Unexpected value: {timed.Action}", nameof(timed)),
         };
         return $"{timed.Time.ToString(CultureInfo.InvariantCulture)}.{action}";
     }

@@ -9,8 +9,8 @@ public static class Stories
     [
         new("first-election", "A first election", 4, BeginsWithLeader: false,
         [
-            new("Five nodes have just started, and none knows a leader. Each waits for one, for a time drawn at random. The first whose "
-                + "wait is over asks the others whether they would vote for it.",
+            new("Five nodes have just started, and none knows a leader. Each waits for one, for a time drawn at random. The first to time "
+                + "out asks the others whether they would vote for it.",
                 [], (cluster, _) => cluster.Nodes.Any(node => node.Role == RoleName.PreCandidate)),
             new("That question is a pre-vote. It changes nothing yet, so a node that cannot win disturbs nobody.",
                 [], (cluster, _) => cluster.Nodes.Any(node => node.Role == RoleName.Candidate)),
@@ -20,8 +20,8 @@ public static class Stories
             new("Three votes of five are a majority, and two majorities always share a node: no second leader can win this term. The new "
                 + "leader writes an empty entry, the dot, and sends it to everybody.",
                 [], (cluster, _) => cluster.Nodes.All(node => node.Commit == 1)),
-            End("The entry is on every node and committed. From now on the leader sends heartbeats, and as long as they arrive nobody "
-                + "else's wait ends. Kill the leader and see what happens."),
+            End("The entry is on every node and committed. From now on the leader sends heartbeats, and as long as they arrive no "
+                + "follower times out. Kill the leader and see what happens."),
         ]),
         new("write", "A write", 2, BeginsWithLeader: true,
         [
@@ -38,7 +38,7 @@ public static class Stories
         [
             new("x=1 is written, and soon every node has it.",
                 [new Put(1, "x=1")], (cluster, _) => cluster.Nodes.All(node => node.Commit == 2)),
-            new("n1 loses power. Nobody is told: the others only notice that no heartbeat comes. The first whose wait is over campaigns.",
+            new("n1 loses power. Nobody is told: the others only notice that no heartbeat comes. The first to time out campaigns.",
                 [new Kill(1)], (cluster, _) => cluster.Leader is { HasCommittedInTerm: true }),
             new("There is a new leader in a new term, and it has x=1: a majority had the entry, and nobody wins without a vote from that "
                 + "majority. Writes go on with four nodes.",
@@ -49,8 +49,8 @@ public static class Stories
         ]),
         new("split-vote", "A split vote", 5, BeginsWithLeader: false,
         [
-            new("n5 is off, so four nodes vote, and three votes are still needed. n1 and n2 lose patience at the same moment. They do "
-                + "not hear each other, n1 is slow to reach n4, and n2 is slow to reach n3.",
+            new("n5 is off, so four nodes vote, and three votes are still needed. n1 and n2 time out at the same moment. They do not hear "
+                + "each other, n1 is slow to reach n4, and n2 is slow to reach n3.",
                 [
                     new Kill(5), new SetLine(1, 2, LineState.Cut), new SetLine(1, 4, LineState.Slow), new SetLine(2, 3, LineState.Slow),
                     new TimeOut(1), new TimeOut(2),
@@ -58,7 +58,7 @@ public static class Stories
                 (cluster, _) => cluster[1].Role == RoleName.Candidate && cluster[2].Role == RoleName.Candidate),
             new("Both stand for election in the same term. Each gets the vote of the node that it reaches first.",
                 [], (cluster, _) => cluster[3].Vote == 1 && cluster[4].Vote == 2),
-            new("Two votes against two: nobody wins term 1. The lines are healed. Each waits again, for a new random time, so one of "
+            new("Two votes against two: nobody wins term 1. The links are restored. Each waits again, for a new random time, so one of "
                 + "them is first.",
                 [new Heal()], (cluster, _) => cluster.Leader is not null),
             End("A later term has a leader. A split vote costs time, never data. Lutra makes it rare: of two nodes that ask at once and "
@@ -98,8 +98,8 @@ public static class Stories
                 [new Split([1, 2]), new Put(1, "x=1")], (cluster, _) => cluster[2].Log.Count == 2),
             new("n1 dies. On the other side a leader is elected in term 2.",
                 [new Kill(1)], (cluster, _) => cluster.Leader is { Number: 5, Term: 2 }),
-            new("It is n5. It has just written the first entry of term 2 to its own disk when it dies, too. n1 comes back, the network "
-                + "is healed but for a slow line between n1 and n2, and n1 stands for election.",
+            new("It is n5. It has just written the first entry of term 2 to its own disk when it dies, too. n1 comes back, the network is "
+                + "healed except for a slow link between n1 and n2, and n1 stands for election.",
                 [new Kill(5), new Heal(), new SetLine(1, 2, LineState.Slow), new Start(1), new TimeOut(1)],
                 (cluster, _) => cluster[1].Role == RoleName.Leader),
             new("n1 leads term 3. It sends x=1, its old entry, to those that lack it.",
@@ -107,7 +107,8 @@ public static class Stories
             new("x=1 is on a majority now: n1, n2, n3 and n4. Still n1 does not call it committed, for it is of term 1, and n1 leads "
                 + "term 3. To see why, let n1 die at this moment, and n5 come back.",
                 [new Kill(1), new Heal(), new Start(5)], (_, waited) => waited >= 150),
-            new("The others have waited for n1 in vain. n5 asks who would vote for it in term 3, and learns that this term has been.",
+            new("The others have waited for n1 in vain. n5 asks who would vote for it in term 3, and learns that this term is already "
+                + "taken.",
                 [new TimeOut(5)], (cluster, _) => cluster[5].Term == 3),
             new("So it stands for election in term 4. Its last entry is of term 2, which is later than term 1: they have to vote for it.",
                 [new TimeOut(5)], (cluster, _) => cluster[5].Role == RoleName.Leader),
@@ -121,8 +122,8 @@ public static class Stories
         [
             new("n3, n4 and n5 lose power. n1 still leads, for now, and a client writes x=1.",
                 [new Kill(3), new Kill(4), new Kill(5), new Put(1, "x=1")], (cluster, _) => cluster.Leader is null),
-            new("Two of five are no majority: x=1 is not committed, and n1 has stopped leading. n1 and n2 ask each other for votes, and "
-                + "two are not enough.",
+            new("Two of five are not a majority: x=1 is not committed, and n1 has stopped leading. n1 and n2 ask each other for votes, "
+                + "and two are not enough.",
                 [], (_, waited) => waited >= 400),
             new("The term is still 1: they only ask, and begin no election that cannot be won. Now n3 comes back.",
                 [new Start(3)], (cluster, _) => cluster.Leader is { HasCommittedInTerm: true }),
@@ -131,12 +132,12 @@ public static class Stories
         ]),
         new("pre-vote", "Back without a fuss", 10, BeginsWithLeader: true,
         [
-            new("n5 is cut off. Its wait ends again and again, and each time it asks who would vote for it.",
+            new("n5 is cut off. It times out repeatedly, and each time it asks who would vote for it.",
                 [new Split([5])], (_, waited) => waited >= 700),
             new("It is still in term 1, for nobody said yes. The network is healed.",
                 [new Heal()], (cluster, _) => cluster[5].Leader == 1),
-            End("n5 follows n1 again, and n1 leads on. Without the pre-vote, n5 would have begun a new term at each attempt. Its high "
-                + "term would now have deposed a healthy leader."),
+            End("n5 follows n1 again, and n1 stays the leader. Without the pre-vote, n5 would have begun a new term at each attempt. Its "
+                + "high term would now have deposed a healthy leader."),
         ]),
         new("joint-consensus", "Joint consensus: other voters", 11, BeginsWithLeader: true,
         [

@@ -40,7 +40,7 @@ public sealed partial class LabPage
         else if (RunLink.Read(address) is { } linked)
             await Open(null, linked);
         else if (address.Length > 0)
-            message = "This link is damaged: no such run or story.";
+            message = "This link is invalid: no such run or story.";
         StateHasChanged();
     }
 

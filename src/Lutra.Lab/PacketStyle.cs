@@ -15,7 +15,7 @@ internal sealed record PacketStyle(string Kind, string Label, string Text)
         VoteRequest ask => new("vote", "?", $"Vote for me in term {ask.Term}."),
         PreVoteReply { Granted: true } => new("yes", "✓", "I would vote for you."),
         VoteReply { Granted: true } => new("yes", "✓", "You have my vote."),
-        PreVoteReply or VoteReply => new("no", "✗", "Not my vote."),
+        PreVoteReply or VoteReply => new("no", "✗", "Vote denied."),
         AppendRequest { Entries: { IsEmpty: false } entries } when entries.Span[0] is var entry =>
             new("entry", Node.Describe(entry), $"Entry {entry.Index.Value}: {Node.Describe(entry)}"),
         AppendRequest { Commit.Value: > 0 and var commit } => new("commit", $"≤{commit}", $"Everything up to entry {commit} is committed."),

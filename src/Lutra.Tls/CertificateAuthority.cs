@@ -70,7 +70,7 @@ public sealed class CertificateAuthority : IDisposable
 
     private static string KeyOf(X509Certificate2 certificate)
     {
-        using var key = certificate.GetECDsaPrivateKey() ?? throw new CryptographicException("A CA's key is an elliptic curve key.");
+        using var key = certificate.GetECDsaPrivateKey() ?? throw new CryptographicException("The CA key must be an elliptic curve key.");
         return key.ExportPkcs8PrivateKeyPem() + "\n";
     }
 

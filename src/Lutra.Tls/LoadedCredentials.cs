@@ -26,7 +26,7 @@ public sealed record LoadedCredentials(SslStreamCertificateContext? Own, X509Cer
         : CertificateTrust.FaultOfClient(shown, between, Trusted) ?? Revoked?.FaultOf([shown, .. between]);
 
     internal static LoadedCredentials Parse(TlsFiles files, TlsTexts texts) => new(
-        texts.Certificate is { } certificate ? OwnOf(files, certificate, texts.Key ?? throw new TlsException($"{files.CertificateFile} is a certificate without a private key. Give the key's file, too.")) : null,
+        texts.Certificate is { } certificate ? OwnOf(files, certificate, texts.Key ?? throw new TlsException($"{files.CertificateFile} is a certificate without a private key. Specify the key's file, too.")) : null,
         texts.TrustedCa is { } ca ? All(files.TrustedCaFile!, ca) : null)
     {
         Revoked = texts.RevocationList is { } list ? RevokedCertificates.Parse(files.RevocationListFile!, list) : null,

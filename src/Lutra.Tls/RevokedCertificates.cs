@@ -72,7 +72,7 @@ public sealed class RevokedCertificates
         while (extensions.HasData)
         {
             if (extensions.ReadSequence().ReadObjectIdentifier() == OtherIssuer)
-                throw new CryptographicException("It revokes certificates of other issuers. Use a list of each issuer.");
+                throw new CryptographicException("Indirect CRLs are not supported. Use a separate list for each issuer.");
         }
     }
 

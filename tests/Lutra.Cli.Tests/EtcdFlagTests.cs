@@ -143,7 +143,7 @@ public sealed class EtcdFlagTests : IDisposable
     [InlineData("--advertise-client-urls=http://localhost", "must be a URL such as")]
     [InlineData("--advertise-client-urls=unix://etcd.sock:0", "unix sockets are not supported")]
     [InlineData("--initial-cluster=x=http://localhost:2380", "does not name this node")]
-    [InlineData("--initial-cluster=default=http://localhost:1", "has another URL for default")]
+    [InlineData("--initial-cluster=default=http://localhost:1", "The URL of default in --initial-cluster differs")]
     [InlineData("--initial-cluster=default=http://localhost:2380,default=http://localhost:2", "names default twice")]
     [InlineData("--initial-cluster-state=old", "must be new or existing")]
     [InlineData("--force-new-cluster", "lutra recover")]

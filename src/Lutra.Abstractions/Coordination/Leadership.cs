@@ -27,7 +27,7 @@ public sealed class Leadership : IAsyncDisposable
     {
         var proclaim = new TransactionOperation([IsHeld], [new PutOperation(entry.Key, Encoding.UTF8.GetBytes(value), entry.Lease.Id)], []);
         if (!(await client.TransactAsync(proclaim, cancellationToken: cancellationToken).ConfigureAwait(false)).Succeeded)
-            throw new LutraException(LutraError.LeaseNotFound, "The leadership was lost: its lease is over.");
+            throw new LutraException(LutraError.LeaseNotFound, "Leadership was lost: the lease expired or was revoked.");
     }
 
     /// <summary>Resigns: the next candidate leads.</summary>

@@ -72,7 +72,7 @@ internal sealed class QueueEntry : IAsyncDisposable
     public ValueTask DisposeAsync() => Lease.DisposeAsync();
 
     private static LutraException Lost() =>
-        new(LutraError.LeaseNotFound, "The lock or candidature was lost while waiting: no server answered for its time to live, or its lease was revoked.");
+        new(LutraError.LeaseNotFound, "The lease expired or was revoked while waiting for the lock or election.");
 
     // Idempotent: a repeat finds the entry of the first try. So it is safe to retry when the outcome is unknown.
     private async ValueTask EnterAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken)

@@ -31,7 +31,7 @@ internal static class ExpiringPut
         if (timeToLive <= TimeSpan.Zero)
             throw new LutraException(LutraError.InvalidArgument, $"The time to live is {timeToLive}, but must be positive.");
         if (put.Lease != 0 || put.IgnoreLease)
-            throw new LutraException(LutraError.InvalidArgument, "A put with a time to live gets a lease of its own, so it must not name another one.");
+            throw new LutraException(LutraError.InvalidArgument, "A put with a time to live creates its own lease and must not specify another.");
         return (long)Math.Ceiling(timeToLive.TotalSeconds);
     }
 
@@ -52,7 +52,7 @@ internal static class ExpiringPut
         }
         catch (LutraException unknown) when (unknown.Error == LutraError.OutcomeUnknown)
         {
-            throw new LutraException(LutraError.Unavailable, $"The lease may or may not be granted, so the key was not written: {unknown.Message}", unknown);
+            throw new LutraException(LutraError.Unavailable, $"The lease may or may not have been granted, so the key was not written: {unknown.Message}", unknown);
         }
     }
 

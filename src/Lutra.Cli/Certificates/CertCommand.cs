@@ -25,7 +25,7 @@ internal sealed class CertInitCommand : Command
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    private readonly Option<string> folder = new("--dir") { Description = "The folder for the files", HelpName = "FOLDER", DefaultValueFactory = _ => "lutra-certs" };
+    private readonly Option<string> folder = new("--dir") { Description = "The directory for the files", HelpName = "DIR", DefaultValueFactory = _ => "lutra-certs" };
     private readonly Option<string[]> clients = new("--client") { Description = "The name of a client that gets a certificate; may be repeated", HelpName = "NAME" };
     private readonly Option<int> days = new("--days") { Description = "Days until the certificates of nodes and clients expire. The CAs expire after ten years", DefaultValueFactory = _ => 365 };
 
@@ -58,7 +58,7 @@ internal sealed class CertInitCommand : Command
         }
         catch (ArgumentException)
         {
-            return Fault($"--dir is '{parsed.GetValue(folder)}', which is not a valid folder name.");
+            return Fault($"--dir is '{parsed.GetValue(folder)}', which is not a valid directory name.");
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or CryptographicException)
         {

@@ -45,7 +45,7 @@ internal sealed class CertificateFolder(string folder, DateTimeOffset now, TimeS
         }
         catch (Exception fault) when (fault is ArgumentException or CryptographicException)
         {
-            throw new IOException($"{certificate} and {key} are no CA and its key: {fault.Message}", fault);
+            throw new IOException($"{certificate} and {key} are not a valid CA certificate and key: {fault.Message}", fault);
         }
     }
 

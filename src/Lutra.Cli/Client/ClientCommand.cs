@@ -10,7 +10,7 @@ internal abstract class ClientCommand : Command
 {
     private readonly Option<string[]> endpoints = new("--endpoints", "--server", "-s")
     {
-        Description = "Servers, separated by commas; the first that answers is used [LUTRA_ENDPOINTS; default: localhost:2379]",
+        Description = "Servers, separated by commas; the first that responds is used [LUTRA_ENDPOINTS; default: localhost:2379]",
         AllowMultipleArgumentsPerToken = false,
         HelpName = "LIST",
     };
@@ -83,7 +83,7 @@ internal abstract class ClientCommand : Command
     protected ClientCredentials? UserOf(ParseResult parsed) => user.Of(parsed);
 
     private static IReadOnlyList<string> Known(IReadOnlyList<string> to) =>
-        to.Count > 0 ? to : throw new LutraException(LutraError.InvalidArgument, "The list of endpoints is empty. Name a server, such as: --endpoints localhost:2379");
+        to.Count > 0 ? to : throw new LutraException(LutraError.InvalidArgument, "The list of endpoints is empty. Specify a server, such as: --endpoints localhost:2379");
 
     private LutraTransport TransportOf(ParseResult parsed)
     {
@@ -119,7 +119,7 @@ internal abstract class ClientCommand : Command
         }
         catch (OperationCanceledException)
         {
-            ErrorOutput.Write("Cancelled before the server answered. A write may or may not have been done.");
+            ErrorOutput.Write("Cancelled before the server responded. A write may or may not have been applied.");
             return (int)ExitCode.UnknownOutcome;
         }
     }

@@ -10,7 +10,7 @@ internal sealed class ClientTimeoutFlag
 
     private readonly Option<int?> option = new("--timeout")
     {
-        Description = "Give up after so many seconds [LUTRA_TIMEOUT; default: 10]",
+        Description = "The request timeout in seconds [LUTRA_TIMEOUT; default: 10]",
         HelpName = "SECONDS",
     };
 

@@ -6,7 +6,7 @@ namespace Lutra.Cli.Client;
 
 internal sealed class CompactCommand : ClientCommand
 {
-    private readonly Argument<long?> revision = new("revision") { Description = "Keep the versions that are in force at this revision, and later ones", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<long?> revision = new("revision") { Description = "Compact up to this revision, which stays readable", Arity = ArgumentArity.ZeroOrOne };
     private readonly Option<long?> keep = new("--keep") { Description = "Keep this many revisions before the current one instead; 0 keeps only the current values", HelpName = "NUMBER" };
 
     private CompactCommand()
@@ -27,7 +27,7 @@ internal sealed class CompactCommand : ClientCommand
             ({ } given, null) when given > 0 => given,
             (null, { } kept) when kept >= 0 => await LastAsync(client, cancellationToken) - kept,
             ({ }, null) or (null, { }) => throw new LutraException(LutraError.InvalidArgument, "The revision must be at least 1, and --keep at least 0."),
-            _ => throw new LutraException(LutraError.InvalidArgument, "Give either a revision or --keep."),
+            _ => throw new LutraException(LutraError.InvalidArgument, "Specify either a revision or --keep."),
         };
         target = Math.Max(target, 0);
         try

@@ -31,7 +31,7 @@ internal sealed class DelCommand : ClientCommand
     {
         var single = parsed.GetValue(key);
         if (single is null == !range.IsGiven(parsed))
-            throw new LutraException(LutraError.InvalidArgument, "Give either a key, or a range with --prefix, --from or --to.");
+            throw new LutraException(LutraError.InvalidArgument, "Specify either a key, or a range with --prefix, --from or --to.");
         if (single is null && !parsed.GetValue(yes) && !await ConfirmAsync(client, range.Of(parsed), cancellationToken))
             return ExitCode.Error;
 
@@ -83,7 +83,7 @@ internal sealed class DelCommand : ClientCommand
         var keys = counted.Count == 1 ? "1 key" : $"{counted.Count} keys";
         if (Console.IsInputRedirected || Console.IsOutputRedirected)
         {
-            ErrorOutput.Write($"This would delete {keys}. Confirm with --yes, because there is no terminal to ask on.");
+            ErrorOutput.Write($"This would delete {keys}. Confirm with --yes, because standard input is not a terminal.");
             return false;
         }
 

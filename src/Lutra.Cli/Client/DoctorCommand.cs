@@ -9,7 +9,7 @@ namespace Lutra.Cli.Client;
 internal sealed class DoctorCommand : ClientCommand
 {
     private DoctorCommand()
-        : base("doctor", "Checks the cluster, and says what is wrong or soon will be, and what helps") => HasNoTransport();
+        : base("doctor", "Checks the cluster for current and upcoming problems, and suggests fixes") => HasNoTransport();
 
     public static Command Create() => new DoctorCommand();
 
@@ -27,7 +27,7 @@ internal sealed class DoctorCommand : ClientCommand
             var width = Console.IsOutputRedirected ? int.MaxValue : Math.Max(Console.WindowWidth, 40);
             foreach (var line in findings.SelectMany(finding => finding.Lines(width)))
                 Console.Out.WriteLine(line);
-            Console.Out.WriteLine($"{answer.GetProperty("answering")} of {answer.GetProperty("members")} members answer. {(findings.Count == 0 ? "Nothing is wrong." : "")}".TrimEnd());
+            Console.Out.WriteLine($"{answer.GetProperty("answering")} of {answer.GetProperty("members")} members are reachable. {(findings.Count == 0 ? "No problems found." : "")}".TrimEnd());
         }
 
         return findings.Any(finding => finding.Level == FindingLevel.Problem) ? ExitCode.Error : ExitCode.Ok;

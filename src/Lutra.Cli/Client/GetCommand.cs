@@ -8,7 +8,7 @@ internal sealed class GetCommand : ClientCommand
 {
     private readonly Argument<string> key = new("key") { Description = "The key" };
     private readonly Option<long> revision = new("--revision") { Description = "Read the store as of this revision" };
-    private readonly Option<bool> local = new("--local") { Description = "Answer from the node asked, without asking the leader; may be old" };
+    private readonly Option<bool> local = new("--local") { Description = "Read from the connected node without contacting the leader; may be stale" };
 
     private GetCommand()
         : base("get", "Prints the value of a key")

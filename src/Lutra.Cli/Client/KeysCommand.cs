@@ -13,7 +13,7 @@ internal sealed class KeysCommand : ClientCommand
     private readonly Option<long> revision = new("--revision") { Description = "Read the store as of this revision" };
     private readonly Option<bool> values = new("--values") { Description = "Also show the values" };
     private readonly Option<bool> count = new("--count") { Description = "Only count the keys" };
-    private readonly Option<bool> local = new("--local") { Description = "Answer from the node asked, without asking the leader; may be old" };
+    private readonly Option<bool> local = new("--local") { Description = "Read from the connected node without contacting the leader; may be stale" };
 
     private KeysCommand()
         : base("keys", "Lists keys in order")

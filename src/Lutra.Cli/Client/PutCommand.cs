@@ -9,7 +9,7 @@ internal sealed class PutCommand : ClientCommand
 {
     private readonly Argument<string> key = new("key") { Description = "The key" };
     private readonly Argument<string> value = new("value") { Description = "The value; - reads it from standard input" };
-    private readonly Option<bool> previous = new("--prev") { Description = "Also show what was there before" };
+    private readonly Option<bool> previous = new("--prev") { Description = "Also show the previous value" };
     private readonly Option<string?> idempotencyKey = new("--idempotency-key")
     {
         Description = "A retry with the same idempotency key has no effect and returns the first result",

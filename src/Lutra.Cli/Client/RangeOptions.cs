@@ -7,8 +7,8 @@ namespace Lutra.Cli.Client;
 internal sealed class RangeOptions
 {
     private readonly Option<string?> prefix = new("--prefix") { Description = "All keys with this prefix" };
-    private readonly Option<string?> from = new("--from") { Description = "Every key from this one on" };
-    private readonly Option<string?> to = new("--to") { Description = "Up to this key, and without it" };
+    private readonly Option<string?> from = new("--from") { Description = "The start of the key range (inclusive)" };
+    private readonly Option<string?> to = new("--to") { Description = "The end of the key range (exclusive)" };
 
     public void AddTo(Command command)
     {

@@ -38,7 +38,7 @@ internal sealed class ReportClient : IDisposable
         Uri[] servers = [.. endpoints.Select(address => Endpoints.Parse(address, scheme)).Distinct()];
         Exception? fault = null;
         return await StaggeredAttempts.FirstAsync(servers, (server, stop) => AskAsync(server, path, stop), NextAfter, Failed, cancellationToken)
-            ?? throw fault ?? new LutraException(LutraError.InvalidArgument, "The list of endpoints is empty. Name a server, such as: --endpoints localhost:2379");
+            ?? throw fault ?? new LutraException(LutraError.InvalidArgument, "The list of endpoints is empty. Specify a server, such as: --endpoints localhost:2379");
 
         void Failed(Exception failure)
         {
@@ -60,17 +60,17 @@ internal sealed class ReportClient : IDisposable
                 HttpStatusCode.OK => new ClusterReport(endpoint, ParseObject(await answer.Content.ReadAsByteArrayAsync(cancellationToken))),
                 HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => throw new LutraException(LutraError.Denied, $"{endpoint.Authority} requires a user: --user NAME:PASSWORD"),
                 HttpStatusCode.NotFound => throw new LutraException(LutraError.InvalidArgument, $"{endpoint.Authority} runs a version without these reports."),
-                var status => throw new LutraException(LutraError.Unavailable, $"{endpoint.Authority} answered with status {(int)status}."),
+                var status => throw new LutraException(LutraError.Unavailable, $"{endpoint.Authority} returned HTTP status {(int)status}."),
             };
         }
         catch (Exception silent) when (silent is HttpRequestException or JsonException || (silent is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            throw new LutraException(LutraError.Unavailable, $"{endpoint.Authority} does not answer: {silent.GetBaseException().Message}", silent);
+            throw new LutraException(LutraError.Unavailable, $"{endpoint.Authority} does not respond: {silent.GetBaseException().Message}", silent);
         }
     }
 
     private static JsonElement ParseObject(byte[] json) =>
-        JsonElement.Parse(json) is { ValueKind: JsonValueKind.Object } report ? report : throw new JsonException("It sent something that is not a report.");
+        JsonElement.Parse(json) is { ValueKind: JsonValueKind.Object } report ? report : throw new JsonException("The response is not a valid status report.");
 }
 
 /// <param name="Endpoint">The server that gave it.</param>

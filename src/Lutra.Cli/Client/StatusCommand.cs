@@ -15,7 +15,7 @@ internal sealed class StatusCommand : ClientCommand
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private StatusCommand()
-        : base("status", "Shows each node, what is wrong, and disks, quota, certificates and backups")
+        : base("status", "Shows the members, problems, disks, quota, certificates and backups")
     {
     }
 
@@ -124,7 +124,7 @@ internal sealed class StatusCommand : ClientCommand
         }
         catch (OperationCanceledException)
         {
-            return new Row(address, endpoint, null, [], new LutraException(LutraError.Unavailable, $"{address} did not answer in time."));
+            return new Row(address, endpoint, null, [], new LutraException(LutraError.Unavailable, $"The request to {address} timed out."));
         }
     }
 

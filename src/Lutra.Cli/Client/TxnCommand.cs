@@ -52,7 +52,7 @@ internal sealed class TxnCommand : ClientCommand
         DeleteResult deleted => new JsonObject { ["deleted"] = deleted.Deleted },
         RangeResult found => new JsonObject { ["found"] = new JsonArray([.. found.KeyValues.Select(each => ResultWriter.Json(each))]), ["count"] = found.Count },
         TransactionResult inner => new JsonObject { ["succeeded"] = inner.Succeeded, ["results"] = new JsonArray([.. inner.Results.Select(Json)]) },
-        _ => throw new System.Diagnostics.UnreachableException($"No words for {result}"),
+        _ => throw new System.Diagnostics.UnreachableException($"Unexpected value: {result}"),
     };
 
     private static void Write(OperationResult result)

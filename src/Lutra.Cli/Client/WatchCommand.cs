@@ -11,10 +11,10 @@ internal sealed class WatchCommand : ClientCommand
 {
     private readonly Argument<string?> key = new("key") { Description = "The key to watch, or a prefix with --prefix", Arity = ArgumentArity.ZeroOrOne };
     private readonly Option<bool> prefix = new("--prefix") { Description = "Watch all keys with this prefix, or all keys if none is given" };
-    private readonly Option<string?> from = new("--from") { Description = "Every key from this one on" };
-    private readonly Option<string?> to = new("--to") { Description = "Up to this key, and without it" };
+    private readonly Option<string?> from = new("--from") { Description = "The start of the key range (inclusive)" };
+    private readonly Option<string?> to = new("--to") { Description = "The end of the key range (exclusive)" };
     private readonly Option<long> revision = new("--revision") { Description = "Start with the changes of this revision [default: only new changes]" };
-    private readonly Option<bool> previous = new("--prev") { Description = "Also show what was there before" };
+    private readonly Option<bool> previous = new("--prev") { Description = "Also show the previous value" };
     private readonly Option<bool> noPuts = new("--no-puts") { Description = "Do not show puts" };
     private readonly Option<bool> noDeletes = new("--no-deletes") { Description = "Do not show deletions" };
 
@@ -69,7 +69,7 @@ internal sealed class WatchCommand : ClientCommand
             return KeyRange.Prefix(TextFormat.ToBytes(given ?? ""));
         return given is { Length: > 0 }
             ? KeyRange.Single(TextFormat.ToBytes(given))
-            : throw new LutraException(LutraError.InvalidArgument, "Name a key, or use --prefix.");
+            : throw new LutraException(LutraError.InvalidArgument, "Specify a key, or use --prefix.");
     }
 
     private static void Show(WatchEvent change, ResultWriter writer)

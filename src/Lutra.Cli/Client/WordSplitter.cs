@@ -30,7 +30,7 @@ internal static class WordSplitter
             if (found.Quote != '\0' && found.End < line.Length && !char.IsWhiteSpace(line[found.End]))
                 throw new FormatException($"Text follows the closing quote {found.Quote}. Put a space between them, or quote the whole word.");
             if (words.Count == CountMax)
-                throw new FormatException($"A line has at most {CountMax} words.");
+                throw new FormatException($"A line can have at most {CountMax} words.");
             words.Add(found.Text);
         }
 

@@ -4,7 +4,7 @@ namespace Lutra.Cli.Data;
 
 internal static class DataCommand
 {
-    public static Command Create() => new("data", "Examines data folders of nodes that do not run")
+    public static Command Create() => new("data", "Examines the data directories of stopped nodes")
     {
         new DataInspectCommand(),
     };

@@ -16,12 +16,12 @@ internal sealed class DataInspectCommand : OfflineCommand
 {
     private readonly Argument<string[]> folders = new("dir")
     {
-        Description = "Folders of single nodes, or data folders that contain some",
+        Description = "Data directories of nodes, or their parent directories",
         Arity = ArgumentArity.OneOrMore,
     };
 
     public DataInspectCommand()
-        : base("inspect", "Shows what data folders contain and what is damaged. The nodes must be stopped") => Add(folders);
+        : base("inspect", "Shows what data directories contain and what is corrupt. The nodes must be stopped") => Add(folders);
 
     protected override ExitCode Run(ParseResult parsed, ResultWriter writer)
     {

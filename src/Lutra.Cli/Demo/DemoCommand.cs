@@ -70,7 +70,7 @@ internal static class DemoCommand
     private static async Task<int> RunStoryAsync(int nodes, int seed, double speed, CancellationToken cancellationToken)
     {
         var tick = speed == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(TickMillis / speed);
-        Console.Out.WriteLine($"Seed {seed}: the same with --seed {seed}");
+        Console.Out.WriteLine($"Seed {seed}: repeat this run with --seed {seed}");
         await new ElectionStory(nodes, seed, Write, () => Task.Delay(tick, cancellationToken)).RunAsync();
         return (int)ExitCode.Ok;
     }

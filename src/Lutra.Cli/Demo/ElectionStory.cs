@@ -25,12 +25,12 @@ internal sealed class ElectionStory
 
     public async Task RunAsync()
     {
-        Head($"{cluster.Nodes.Count} nodes start. Nobody leads yet; whose timer ends first campaigns.");
+        Head($"{cluster.Nodes.Count} nodes start. There is no leader yet; the first to time out starts an election.");
         foreach (var node in cluster.Nodes)
             Show(node);
         await UntilAsync(() => cluster.Leader is { } leader && leader.Core.CommittedInTerm);
 
-        Head("The leader takes writes. One is done when a majority has it in its log.");
+        Head("The leader accepts writes. A write is committed when a majority has it in its log.");
         foreach (var (key, value) in (ReadOnlySpan<(string, string)>)[("name", "Lutra"), ("age", "3"), ("city", "Hamburg")])
             Put(cluster.Leader!, key, value);
         await UntilAsync(() => cluster.Nodes.All(node => node.Store.ContainsKey("city")));
@@ -82,7 +82,7 @@ internal sealed class ElectionStory
             await wait();
         }
 
-        throw new TimeoutException($"The story did not go on within {TicksMax} ticks.");
+        throw new TimeoutException($"The demo made no progress within {TicksMax} ticks.");
     }
 
     private void Show(DemoNode node)
@@ -118,7 +118,7 @@ internal static class MessageText
         VoteReply reply => reply.Granted ? $"you have my vote in term {reply.Term.Value}" : "no",
         AppendRequest { Entries.Length: > 0 } append => $"entries {append.Entries.Span[0].Index.Value} to {append.Entries.Span[^1].Index.Value}",
         AppendAccepted accepted => $"I have everything up to {accepted.Matched.Value}",
-        AppendRejected => "that does not fit my log",
+        AppendRejected => "that does not match my log",
         _ => null,
     };
 }

@@ -43,7 +43,7 @@ internal sealed class DevNode(DevMember member, string folder, string peers) : I
                 start.ArgumentList.Add(Environment.GetCommandLineArgs()[0]);
             foreach (var argument in Arguments())
                 start.ArgumentList.Add(argument);
-            process = Process.Start(start) ?? throw new IOException("The system started no process.");
+            process = Process.Start(start) ?? throw new IOException("The node's process could not be started.");
             process.OutputDataReceived += (_, line) => Write(line.Data);
             process.ErrorDataReceived += (_, line) => Write(line.Data);
             process.BeginOutputReadLine();

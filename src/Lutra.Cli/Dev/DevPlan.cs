@@ -42,7 +42,7 @@ internal sealed class DevPlan
         if (File.Exists(path))
             return Kept(path, nodes);
         if (File.Exists(Path.Combine(folder, OldFileName)))
-            throw new IOException($"{folder} holds a cluster of an older version of lutra dev. Delete the folder, or choose another --dir.");
+            throw new IOException($"{folder} holds a cluster of an older version of lutra dev. Delete the directory, or choose another --dir.");
         var plan = new DevPlan(path, []);
         for (var number = 1; number <= (nodes ?? DefaultNodes); number++)
             plan.members.Add(plan.Free(number, isFounder: true));
@@ -72,10 +72,10 @@ internal sealed class DevPlan
     {
         var members = new List<DevMember>();
         foreach (var line in File.ReadLines(path).Where(line => !line.StartsWith('#')))
-            members.Add(Read(line) is { } member && member.Number == members.Count + 1 ? member : throw new IOException($"{path} is damaged at \"{line}\". Delete the folder to begin anew."));
+            members.Add(Read(line) is { } member && member.Number == members.Count + 1 ? member : throw new IOException($"{path} is corrupt at \"{line}\". Delete the directory to start over."));
         var plan = new DevPlan(path, members);
         if (plan.Members.Count == 0 || (nodes is not null && plan.Members.Count != nodes))
-            throw new IOException($"{Path.GetDirectoryName(path)} holds a cluster of {plan.Members.Count} nodes, not {nodes}: omit --nodes, choose another --dir, or delete the folder.");
+            throw new IOException($"{Path.GetDirectoryName(path)} holds a cluster of {plan.Members.Count} nodes, not {nodes}: omit --nodes, choose another --dir, or delete the directory.");
         var inUse = PortsInUse();
         if (plan.Members.SelectMany(member => new[] { member.ClientPort, member.PeerPort }).FirstOrDefault(inUse.Contains) is > 0 and var taken)
             throw new IOException($"Port {taken} of this cluster is in use. Is another \"lutra dev\" running? Stop it, or choose another --dir.");

@@ -64,7 +64,7 @@ internal sealed class EtcdAddresses(EtcdSettings settings, string name)
         if (nodes.Count > 0 && !nodes.Any(node => node.StartsWith($"{name}=", StringComparison.Ordinal)))
             settings.Refuse($"--initial-cluster does not name this node: couldn't find local name \"{name}\" in it.");
         else if (nodes.Count > 0 && !nodes.Contains($"{name}={own.Text}"))
-            settings.Refuse($"--initial-cluster has another URL for {name} than --initial-advertise-peer-urls, {own.Text}.");
+            settings.Refuse($"The URL of {name} in --initial-cluster differs from --initial-advertise-peer-urls ({own.Text}).");
 
         // The node may continue under the name that its data has.
         var label = settings.Options["id"].Text;
@@ -98,7 +98,7 @@ internal sealed class EtcdAddresses(EtcdSettings settings, string name)
         var urls = List("advertise-client-urls", ClientDefault);
         CheckSchemes(urls, hasTls, ClientCertificate);
         if (urls.Count > 1)
-            settings.Note($"{urls[0].Origin} has {urls.Count} URLs, but a member has one address for clients. It is {urls[0].Text}.");
+            settings.Note($"{urls[0].Origin} has {urls.Count} URLs, but a member has one address for clients. Using {urls[0].Text}.");
         return AddressOf(urls[0]);
     }
 
@@ -121,7 +121,7 @@ internal sealed class EtcdAddresses(EtcdSettings settings, string name)
             ?? addresses.FirstOrDefault(address => Uri.TryCreate($"http://{address.Text}", UriKind.Absolute, out var uri) && !uri.IsLoopback)
             ?? addresses[0];
         if (addresses.Length > 1)
-            settings.Note($"{chosen.Origin} has {addresses.Length} URLs, but a member has one address for peers. It listens at {chosen.Text}.");
+            settings.Note($"{chosen.Origin} has {addresses.Length} URLs, but a member has one address for peers. Listening on {chosen.Text}.");
         return chosen;
     }
 

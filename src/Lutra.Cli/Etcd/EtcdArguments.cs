@@ -40,7 +40,7 @@ internal static class EtcdArguments
         var given = new Dictionary<string, Setting>(StringComparer.Ordinal);
         if (arguments is ["gateway" or "grpc-proxy", ..])
         {
-            errors.Add($"\"etcd {arguments[0]}\" is not part of Lutra. Name all nodes to the clients, or use any TCP proxy.");
+            errors.Add($"\"etcd {arguments[0]}\" is not part of Lutra. Configure clients with all endpoints, or use any TCP proxy.");
             return given;
         }
 

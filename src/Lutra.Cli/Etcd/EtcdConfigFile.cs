@@ -118,7 +118,7 @@ internal sealed class EtcdConfigFile
         if (EtcdCommand.Find(name) is not { } flag)
             faults.Add($"{origin} sets \"{Shorten(name)}\", which is not an option of etcd 3.6.");
         else if (TextOf(flag, value) is not { } text)
-            faults.Add($"{origin}: \"{name}\" must be a text or a list of texts.");
+            faults.Add($"{origin}: \"{name}\" must be a string or a list of strings.");
         else if (text.Length > 0 && !given.TryAdd(name, new Setting(text, origin)))
             faults.Add($"{origin} sets \"{name}\" again (first in {given[name].Origin}).");
     }

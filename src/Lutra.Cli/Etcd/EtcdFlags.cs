@@ -28,8 +28,8 @@ internal static class EtcdFlags
     [
         // The node and its folder.
         As("name", "id", "the node's id (`--id`) [`default`]"),
-        As("data-dir", "dir", "the folder that contains the node's folder (`--dir`) [`NAME.etcd`]"),
-        As("wal-dir", "log-dir", "the folder of the replicated log, on another disk (`--log-dir`)"),
+        As("data-dir", "dir", "the directory that contains the node's directory (`--dir`) [`NAME.etcd`]"),
+        As("wal-dir", "log-dir", "the directory of the replicated log, on another disk (`--log-dir`)"),
 
         // Addresses.
         Url("listen-client-urls", "where to listen for clients, with REST and gRPC at each address; http:// beyond this machine counts as `--insecure-listen` [`http://localhost:2379`]"),
@@ -67,7 +67,7 @@ internal static class EtcdFlags
 
         // Limits.
         new("quota-backend-bytes", Number, "the maximum size of the store in bytes (`--quota`); 0 or less: no limit [no limit]", Quota),
-        As("memory-limit", "memory-limit", "not an option of etcd: the memory that the node keeps to, such as 512MiB (`--memory-limit`)"),
+        As("memory-limit", "memory-limit", "not an option of etcd: the node's memory limit, such as 512MiB (`--memory-limit`)"),
         new("max-txn-ops", Number, $"the maximum number of operations in a transaction, at most {LutraLimits.TransactionOperationsMax} [{LutraLimits.TransactionOperationsMax}]", (settings, given) =>
             Limit(settings, given, "max-txn-ops", LutraLimits.TransactionOperationsMax)),
         new("max-request-bytes", Number, $"the maximum size of a request, at most {LutraLimits.RequestSizeBytesMax} [{LutraLimits.RequestSizeBytesMax}]", (settings, given) =>
@@ -135,7 +135,7 @@ internal static class EtcdFlags
         NoEffect("initial-corrupt-check", Switch, Checked, "true", "false"),
         NoEffect("downgrade-check-time", Duration, "there are no downgrades", "5s"),
         NoEffect("memory-mlock", Switch, "limit swapping in the system instead (MemorySwapMax)", "false"),
-        NoEffect("unsafe-no-fsync", Switch, "every write is synced; for tests, use a folder in memory such as /dev/shm", "false"),
+        NoEffect("unsafe-no-fsync", Switch, "every write is synced; for tests, use a directory in memory such as /dev/shm", "false"),
         new("feature-gates", Text, "known features are accepted; all of them are always on or make no difference", EtcdFeatureGates.Take),
 
         // The v2 API and its proxy.
@@ -144,8 +144,8 @@ internal static class EtcdFlags
         Only("proxy", ["off"], "`off`", "the proxy of the v2 API does not exist; use lutra serve, or a TCP proxy"),
         .. new[] { "failure-wait", "refresh-interval", "dial-timeout", "write-timeout", "read-timeout" }
             .Select(name => new EtcdFlag($"proxy-{name}", Number, "no effect: there is no `--proxy`", Silently)),
-        NoEffect("max-result-buffer", Number, "it has none in etcd either"),
-        NoEffect("snapshot", Switch, "it has none in etcd either", "true", "false"),
+        NoEffect("max-result-buffer", Number, "etcd ignores it too"),
+        NoEffect("snapshot", Switch, "etcd ignores it too", "true", "false"),
 
         .. Experimental(),
     ];

@@ -7,9 +7,9 @@ internal sealed record HelpTopic(IReadOnlyList<string> Examples, string ExitCode
 
 internal static class HelpTopics
 {
-    private const string Writes = "0 done; 2 invalid command line; 5 not done: no leader or no server available; 7 unknown: it may or may not have been done.";
+    private const string Writes = "0 done; 2 invalid command line; 5 not done: no leader or no server available; 7 unknown: it may or may not have been applied.";
     private const string Reads = "0; 2 invalid command line; 5 no server available.";
-    private const string Files = "0; 1 the file or folder cannot be used; 2 invalid command line.";
+    private const string Files = "0; 1 the file or directory cannot be used; 2 invalid command line.";
 
     private const string Admin = "0 done; 1 refused, for example because it exists already; 3 no such user or role; 5 not done; 6 denied; 7 unknown.";
     private static readonly HelpTopic None = new([]);
@@ -60,7 +60,7 @@ internal static class HelpTopics
             "0; 2 invalid command line; 3 no such key; 5 no server available."),
         ["del"] = new(
             ["lutra del name", "lutra del --prefix user/            asks for confirmation", "lutra del --from a --to c --yes"],
-            "0 done; 1 not confirmed; 3 no such key; 5 not done; 7 unknown: it may or may not have been done.",
+            "0 done; 1 not confirmed; 3 no such key; 5 not done; 7 unknown: it may or may not have been applied.",
             "Prints the number of deleted keys."),
         ["keys"] = new(["lutra keys", "lutra keys --prefix user/ --values --limit 10", "lutra keys --count", "lutra keys --from a --to c -o json"], Reads),
         ["txn"] = new(
@@ -88,16 +88,16 @@ internal static class HelpTopics
         ["lease list"] = new(["lutra lease list -o json"], Reads),
         ["status"] = new(
             ["lutra status", "lutra status --endpoints localhost:2379,localhost:2381,localhost:2383", "lutra status -o json"],
-            "0 at least one node answered; 5 no server available; 6 denied.",
-            "Asks all nodes at once. After the first answer the others have a second, or the time of --timeout."),
+            "0 at least one node responded; 5 no server available; 6 denied.",
+            "Queries all nodes in parallel. After the first response, waits one second for the others, or as long as --timeout."),
         ["doctor"] = new(
             ["lutra doctor", "lutra doctor --endpoints localhost:2379,localhost:2381 -o json"],
             "0 there is no problem; 1 there is one; 5 no server available; 6 denied.",
-            "The first server that answers asks all members. It reports members that are down or lag, disks that fill up, clocks, certificates, quotas, versions and backups."),
+            "The first server that responds asks all members. It reports members that are down or lag, disks that fill up, clocks, certificates, quotas, versions and backups."),
         ["top"] = new(
             ["lutra top", "lutra top --endpoints localhost:2379,localhost:2381 --interval 5", "lutra top --interval 60 > cluster.log", "lutra top -o json"],
             "0 ended by q or Ctrl+C; 2 invalid command line; 5 no server available; 6 denied.",
-            "Goes on with another member when the node that it asks fails. Without a terminal it prints the same as text."),
+            "Switches to another member if the connected node fails. Without a terminal, prints plain text."),
         ["leader"] = new(["lutra leader", "lutra leader transfer 2"], "0; 5 there is no leader, or no server available."),
         ["leader transfer"] = new(["lutra leader transfer            to the most up-to-date voter", "lutra leader transfer 2"], "0; 1 refused; 3 no such member; 5 there is no leader."),
         ["member"] = new(["lutra member list", "lutra member add localhost:8004 --id 4"]),
@@ -145,13 +145,13 @@ internal static class HelpTopics
             ["lutra snapshot save backup.lutra", "lutra snapshot save backup.lutra --force --local"], "0; 1 the file cannot be written; 5 no server available.",
             "The file appears only after it was written completely and verified. - writes to standard output."),
         ["snapshot restore"] = new(["lutra snapshot restore backup.lutra --id 1 --dir new-data", "lutra snapshot restore backup.lutra --id 2 --dir new-data", "lutra snapshot restore etcd.db --revision-jump 0", "lutra snapshot restore member/snap/db --skip-hash-check"], Files),
-        ["snapshot inspect"] = new(["lutra snapshot inspect backup.lutra", "lutra snapshot inspect backup.lutra -o json", "lutra snapshot status etcd.db"], "0 the snapshot is valid; 1 it is damaged or cannot be read."),
+        ["snapshot inspect"] = new(["lutra snapshot inspect backup.lutra", "lutra snapshot inspect backup.lutra -o json", "lutra snapshot status etcd.db"], "0 the snapshot is valid; 1 it is corrupt or cannot be read."),
         ["recover"] = new(
             ["lutra recover lutra-data                   asks for confirmation", "lutra recover /mnt/node2/2 /mnt/node3/3 --to new-data", "lutra recover lutra-data --snapshot left.lutra --yes"],
-            "0 done; 1 not confirmed, or the folders cannot be used; 2 invalid command line."),
+            "0 done; 1 not confirmed, or the directories cannot be used; 2 invalid command line."),
         ["data"] = new(["lutra data inspect lutra-data"]),
         ["data inspect"] = new(
-            ["lutra data inspect lutra-data", "lutra data inspect lutra-data/1 -o json"], "0 all is whole; 1 something is damaged or cannot be read."),
+            ["lutra data inspect lutra-data", "lutra data inspect lutra-data/1 -o json"], "0 no corruption found; 1 a file is corrupt or unreadable."),
         ["cert"] = new(["lutra cert init 1=localhost 2=localhost 3=localhost"]),
         ["cert init"] = new(
             ["lutra cert init 1=localhost 2=localhost 3=localhost", "lutra cert init 1=db1.example,10.0.0.1 2=db2.example --client alice --days 90"], Files,

@@ -52,7 +52,7 @@ internal static class RootPage
         yield return "  0  done                              4  a compare of a transaction failed";
         yield return "  1  other errors                      5  not done: no leader or no server";
         yield return "  2  invalid command line              6  permission denied";
-        yield return "  3  no such key, member or user       7  unknown: it may or may not be done";
+        yield return "  3  no such key, member or user       7  unknown: it may have been applied";
         yield return "";
         yield return "Examples:";
         yield return "  lutra dev                  three nodes and a shell: put name otter, kill 1 ...";

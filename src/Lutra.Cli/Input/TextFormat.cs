@@ -40,7 +40,8 @@ internal static class TextFormat
         }
         catch (EncoderFallbackException)
         {
-            throw new LutraException(LutraError.InvalidArgument, "The text contains half of a surrogate pair, which has no UTF-8 form.");
+            throw new LutraException(LutraError.InvalidArgument,
+                "The text contains an unpaired surrogate, which cannot be encoded as UTF-8.");
         }
     }
 

@@ -42,7 +42,7 @@ internal sealed class LeaderCommand : ClientCommand
             if (writer.IsJson)
                 ResultWriter.Json(new JsonObject { ["leader"] = leader });
             else
-                Console.Out.WriteLine($"Node {leader} leads.");
+                Console.Out.WriteLine($"Node {leader} is the leader.");
             return ExitCode.Ok;
         }
     }

@@ -32,7 +32,7 @@ internal sealed class MemberRemoveCommand : ClientCommand
     private readonly Argument<string> member = MemberCommand.MemberArgument();
 
     public MemberRemoveCommand()
-        : base("remove", "Removes a member. Its node stops, and its data folder cannot be used again") => Add(member);
+        : base("remove", "Removes a member. Its node stops, and its data directory cannot be used again") => Add(member);
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {

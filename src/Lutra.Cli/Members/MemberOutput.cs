@@ -24,7 +24,7 @@ internal static class MemberOutput
         if (writer.IsJson)
             ResultWriter.Json(new JsonObject { ["member_id"] = done.Member, ["changed"] = done.Changed, ["members"] = Json(done.Members) });
         else
-            Console.Out.WriteLine(done.Changed ? said : $"{said} Nothing had to be changed.");
+            Console.Out.WriteLine(done.Changed ? said : $"{said} No change was needed.");
     }
 
     private static string NameOf(ClusterMember member) => member.Label.Length > 0 ? member.Label : "?";

@@ -8,5 +8,5 @@ internal static class FileNames
     public static string Show(string path) => path.Length <= ShownMax ? path : $"{path[..ShownMax]}… ({path.Length} characters)";
 
     /// <summary>Shortens a system message that contains the file name.</summary>
-    public static string Shorten(string message) => message.Length <= 2 * ShownMax ? message : "the name is too long for a file.";
+    public static string Shorten(string message) => message.Length <= 2 * ShownMax ? message : "the file name is too long.";
 }

@@ -15,13 +15,13 @@ internal sealed class RecoverCommand : OfflineCommand
 {
     private readonly Argument<string[]> folders = new("dir")
     {
-        Description = "The remaining folders: of single nodes, or data folders that contain some",
+        Description = "The surviving data directories, or their parent directories",
         Arity = ArgumentArity.OneOrMore,
     };
 
     private readonly Option<string?> to = new("--to")
     {
-        Description = "The data folder of the new cluster [default: the old one with -recovered appended]",
+        Description = "The data directory of the new cluster [default: the old one with -recovered appended]",
     };
 
     private readonly Option<string?> snapshot = new("--snapshot")
@@ -38,7 +38,7 @@ internal sealed class RecoverCommand : OfflineCommand
     private readonly Option<bool> yes = new("--yes", "-y") { Description = "Do not ask for confirmation" };
 
     private RecoverCommand()
-        : base("recover", "Creates a new cluster from the remaining folders after a majority of the nodes is lost. The nodes must be stopped")
+        : base("recover", "Creates a new cluster from the remaining directories after a majority of the nodes is lost. The nodes must be stopped")
     {
         Add(folders);
         Add(to);
@@ -59,13 +59,13 @@ internal sealed class RecoverCommand : OfflineCommand
             RecoverReport.Show(recovery, writer);
         if (recovery.Best is not { } best)
         {
-            ErrorOutput.Write("None of these folders can be used.");
+            ErrorOutput.Write("None of these directories can be used.");
             return ExitCode.Error;
         }
         var target = parsed.GetValue(snapshot) is { } path ? new SnapshotFile(path) : null;
         var directory = parsed.GetValue(to) ?? Path.GetDirectoryName(best.Folder) + "-recovered";
         if (target?.Exists == true)
-            throw new LutraException(LutraError.InvalidArgument, $"{target.Path} exists already. Name another file.");
+            throw new LutraException(LutraError.InvalidArgument, $"{target.Path} already exists. Specify another file.");
         if (!parsed.GetValue(yes) && !Confirm(target is null ? $"Make a new cluster from {best.Folder}, in {Path.Combine(directory, best.Label)}?" : $"Write the state of {best.Folder} into {target.Path}?"))
             return ExitCode.Error;
 
@@ -79,7 +79,7 @@ internal sealed class RecoverCommand : OfflineCommand
     {
         if (!Console.IsInputRedirected && !Console.IsOutputRedirected)
             return AnsiConsole.Confirm(Markup.Escape(question), defaultValue: false);
-        ErrorOutput.Write($"{question} Confirm with --yes, because there is no terminal to ask on. Nothing was changed.");
+        ErrorOutput.Write($"{question} Confirm with --yes, because standard input is not a terminal. Nothing was changed.");
         return false;
     }
 
@@ -91,9 +91,9 @@ internal sealed class RecoverCommand : OfflineCommand
         {
             Console.Out.WriteLine($"Created {made.Folder}: cluster {made.Cluster}, {made.Keys} keys, {made.Leases} leases; it starts at revision {made.Revision}.");
             ErrorOutput.Hint(
-                $"Start it alone, and then add the other members with empty folders:{Environment.NewLine}"
-                + $"  lutra serve --id={made.Label} --dir={directory} --addr=HOST:PORT{Environment.NewLine}"
-                + "Nodes of the old cluster cannot join it. The old folders were not changed; keep them until you have checked the new cluster.");
+                $"Start it alone, and then add the other members with empty directories:{Environment.NewLine}  lutra serve "
+                + $"--id={made.Label} --dir={directory} --addr=HOST:PORT{Environment.NewLine}Nodes of the old cluster cannot join it. The "
+                + "old directories were not changed; keep them until you have checked the new cluster.");
         }
         return new JsonObject
         {

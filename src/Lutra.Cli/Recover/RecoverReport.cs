@@ -41,9 +41,9 @@ internal static class RecoverReport
             yield break;
         }
         yield return loss.MayHaveLost
-            ? $"WRITES MAY BE LOST. The missing nodes ({string.Join(", ", loss.Missing)}) may have acknowledged writes that these folders do not contain. "
-                + "If you can still get one of their folders, add it and start again."
-            : "No acknowledged write is lost: each one reached at least one of these folders.";
+            ? $"WRITES MAY BE LOST. The missing nodes ({string.Join(", ", loss.Missing)}) may have acknowledged writes that these "
+                + "directories do not contain. If you can still get one of their directories, add it and start again."
+            : "No acknowledged write is lost: each one reached at least one of these directories.";
         if (loss.UncertainEntries > 0)
             yield return $"The last {loss.UncertainEntries} log entries may not have been committed. They are kept, so writes with an unknown outcome may appear.";
     }

@@ -23,14 +23,15 @@ internal static class DataFolder
             return null;
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
         if (File.Exists(Path.Combine(full, "identity")))
-            return $"{option} is {directory}, which is the folder of a single node. Name the folder that contains it: {option} {Path.GetDirectoryName(full)}, with the node's id {Path.GetFileName(full)}.";
+            return $"{option} is {directory}, which is the directory of a single node. Specify the directory that contains it: {option} {Path.GetDirectoryName(full)}, with the node's id {Path.GetFileName(full)}.";
         var member = Path.Combine(full, "member");
         if (!IsEtcd(member) && IsEtcd(full))
             member = full;
         return IsEtcd(member)
-            ? $"{option} is {directory}, which holds the data of an etcd, and this node would start empty. To take the data over, stop etcd and run this first: "
-                + $"lutra snapshot restore {Path.Combine(member, "snap", "db")} --skip-hash-check --revision-jump 0 --dir {directory} --id {label}{(cluster == "1" ? "" : $" --cluster {cluster}")} "
-                + "(for a cluster, run it for every node with the same file). To start empty, name another folder."
+            ? $"{option} is {directory}, which contains etcd data, and this node would start empty. To migrate the data, stop etcd and run "
+                + $"this first: lutra snapshot restore {Path.Combine(member, "snap", "db")} --skip-hash-check --revision-jump 0 --dir "
+                + $"{directory} --id {label}{(cluster == "1" ? "" : $" --cluster {cluster}")} (for a cluster, run it for every node with "
+                + "the same file). To start empty, use another directory."
             : null;
     }
 

@@ -26,7 +26,7 @@ internal static class LogFolder
         if (File.Exists(Path.Combine(nodeFolder, "identity")))
             throw new LutraException(LutraError.InvalidArgument, $"The node in {nodeFolder} has lost its log: {link.FullName} is missing.");
         if (Directory.Exists(target) && Directory.EnumerateFileSystemEntries(target).Any())
-            throw new LutraException(LutraError.InvalidArgument, $"--log-dir is {logFolder}, which is not empty. A new node needs an empty folder for its log.");
+            throw new LutraException(LutraError.InvalidArgument, $"--log-dir is {logFolder}, which is not empty. A new node needs an empty directory for its log.");
         CreatePrivate(target);
         CreatePrivate(nodeFolder);
         link.CreateAsSymbolicLink(target);

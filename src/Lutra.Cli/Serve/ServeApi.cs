@@ -26,11 +26,12 @@ internal sealed record ServeApi(
         ("auto-compaction-mode", "periodic|revision", "Whether --auto-compaction-retention is a time or a number of revisions [default: periodic]"),
         ("auto-compaction-retention", "HOURS|DURATION|NUMBER", "Compact automatically and keep this much history: 1 (hour), 30m, or a number of revisions [default: 0, off]"),
         ("max-txn-ops", "NUMBER", "The maximum number of operations in a transaction of the etcd API, from 1 to 128 [default: 128]"),
-        ("watch-progress-interval", "DURATION", "The interval of progress notifications for watches of the etcd API, from 100ms [default: 10m]"),
-        ("grpc-keepalive-interval", "DURATION", "How long a gRPC connection may be silent before the node checks it, from 1s [default: 2h]"),
-        ("grpc-keepalive-timeout", "DURATION", "How long the client may take to answer that check, from 1s [default: 20s]"),
+        ("watch-progress-interval", "DURATION", "The interval of progress notifications for watches of the etcd API, at least 100ms [default: 10m]"),
+        ("grpc-keepalive-interval", "DURATION", "Ping a gRPC connection after it has been idle this long; at least 1s [default: 2h]"),
+        ("grpc-keepalive-timeout", "DURATION",
+            "Close the connection if the ping gets no response in this time; at least 1s [default: 20s]"),
         ("console", "true|false", "Serve the console for browsers at /console. Where other machines can connect, it needs TLS and authentication [default: true]"),
-        ("lab-dir", "FOLDER", "Serve the lab in this folder at /lab, wherever the console is open [default: lutra-lab-VERSION beside the program, if it is there]"),
+        ("lab-dir", "DIR", "Serve the lab in this directory at /lab, wherever the console is open [default: lutra-lab-VERSION beside the program, if it is there]"),
         ("log-level", "debug|info|warn|error", "The minimum level of log messages [default: info]"),
         ("log-outputs", "LIST", "Where the log goes: stderr or stdout, and files [default: stderr]"),
     ];
@@ -77,7 +78,7 @@ internal sealed record ServeApi(
             return otherwise;
         if (GoDuration.TryParse(given.Text, out var duration) && duration >= min)
             return duration;
-        errors.Add($"{given.Origin} is \"{given.Text}\", but must be a duration from {min.TotalMilliseconds}ms, such as 5s.");
+        errors.Add($"{given.Origin} is \"{given.Text}\", but must be a duration of at least {min.TotalMilliseconds}ms, such as 5s.");
         return otherwise;
     }
 
@@ -103,7 +104,7 @@ internal sealed record ServeApi(
         if (File.Exists(Path.Combine(folder, "_framework", "blazor.webassembly.js")))
             return folder;
         if (given is not null)
-            errors.Add($"{given.Origin} is \"{given.Text}\", but there is no lab in that folder. './pack lab' makes one.");
+            errors.Add($"{given.Origin} is \"{given.Text}\", but there is no lab in that directory. './pack lab' makes one.");
         return null;
     }
 

@@ -20,7 +20,7 @@ internal static class ServeCommand
         var config = new Option<string?>("--config") { Description = "A file with lines \"option = value\". Flags and environment variables take precedence", HelpName = "FILE" };
         foreach (var option in options.Values)
             command.Add(option);
-        var untilInputEnds = new Option<bool>("--until-input-ends") { Description = "Stop when standard input ends: a child then never outlives its parent", Hidden = true };
+        var untilInputEnds = new Option<bool>("--until-input-ends") { Description = "Stop when standard input is closed, so that the node exits with its parent process", Hidden = true };
         command.Add(config);
         command.Add(untilInputEnds);
         command.SetAction((parsed, cancellationToken) =>
@@ -51,7 +51,7 @@ internal static class ServeCommand
             given["id"] = stored.Label;
             return ServeOptions.From(new SettingSource(given, Environment.GetEnvironmentVariable, file, errors), errors) with
             {
-                Notes = [$"{node.Directory} holds the data of the node {stored.Label}, which continues. To start another node in this folder, add --id."],
+                Notes = [$"Starting the existing node {stored.Label} in {node.Directory}. To start a different node in this directory, add --id."],
             };
         }
 

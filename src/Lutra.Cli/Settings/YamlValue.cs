@@ -24,7 +24,7 @@ internal abstract record YamlValue(long Line)
         {
             // The library reports some invalid characters in this way.
             var place = parser.Current?.End ?? Mark.Empty;
-            throw new YamlException(place, place, "the text after this place is not valid YAML", broken);
+            throw new YamlException(place, place, "invalid syntax", broken);
         }
     }
 
@@ -34,7 +34,7 @@ internal abstract record YamlValue(long Line)
         if (depth == DepthMax)
             throw new YamlException(next.Start, next.End, "the values are nested too deeply");
         if (next is AnchorAlias alias)
-            return anchors.GetValueOrDefault(alias.Value) ?? throw new YamlException(next.Start, next.End, $"there is no anchor {alias.Value} before it");
+            return anchors.GetValueOrDefault(alias.Value) ?? throw new YamlException(next.Start, next.End, $"the anchor {alias.Value} is not defined");
         YamlValue value;
         switch (next)
         {
@@ -51,7 +51,7 @@ internal abstract record YamlValue(long Line)
                 var entries = new List<(YamlText, YamlValue)>();
                 while (!parser.TryConsume<MappingEnd>(out _))
                 {
-                    var key = Read(parser, anchors, depth + 1) as YamlText ?? throw new YamlException(next.Start, next.End, "a name is not a text");
+                    var key = Read(parser, anchors, depth + 1) as YamlText ?? throw new YamlException(next.Start, next.End, "a mapping key is not a string");
                     entries.Add((key, Read(parser, anchors, depth + 1)));
                 }
 

@@ -83,7 +83,7 @@ internal sealed class Interpreter
         }
         catch (OperationCanceledException)
         {
-            return shell.Fail(ExitCode.UnknownOutcome, "Cancelled before the server answered. A write may or may not have been done.");
+            return shell.Fail(ExitCode.UnknownOutcome, "Cancelled before the server responded. A write may or may not have been applied.");
         }
     }
 

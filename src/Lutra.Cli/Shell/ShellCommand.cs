@@ -27,7 +27,7 @@ internal sealed class ShellCommand : ClientCommand
         if (parsed.GetValue(servers) is not { } list)
             return base.EndpointsOf(parsed);
         if (HasEndpoints(parsed))
-            throw new LutraException(LutraError.InvalidArgument, "Name the servers either as an argument or with --endpoints.");
+            throw new LutraException(LutraError.InvalidArgument, "Specify the servers either as an argument or with --endpoints.");
         return Split(list);
     }
 

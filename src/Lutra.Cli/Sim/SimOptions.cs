@@ -23,7 +23,7 @@ internal sealed class SimOptions
     private readonly Option<bool> trace = new("--trace") { Description = "With --seed: print the faults and the nodes' log" };
     private readonly Option<bool> fingerprints = new("--fingerprints") { Description = "Print a hash of each run. The same code gives the same hashes on every machine" };
     private readonly Option<int> minimise = new("--minimise") { Description = "The number of runs for minimising the first failure; 0: none", DefaultValueFactory = _ => 200 };
-    private readonly Option<string> report = new("--report") { Description = $"The folder for reports of failed seeds, at most {SimReports.Max}; none: write no reports", DefaultValueFactory = _ => "sim-reports" };
+    private readonly Option<string> report = new("--report") { Description = $"The directory for reports of failed seeds, at most {SimReports.Max}; none: write no reports", DefaultValueFactory = _ => "sim-reports" };
     private readonly Option<bool> marks = new("--marks") { Description = "Print how many runs reached each coverage point" };
 
     public void AddTo(Command command)
@@ -65,9 +65,9 @@ internal sealed class SimOptions
         if (!RandomScenario.AreaNames.Contains(plan.Area))
             return $"There is no area \"{plan.Area}\". {NamesOf(RandomScenario.AreaNames)}";
         if (parsed.GetValue(core) is not (null or "majority" or "all"))
-            return "--core is either majority or all.";
+            return "--core must be majority or all.";
         if (parsed.GetValue(damage) is not (null or "within" or "beyond"))
-            return "--damage is either within or beyond.";
+            return "--damage must be within or beyond.";
         if (plan.Faults is { } named && named.Except(RandomScenario.FaultNames).FirstOrDefault() is { } fault)
             return $"There is no fault \"{fault}\". {NamesOf(RandomScenario.FaultNames)}";
         if (plan.Workloads is { } chosen && (chosen.IsEmpty || chosen.Except(RandomScenario.WorkloadNames).Any()))

@@ -20,7 +20,7 @@ internal static class SimReports
             Directory.CreateDirectory(path);
             File.WriteAllText(Path.Combine(path, "report.txt"), report.Text);
             File.WriteAllText(Path.Combine(path, "history.html"), report.Page);
-            ErrorOutput.Hint($"seed {found.Seed}: {Path.Combine(path, "report.txt")} to read, {Path.Combine(path, "history.html")} to look at");
+            ErrorOutput.Hint($"seed {found.Seed}: report in {Path.Combine(path, "report.txt")}, history in {Path.Combine(path, "history.html")}");
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {

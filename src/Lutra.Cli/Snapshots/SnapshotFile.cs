@@ -16,13 +16,13 @@ internal sealed class SnapshotFile
     public SnapshotFile(string path)
     {
         Path = path;
-        var full = System.IO.Path.GetFullPath(path.Length > 0 ? OutputFile.ResolveLink(path) : throw Refused("The name of the file is empty."));
+        var full = System.IO.Path.GetFullPath(path.Length > 0 ? OutputFile.ResolveLink(path) : throw Refused("The file name is empty."));
         var parent = System.IO.Path.GetDirectoryName(full);
         name = System.IO.Path.GetFileName(full);
         if (parent is null || name.Length == 0 || Directory.Exists(full))
-            throw Refused($"{path} is a folder. Name a file.");
+            throw Refused($"{path} is a directory. Specify a file.");
         if (!Directory.Exists(parent))
-            throw Refused($"There is no folder {parent}. Create it, or name another file.");
+            throw Refused($"The directory {parent} does not exist. Create it, or specify another path.");
         folder = new OsFiles(parent);
     }
 
@@ -35,7 +35,7 @@ internal sealed class SnapshotFile
     public IFile Open()
     {
         if (!Exists)
-            throw Refused($"There is no file {Path}.");
+            throw Refused($"The file {Path} does not exist.");
         return folder.Open(name, writable: false);
     }
 

@@ -14,7 +14,7 @@ internal sealed class SnapshotRestoreCommand : OfflineCommand
 
     private readonly Option<string> dir = new("--dir")
     {
-        Description = "The data folder, which contains a folder for each node. This node's must be new or empty",
+        Description = "The data directory, which contains a directory for each node. This node's must be new or empty",
         DefaultValueFactory = _ => "./lutra-data",
     };
 

@@ -10,7 +10,7 @@ namespace Lutra.Cli.Snapshots;
 /// <summary>Saves a snapshot of a running cluster. The file is verified and synced before it gets its name.</summary>
 internal sealed class SnapshotSaveCommand : ClientCommand
 {
-    private readonly Argument<string> file = SnapshotCommand.FileArgument("Where to write it");
+    private readonly Argument<string> file = SnapshotCommand.FileArgument("The output file; - is standard output");
     private readonly Option<bool> local = new("--local") { Description = "Take the state of this server without confirming with a majority; it may be outdated" };
     private readonly Option<bool> force = new("--force") { Description = "Replace an existing file" };
 
@@ -32,7 +32,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
                 return await SaveToStreamAsync(client.SnapshotAsync(options, cancellationToken), path);
             var target = new SnapshotFile(path);
             if (target.Exists && !parsed.GetValue(force))
-                throw new LutraException(LutraError.InvalidArgument, $"{target.Path} exists already. Name another file, or use --force to replace it.");
+                throw new LutraException(LutraError.InvalidArgument, $"{target.Path} already exists. Specify another file, or use --force to replace it.");
             using var saved = await SaveAsync(client, options, target, cancellationToken);
             if (writer.IsJson)
                 ResultWriter.Json(SnapshotFile.Json(target.Path, saved));

@@ -52,7 +52,7 @@ internal static class MemberTable
     }
 
     private static string RoleOf(ReportedMember member) =>
-        member.IsSilent ? "does not answer"
+        member.IsSilent ? "unreachable"
         : !member.Member.HasStarted ? "never started"
         : member.Text("role") switch
         {

@@ -15,7 +15,7 @@ internal sealed class TopCommand : ClientCommand
 
     private readonly Option<int?> interval = new("--interval")
     {
-        Description = "Seconds between two looks. Without a terminal: print again and again [default: 1; without a terminal: print once]",
+        Description = "The refresh interval in seconds [default: 1; without a terminal: print once]",
         HelpName = "SECONDS",
     };
 

@@ -31,7 +31,7 @@ internal static class TopView
         var findings = ReportText.FindingsOf(look.Report);
         if (look.Fault is { } fault)
         {
-            foreach (var line in TextLayout.Wrap($"No node has answered for {Figures.Duration(now - look.Time)}. {fault.Message}", width))
+            foreach (var line in TextLayout.Wrap($"No node has responded for {Figures.Duration(now - look.Time)}. {fault.Message}", width))
                 yield return new StyledLine(line, Problem);
         }
 

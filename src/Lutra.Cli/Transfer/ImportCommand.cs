@@ -36,12 +36,12 @@ internal sealed class ImportCommand : ClientCommand
         {
             return path == "-"
                 ? await etcd.RunAsync(client, TimeoutOf(parsed), parsed, writer, cancellationToken)
-                : throw new LutraException(LutraError.InvalidArgument, "Give either a file or --from-etcd.");
+                : throw new LutraException(LutraError.InvalidArgument, "Specify either a file or --from-etcd.");
         }
         if (path != "-" && Directory.Exists(path))
-            throw new LutraException(LutraError.InvalidArgument, $"{FileNames.Show(path)} is a folder. Name a file, or - for standard input.");
+            throw new LutraException(LutraError.InvalidArgument, $"{FileNames.Show(path)} is a directory. Specify a file, or - for standard input.");
         if (path != "-" && !File.Exists(path))
-            throw new LutraException(LutraError.InvalidArgument, $"There is no file {FileNames.Show(path)}. Name another, or - for standard input.");
+            throw new LutraException(LutraError.InvalidArgument, $"The file {FileNames.Show(path)} does not exist. Specify another, or - for standard input.");
         var first = parsed.GetValue(from);
         if (first < 1)
             throw new LutraException(LutraError.InvalidArgument, $"--from-line is {first}, but must be at least 1.");

@@ -67,7 +67,7 @@ internal sealed class ImportEntry(long line, bool isEtcd)
         }
         catch (InvalidOperationException)
         {
-            throw new FormatException($"\"{Property}\" contains half of a surrogate pair, which has no UTF-8 form");
+            throw new FormatException($"\"{Property}\" contains an unpaired surrogate, which cannot be encoded as UTF-8");
         }
     }
 

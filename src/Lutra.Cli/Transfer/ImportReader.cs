@@ -165,7 +165,7 @@ internal sealed class ImportReader(Stream input, long line = 1)
         }
         catch (InvalidDataException)
         {
-            throw new ImportException(line, "the compressed data is damaged");
+            throw new ImportException(line, "the compressed data is corrupt");
         }
     }
 

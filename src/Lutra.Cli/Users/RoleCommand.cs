@@ -40,9 +40,9 @@ internal abstract class PermissionCommand : AuthChangeCommand
     protected KeyRange RangeOf(ParseResult parsed)
     {
         if (parsed.GetValue(key) is { } one)
-            return ranges.IsGiven(parsed) ? throw new LutraException(LutraError.InvalidArgument, "Give either a key or a range of keys.") : KeyRange.Single(TextFormat.ToBytes(one));
+            return ranges.IsGiven(parsed) ? throw new LutraException(LutraError.InvalidArgument, "Specify either a key or a range of keys.") : KeyRange.Single(TextFormat.ToBytes(one));
         if (!ranges.IsGiven(parsed))
-            throw new LutraException(LutraError.InvalidArgument, "Name a key, or use --prefix (\"\" for all keys) or --from and --to.");
+            throw new LutraException(LutraError.InvalidArgument, "Specify a key, or use --prefix (\"\" for all keys) or --from and --to.");
         var range = ranges.Of(parsed);
         return range.From.IsEmpty ? new KeyRange(Permission.Everything.From, range.End) : range;
     }

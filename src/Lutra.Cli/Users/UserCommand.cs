@@ -43,7 +43,7 @@ internal sealed class UserAddCommand : AuthChangeCommand
 
         return ClientCredentials.Parse(said) is { User.Length: > 0, Password: null }
             ? new AddUser(said, null)
-            : throw new LutraException(LutraError.InvalidArgument, "Give a name with either a password or --no-password.");
+            : throw new LutraException(LutraError.InvalidArgument, "Specify a name with either a password or --no-password.");
     }
 }
 

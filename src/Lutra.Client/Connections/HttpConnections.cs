@@ -56,13 +56,13 @@ internal static class HttpConnections
         return failure switch
         {
             { HttpRequestError: not HttpRequestError.SecureConnectionError } => why,
-            { InnerException: AuthenticationException } when why.Contains("certificate", StringComparison.Ordinal) => $"{why} (which CA to believe is said with --cacert)",
-            _ => $"it did not answer as TLS does; is it https:// there? ({why})",
+            { InnerException: AuthenticationException } when why.Contains("certificate", StringComparison.Ordinal) => $"{why} (specify the trusted CA with --cacert)",
+            _ => $"the TLS handshake failed; check that the server uses https:// ({why})",
         };
     }
 
     private static string ReasonOfEnd(Uri endpoint, ClientTlsOptions? tls) =>
-        endpoint.Scheme != Uri.UriSchemeHttps ? "it closed the connection without an answer; if it uses TLS, write https://"
+        endpoint.Scheme != Uri.UriSchemeHttps ? "it closed the connection without a response; if it uses TLS, write https://"
         : tls?.Files.CertificateFile is null ? "it closed the connection after the TLS handshake, so it requires a client certificate (--cert and --key)"
         : "it closed the connection after the TLS handshake, so it rejected the client certificate";
 
@@ -77,7 +77,7 @@ internal static class HttpConnections
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new IOException($"no connection within {ConnectTimeout.TotalSeconds} seconds");
+            throw new IOException($"the connection timed out after {ConnectTimeout.TotalSeconds} seconds");
         }
     }
 }

@@ -32,7 +32,7 @@ internal sealed class EtcdConnection(GrpcChannel channel, string name)
         if (options.IdempotencyKey is { } key)
         {
             if (!await IsLutraAsync(cancellationToken))
-                throw Refuse("knows no idempotency keys: write without one");
+                throw Refuse("does not support idempotency keys; omit the key");
             metadata = new GrpcMetadata(IdempotencyKey, key);
         }
 
@@ -79,7 +79,7 @@ internal sealed class EtcdConnection(GrpcChannel channel, string name)
     {
         try
         {
-            return await call.ReadAsync(cancellationToken) ?? throw new LutraException(LutraError.Unavailable, $"{name} has ended the call.");
+            return await call.ReadAsync(cancellationToken) ?? throw new LutraException(LutraError.Unavailable, $"{name} closed the stream.");
         }
         catch (GrpcException failure)
         {
@@ -97,8 +97,8 @@ internal sealed class EtcdConnection(GrpcChannel channel, string name)
         catch (FormatException broken)
         {
             throw isWrite
-                ? new LutraException(LutraError.OutcomeUnknown, $"{name} answered, but not in words that this client knows: the write may or may not be done.", broken)
-                : new LutraException(LutraError.Unavailable, $"{name} answered, but not in words that this client knows.", broken);
+                ? new LutraException(LutraError.OutcomeUnknown, $"{name} sent an invalid response: the write may or may not have been applied.", broken)
+                : new LutraException(LutraError.Unavailable, $"{name} sent an invalid response.", broken);
         }
     }
 

@@ -35,7 +35,7 @@ internal sealed class EtcdMembers(EtcdConnection server)
             case AddMember add:
                 var request = new Pb.MemberAddRequest { PeerURLs = { Url(add.Address) }, IsLearner = add.Promotion == MemberPromotion.Manual };
                 var added = await server.WriteAsync(
-                    Cluster + "MemberAdd", request, Pb.MemberAddResponse.Parser, static reply => reply.Member ?? throw new FormatException("No member was named."), default,
+                    Cluster + "MemberAdd", request, Pb.MemberAddResponse.Parser, static reply => reply.Member ?? throw new FormatException("No member was specified."), default,
                     cancellationToken);
                 return await DoneAsync(Id(added.ID), cancellationToken);
             case RemoveMember remove:
@@ -49,7 +49,7 @@ internal sealed class EtcdMembers(EtcdConnection server)
                     Cluster + "MemberPromote", new Pb.MemberPromoteRequest { ID = voter }, Pb.MemberPromoteResponse.Parser, static reply => reply, default, cancellationToken);
                 return await DoneAsync(Id(voter), cancellationToken);
             default:
-                throw server.Refuse("cannot put one member in another's place: add the new one, then remove the old one");
+                throw server.Refuse("cannot replace a member in one step: add the new one, then remove the old one");
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class EtcdMembers(EtcdConnection server)
         var list = await ListAsync(cancellationToken);
         var target = to is null
             ? list.Members.FirstOrDefault(member => member is { IsLeader: false, IsLearner: false, HasStarted: true })
-                ?? throw new LutraException(LutraError.ChangeRefused, "There is no other voter that could lead.")
+                ?? throw new LutraException(LutraError.ChangeRefused, "There is no other voter to transfer leadership to.")
             : Find(list, to);
         if (target.IsLeader)
             return target.Label;
@@ -70,7 +70,7 @@ internal sealed class EtcdMembers(EtcdConnection server)
 
     private ValueTask<Pb.StatusResponse> AskAsync(CancellationToken cancellationToken) => server.ReadAsync(
         Maintenance + "Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser,
-        static reply => reply.Header is null ? throw new FormatException("A reply has no header.") : reply, cancellationToken);
+        static reply => reply.Header is null ? throw new FormatException("The response has no header.") : reply, cancellationToken);
 
     private async ValueTask<MemberList> ListAsync(Pb.StatusResponse status, CancellationToken cancellationToken)
     {
@@ -87,7 +87,7 @@ internal sealed class EtcdMembers(EtcdConnection server)
 
     private static ClusterMember Find(MemberList list, string name) =>
         list.Members.FirstOrDefault(member => member.Label == name || member.Id == name || member.PeerAddress == name)
-        ?? throw new LutraException(LutraError.MemberNotFound, $"There is no member '{name}'. Name one by its name, its id in hexadecimal or its peer address.");
+        ?? throw new LutraException(LutraError.MemberNotFound, $"Member '{name}' does not exist. Specify a name, a hexadecimal member ID or a peer address.");
 
     private static string Address(IEnumerable<string> urls) => urls.FirstOrDefault() is not { } url ? ""
         : url.IndexOf("://", StringComparison.Ordinal) is >= 0 and var at ? url[(at + 3)..] : url;

@@ -7,7 +7,7 @@ namespace Lutra.Client.Grpc;
 /// <summary>Converts etcd's replies to results. Throws <see cref="FormatException"/> if a reply is invalid.</summary>
 internal static class EtcdReplies
 {
-    public static Revision RevisionOf(Pb.ResponseHeader? header) => new(header?.Revision ?? throw new FormatException("A reply has no header."));
+    public static Revision RevisionOf(Pb.ResponseHeader? header) => new(header?.Revision ?? throw new FormatException("The response has no header."));
 
     public static PutResult ToResult(Pb.PutResponse reply) => ToResult(reply, RevisionOf(reply.Header));
 
@@ -22,9 +22,9 @@ internal static class EtcdReplies
         {
             Pb.Event.Types.EventType.Put => false,
             Pb.Event.Types.EventType.Delete => true,
-            var other => throw new FormatException($"{other} is no kind of change."),
+            var other => throw new FormatException($"Unknown event type '{other}'."),
         },
-        ToKeyValue(change.Kv ?? throw new FormatException("A change names no key.")),
+        ToKeyValue(change.Kv ?? throw new FormatException("A watch event has no key.")),
         change.PrevKv is { } previous ? ToKeyValue(previous) : null);
 
     private static OperationResult ToResult(Pb.ResponseOp reply, Revision outer) => reply.ResponseCase switch
@@ -33,7 +33,7 @@ internal static class EtcdReplies
         Pb.ResponseOp.ResponseOneofCase.ResponseRange => ToResult(reply.ResponseRange, Inner(reply.ResponseRange.Header, outer)),
         Pb.ResponseOp.ResponseOneofCase.ResponseDeleteRange => ToResult(reply.ResponseDeleteRange, Inner(reply.ResponseDeleteRange.Header, outer)),
         Pb.ResponseOp.ResponseOneofCase.ResponseTxn => ToResult(reply.ResponseTxn, Inner(reply.ResponseTxn.Header, outer)),
-        _ => throw new FormatException("A result is of none of the kinds put, get, delete and txn."),
+        _ => throw new FormatException("A transaction result has an unknown type; expected put, get, delete or txn."),
     };
 
     // Inside a transaction, headers have only a revision, and headers of nested transactions are empty.

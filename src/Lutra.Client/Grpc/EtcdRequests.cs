@@ -105,7 +105,7 @@ internal static class EtcdRequests
         RangeOperation range => new Pb.RequestOp { RequestRange = Of(range) },
         DeleteOperation delete => new Pb.RequestOp { RequestDeleteRange = Of(delete) },
         TransactionOperation nested => new Pb.RequestOp { RequestTxn = Of(nested) },
-        _ => throw new UnreachableException($"No request for {operation}"),
+        _ => throw new UnreachableException($"Unexpected value: {operation}"),
     };
 
     private static (ByteString Key, ByteString End) Of(KeyRange range)

@@ -62,9 +62,9 @@ public sealed class GrpcChannel : IDisposable
 
             // The trailers are available only after the whole body was read.
             if (reply is not null && await frames.ReadAsync(parser, cancellationToken) is not null)
-                throw new GrpcException(GrpcException.Unavailable, "The server answered with more than one message.");
+                throw new GrpcException(GrpcException.Unavailable, "The response contains more than one message.");
             GrpcStatus.Check(response);
-            return reply ?? throw new GrpcException(GrpcException.Unavailable, "The server answered without a message.");
+            return reply ?? throw new GrpcException(GrpcException.Unavailable, "The response contains no message.");
         }
         catch (Exception broken) when (IsBroken(broken, cancellationToken))
         {
@@ -97,7 +97,7 @@ public sealed class GrpcChannel : IDisposable
     internal static bool IsBroken(Exception failure, CancellationToken wanted) =>
         failure is HttpRequestException or IOException || (failure is OperationCanceledException && !wanted.IsCancellationRequested);
 
-    internal static GrpcException Broken(Exception cause) => new(GrpcException.Unavailable, HttpConnections.RejectionIn(cause) ?? $"The connection broke: {cause.GetBaseException().Message}", cause);
+    internal static GrpcException Broken(Exception cause) => new(GrpcException.Unavailable, HttpConnections.RejectionIn(cause) ?? $"The connection was lost: {cause.GetBaseException().Message}", cause);
 
     private async Task<HttpResponseMessage> SendAsync(string method, HttpContent content, GrpcMetadata metadata, CancellationToken cancellationToken)
     {

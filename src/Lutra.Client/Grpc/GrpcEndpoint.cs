@@ -88,7 +88,7 @@ internal sealed class GrpcEndpoint(EtcdConnection server, RestEndpoint rest, boo
         ReadOptions options = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         if (!await server.IsLutraAsync(cancellationToken))
-            throw server.Refuse("makes snapshots of its own kind: save one with 'etcdctl snapshot save'");
+            throw server.Refuse("uses its own snapshot format; run 'etcdctl snapshot save'");
         await foreach (var piece in rest.SnapshotAsync(options, cancellationToken))
             yield return piece;
     }
@@ -107,5 +107,5 @@ internal sealed class GrpcEndpoint(EtcdConnection server, RestEndpoint rest, boo
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    private static LutraException Missing(long lease) => new(LutraError.LeaseNotFound, $"There is no lease {lease}: it has ended, or was never granted.");
+    private static LutraException Missing(long lease) => new(LutraError.LeaseNotFound, $"Lease {lease} does not exist or has expired.");
 }

@@ -72,25 +72,25 @@ internal static class GrpcErrors
         if (!failure.IsAnswer)
         {
             return isWrite
-                ? new LutraException(LutraError.OutcomeUnknown, $"The connection to {endpoint} broke before the answer came: the write may or may not be done.", failure)
-                : new LutraException(LutraError.Unavailable, $"{endpoint} gave no answer: {failure.Message.TrimEnd('.')}.", failure);
+                ? new LutraException(LutraError.OutcomeUnknown, $"The connection to {endpoint} was lost before the response arrived: the write may or may not have been applied.", failure)
+                : new LutraException(LutraError.Unavailable, $"{endpoint} did not respond: {failure.Message.TrimEnd('.')}.", failure);
         }
 
         foreach (var (text, error) in Texts)
         {
             if (failure.Message == text || IsReason(failure.Message, text))
-                return new LutraException(error, $"{endpoint} answered: {text}.", failure);
+                return new LutraException(error, $"{endpoint} responded: {text}.", failure);
         }
 
-        var answered = $"{endpoint} answered: {failure.Message.TrimEnd('.')}";
+        var answered = $"{endpoint} responded: {failure.Message.TrimEnd('.')}";
         return failure.Status switch
         {
             PermissionDenied or Unauthenticated => new LutraException(LutraError.Denied, $"{answered}.", failure),
             ResourceExhausted => new LutraException(LutraError.TooLarge, $"{answered}.", failure),
             FailedPrecondition => new LutraException(LutraError.ChangeRefused, $"{answered}.", failure),
-            Unimplemented => new LutraException(LutraError.InvalidArgument, $"{answered}. It is a server of another kind or version.", failure),
+            Unimplemented => new LutraException(LutraError.InvalidArgument, $"{answered}. The server does not support this request; check its type and version.", failure),
             Cancelled or Unknown or DeadlineExceeded or Internal or GrpcException.Unavailable => isWrite
-                ? new LutraException(LutraError.OutcomeUnknown, $"{answered}: the write may or may not be done.", failure)
+                ? new LutraException(LutraError.OutcomeUnknown, $"{answered}: the write may or may not have been applied.", failure)
                 : new LutraException(LutraError.Unavailable, $"{answered}.", failure),
             InvalidArgument => new LutraException(LutraError.InvalidArgument, $"{answered}.", failure),
             _ => new LutraException(LutraError.InvalidArgument, $"{answered} (gRPC status {failure.Status}).", failure),

@@ -29,7 +29,7 @@ internal sealed class GrpcFrameReader(Stream stream) : IDisposable
             return start == end ? null : throw Cut();
         var length = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(start + 1));
         if (buffer[start] != 0 || length is < 0 or > MessageBytesMax)
-            throw new GrpcException(GrpcException.Unavailable, "The server sent what is no message of gRPC.");
+            throw new GrpcException(GrpcException.Unavailable, "The server sent an invalid gRPC frame.");
         start += PrefixBytes;
         if (!await FillAsync(length, cancellationToken))
             throw Cut();
@@ -40,7 +40,7 @@ internal sealed class GrpcFrameReader(Stream stream) : IDisposable
         catch (Exception broken) when (broken is InvalidProtocolBufferException or IndexOutOfRangeException)
         {
             // Google.Protobuf throws IndexOutOfRangeException for a nested message with a length of two gigabytes.
-            throw new GrpcException(GrpcException.Unavailable, "The server sent a message that cannot be read.", broken);
+            throw new GrpcException(GrpcException.Unavailable, "The server sent a malformed message.", broken);
         }
         finally
         {
@@ -59,7 +59,7 @@ internal sealed class GrpcFrameReader(Stream stream) : IDisposable
         (start, end) = (0, 0);
     }
 
-    private static GrpcException Cut() => new(GrpcException.Unavailable, "The server's answer ends within a message.");
+    private static GrpcException Cut() => new(GrpcException.Unavailable, "The response is truncated in the middle of a message.");
 
     // Returns false if the stream ends first.
     private async ValueTask<bool> FillAsync(int wanted, CancellationToken cancellationToken)

@@ -11,7 +11,7 @@ internal static class GrpcStatus
     {
         var fields = response.TrailingHeaders.Contains("grpc-status") ? response.TrailingHeaders : (HttpHeaders)response.Headers;
         if (!int.TryParse(Field(fields, "grpc-status"), NumberStyles.None, CultureInfo.InvariantCulture, out var status))
-            throw new GrpcException(GrpcException.Unavailable, $"The server answered without a status of gRPC (HTTP {(int)response.StatusCode}).");
+            throw new GrpcException(GrpcException.Unavailable, $"The response has no gRPC status (HTTP {(int)response.StatusCode}).");
         if (status != 0)
         {
             throw new GrpcException(status, Text(fields, "grpc-message") ?? $"gRPC status {status}")

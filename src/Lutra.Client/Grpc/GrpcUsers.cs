@@ -33,7 +33,7 @@ internal sealed class GrpcUsers(EtcdConnection server) : ILutraUsers
             "RoleRevokePermission",
             new Pb.AuthRoleRevokePermissionRequest { Role = revoke.Role, Key = ByteString.CopyFrom(revoke.Range.From.Span), RangeEnd = EndOf(revoke.Range) },
             Pb.AuthRoleRevokePermissionResponse.Parser, static reply => reply.Header, cancellationToken),
-        _ => throw new LutraException(LutraError.InvalidArgument, $"{change} is no change of users and roles that this client knows."),
+        _ => throw new LutraException(LutraError.InvalidArgument, $"Unsupported user or role change: {change}."),
     };
 
     public ValueTask<AuthStatus> StatusAsync(CancellationToken cancellationToken = default) => server.ReadAsync(
@@ -58,7 +58,7 @@ internal sealed class GrpcUsers(EtcdConnection server) : ILutraUsers
     private async ValueTask<AuthChangeResult> SetHashAsync(SetPasswordHash set, CancellationToken cancellationToken)
     {
         if (!await server.IsLutraAsync(cancellationToken))
-            throw server.Refuse("may not know hashes of passwords: set the password itself");
+            throw server.Refuse("may not support password hashes; set the password instead");
         var hash = Convert.ToBase64String(System.Text.Encoding.ASCII.GetBytes(set.PasswordHash));
         return await DoAsync(
             "UserChangePassword", new Pb.AuthUserChangePasswordRequest { Name = set.Name, HashedPassword = hash }, Pb.AuthUserChangePasswordResponse.Parser,

@@ -59,11 +59,11 @@ internal sealed class GrpcWatch(EtcdConnection server)
         if (last.CompactRevision > 0)
         {
             return new LutraException(
-                LutraError.Compacted, $"What was to be watched was compacted away; the oldest revision that can be watched from is {last.CompactRevision}.");
+                LutraError.Compacted, $"The requested revision has been compacted; the oldest revision that can be watched is {last.CompactRevision}.");
         }
 
         return last.CancelReason.Length > 0
             ? GrpcErrors.OfReason(last.CancelReason, server.Name)
-            : new LutraException(LutraError.Unavailable, $"{server.Name} has ended the watch.");
+            : new LutraException(LutraError.Unavailable, $"{server.Name} closed the watch.");
     }
 }

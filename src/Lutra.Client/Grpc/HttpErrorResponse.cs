@@ -23,7 +23,7 @@ internal static class HttpErrorResponse
         using (response)
         {
             var problem = ProblemReader.Read(await ReadAsync(response.Content, cancellationToken));
-            throw new GrpcException(StatusOf(response.StatusCode), problem?.Detail ?? problem?.Error ?? $"HTTP {(int)response.StatusCode}, and nothing of gRPC")
+            throw new GrpcException(StatusOf(response.StatusCode), problem?.Detail ?? problem?.Error ?? $"HTTP {(int)response.StatusCode}, not a gRPC response")
             {
                 IsAnswer = true,
                 Code = problem?.Code,

@@ -32,7 +32,7 @@ internal sealed class WatchFragments(Revision begun)
             var change = EtcdReplies.ToEvent(message);
             var revision = change.Current.ModRevision.Value;
             if (held.Count > 0 && revision < held[^1].Current.ModRevision.Value)
-                throw new FormatException("Changes came out of their order.");
+                throw new FormatException("Watch events arrived out of order.");
             if (revision > delivered)
                 held.Add(change);
         }

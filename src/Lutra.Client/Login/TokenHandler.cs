@@ -89,7 +89,7 @@ internal sealed class TokenHandler(HttpMessageHandler inner, LoginSession sessio
 
     // Proves that the call itself was not sent.
     private static LutraException NoLogin(string server, Exception cause) =>
-        new(LutraError.Unavailable, $"{server} did not answer the login in time. A login needs a majority of the members.", cause);
+        new(LutraError.Unavailable, $"The login at {server} timed out. A login needs a majority of the members.", cause);
 
     private async Task<string> OverGrpcAsync(string server, ClientCredentials credentials, CancellationToken stop)
     {
@@ -124,7 +124,7 @@ internal sealed class TokenHandler(HttpMessageHandler inner, LoginSession sessio
         }
         catch (JsonException broken)
         {
-            throw new LutraException(LutraError.Unavailable, $"{server} answered, but not in words that this client knows.", broken);
+            throw new LutraException(LutraError.Unavailable, $"{server} sent an invalid response.", broken);
         }
     }
 }

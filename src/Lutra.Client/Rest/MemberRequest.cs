@@ -23,10 +23,10 @@ internal static class MemberRequest
             NodeId = replace.Label,
             ClientAddress = replace.ClientAddress,
         }),
-        _ => throw new UnreachableException($"No request for {change}"),
+        _ => throw new UnreachableException($"Unexpected value: {change}"),
     };
 
     private static string Path(string member) => member.Length > 0
         ? $"/members/{Uri.EscapeDataString(member)}"
-        : throw new LutraException(LutraError.InvalidArgument, "Which member? Name it by its id, its member id or its address.");
+        : throw new LutraException(LutraError.InvalidArgument, "Specify the member by its id, member id or address.");
 }

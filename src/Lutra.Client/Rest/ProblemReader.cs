@@ -30,12 +30,13 @@ internal static class ProblemReader
         if (error is { } known)
             return new LutraException(known, problem!.Detail ?? problem.Error) { Leader = LeaderOf(problem) };
 
-        var answered = string.Create(CultureInfo.InvariantCulture, $"{endpoint} answered {(int)status} ({problem?.Detail ?? problem?.Error ?? "not in Lutra's words"})");
+        var answered = string.Create(CultureInfo.InvariantCulture, $"{endpoint} responded {(int)status} ({problem?.Detail ?? problem?.Error ?? "not a Lutra error response"})");
         return (int)status switch
         {
-            >= 500 when isWrite => new LutraException(LutraError.OutcomeUnknown, $"{answered}: the write may or may not be done."),
+            >= 500 when isWrite => new LutraException(LutraError.OutcomeUnknown,
+                $"{answered}: the write may or may not have been applied."),
             >= 500 => new LutraException(LutraError.Unavailable, $"{answered}."),
-            _ => new LutraException(LutraError.InvalidArgument, $"{answered}. Is a Lutra server there?"),
+            _ => new LutraException(LutraError.InvalidArgument, $"{answered}. Check that the endpoint is a Lutra server."),
         };
     }
 

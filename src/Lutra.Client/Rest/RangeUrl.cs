@@ -55,7 +55,7 @@ internal static class RangeUrl
         SortTarget.CreateRevision => SortNames.CreateRevision,
         SortTarget.ModRevision => SortNames.Revision,
         SortTarget.Value => SortNames.Value,
-        _ => throw new UnreachableException($"No name for {sort}"),
+        _ => throw new UnreachableException($"Unexpected value: {sort}"),
     };
 }
 

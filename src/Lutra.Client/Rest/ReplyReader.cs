@@ -42,7 +42,7 @@ internal static class ReplyReader
         {
             AlarmNames.NoSpace => AlarmKind.NoSpace,
             AlarmNames.Corrupt => AlarmKind.Corrupt,
-            var name => throw new FormatException($"{name} is no alarm that this client knows"),
+            var name => throw new FormatException($"unknown alarm type {name}"),
         });
 
     public static MemberList ToMembers(MembersReply reply) => ToMembers(reply.Cluster, reply.Members);
@@ -71,7 +71,7 @@ internal static class ReplyReader
         { Get: { } get } => ToResult(get),
         { Delete: { } delete } => ToResult(delete),
         { Txn: { } nested } => ToResult(nested),
-        _ => throw new FormatException("A result is of none of the kinds put, get, delete and txn."),
+        _ => throw new FormatException("A transaction result has an unknown type; expected put, get, delete or txn."),
     };
 
     private static NodeRole ToRole(string name) => name switch
@@ -82,7 +82,7 @@ internal static class ReplyReader
         RoleNames.Candidate => NodeRole.Candidate,
         RoleNames.Leader => NodeRole.Leader,
         RoleNames.Learner => NodeRole.Learner,
-        _ => throw new FormatException($"'{name}' is no role."),
+        _ => throw new FormatException($"Unknown role '{name}'."),
     };
 
     /// <summary>Removes the scheme from a URL.</summary>

@@ -209,10 +209,10 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         {
             throw isWrite
                 ? new LutraException(
-                    LutraError.OutcomeUnknown, $"The connection to {name} broke before the answer came: the write may or may not be done.", failure)
+                    LutraError.OutcomeUnknown, $"The connection to {name} was lost before the response arrived: the write may or may not have been applied.", failure)
                 : new LutraException(
                     LutraError.Unavailable,
-                    HttpConnections.RejectionIn(failure) is { } reason ? $"{name} gave no answer: {reason}." : $"The connection to {name} broke before the answer came.", failure);
+                    HttpConnections.RejectionIn(failure) is { } reason ? $"{name} did not respond: {reason}." : $"The connection to {name} was lost before the response arrived.", failure);
         }
     }
 
@@ -240,8 +240,8 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
     }
 
     private LutraException Unreadable(bool isWrite, Exception? cause) => isWrite
-        ? new LutraException(LutraError.OutcomeUnknown, $"{name} answered, but not in words that this client knows: the write may or may not be done.", cause)
-        : new LutraException(LutraError.Unavailable, $"{name} answered, but not in words that this client knows.", cause);
+        ? new LutraException(LutraError.OutcomeUnknown, $"{name} sent an invalid response: the write may or may not have been applied.", cause)
+        : new LutraException(LutraError.Unavailable, $"{name} sent an invalid response.", cause);
 
     private sealed record Answer(HttpStatusCode Status, byte[] Body, Revision Revision);
 }

@@ -12,7 +12,7 @@ internal sealed class RestSnapshot(HttpClient http, string baseAddress, string n
     // The server may skip many deleted entries before it finds the next piece.
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(60);
 
-    private readonly StreamedResponse answer = new(name, Silence, " The snapshot is not whole.");
+    private readonly StreamedResponse answer = new(name, Silence, " The snapshot is incomplete.");
 
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> StreamAsync(ReadOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

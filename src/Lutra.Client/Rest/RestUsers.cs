@@ -24,7 +24,7 @@ internal sealed class RestUsers(RestEndpoint endpoint) : ILutraUsers
             DeleteRole delete => DoAsync(HttpMethod.Delete, Role(delete.Name)),
             GrantPermission grant => SayAsync(HttpMethod.Post, Role(grant.Role) + "/permissions", Of(grant.Permission), LutraJson.Lenient.PermissionBody),
             RevokePermission revoke => DoAsync(HttpMethod.Delete, TargetOf(revoke)),
-            _ => throw new LutraException(LutraError.InvalidArgument, $"{change} is no change of users and roles that can be asked for by REST."),
+            _ => throw new LutraException(LutraError.InvalidArgument, $"The REST API does not support this user or role change: {change}."),
         };
 
         ValueTask<AuthChangeResult> DoAsync(HttpMethod method, string target) =>
@@ -81,7 +81,7 @@ internal sealed class RestUsers(RestEndpoint endpoint) : ILutraUsers
             PermissionNames.Read => PermissionKind.Read,
             PermissionNames.Write => PermissionKind.Write,
             PermissionNames.ReadWrite => PermissionKind.ReadWrite,
-            _ => throw new FormatException($"'{body.Kind}' is no kind of permission."),
+            _ => throw new FormatException($"Unknown permission type '{body.Kind}'."),
         };
         if (Bytes(body.Key, body.KeyBase64) is { } key)
             return new Permission(kind, KeyRange.Single(key));

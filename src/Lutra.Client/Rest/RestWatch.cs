@@ -38,7 +38,7 @@ internal sealed class RestWatch(HttpClient http, string baseAddress, string name
         {
             silence.CancelAfter(Silence);
             if (await answer.NextAsync(() => events.ReadAsync(silence.Token).AsTask(), cancellationToken) is not { } message)
-                throw new LutraException(LutraError.Unavailable, $"{name} has ended the watch.");
+                throw new LutraException(LutraError.Unavailable, $"{name} closed the watch.");
             if (message.Name == WatchMessages.Error)
                 throw ProblemReader.ToException(HttpStatusCode.ServiceUnavailable, ProblemReader.Read(message.Data), isWrite: false, name);
             yield return Read(message.Data);
@@ -76,7 +76,7 @@ internal sealed class RestWatch(HttpClient http, string baseAddress, string name
         }
         catch (Exception broken) when (broken is JsonException or FormatException or ArgumentNullException)
         {
-            throw new LutraException(LutraError.Unavailable, $"{name} answered, but not in words that this client knows.", broken);
+            throw new LutraException(LutraError.Unavailable, $"{name} sent an invalid response.", broken);
         }
     }
 
@@ -85,7 +85,7 @@ internal sealed class RestWatch(HttpClient http, string baseAddress, string name
         {
             WatchEventTypes.Put => false,
             WatchEventTypes.Delete => true,
-            var other => throw new FormatException($"'{other}' is no kind of change."),
+            var other => throw new FormatException($"Unknown event type '{other}'."),
         },
         ReplyReader.ToKeyValue(reply.Kv),
         reply.Previous is { } previous ? ReplyReader.ToKeyValue(previous) : null);

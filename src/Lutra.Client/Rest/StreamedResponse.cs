@@ -16,12 +16,13 @@ internal sealed class StreamedResponse(string name, TimeSpan silence, string con
         }
         catch (OperationCanceledException silent) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new LutraException(LutraError.Unavailable, $"{name} said nothing for {silence.TotalSeconds} seconds.", silent);
+            throw new LutraException(LutraError.Unavailable,
+                $"The stream from {name} timed out after {silence.TotalSeconds} seconds without data.", silent);
         }
         catch (Exception broken) when (broken is HttpRequestException or IOException)
         {
             throw new LutraException(
-                LutraError.Unavailable, $"The connection to {name} broke: {broken.GetBaseException().Message.TrimEnd('.')}.{consequence}", broken);
+                LutraError.Unavailable, $"The connection to {name} was lost: {broken.GetBaseException().Message.TrimEnd('.')}.{consequence}", broken);
         }
     }
 }

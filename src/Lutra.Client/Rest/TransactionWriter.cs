@@ -25,7 +25,7 @@ internal static class TransactionWriter
                 CompareResult.NotEqual => "!=",
                 CompareResult.Greater => ">",
                 CompareResult.Less => "<",
-                _ => throw new UnreachableException($"No sign for {compare.Result}"),
+                _ => throw new UnreachableException($"Unexpected value: {compare.Result}"),
             },
             Value = value,
             ValueBase64 = valueBase64,
@@ -42,7 +42,7 @@ internal static class TransactionWriter
         RangeOperation range => new OperationBody { Get = ToBody(range) },
         DeleteOperation delete => new OperationBody { Delete = WithRange(delete.Range, new DeleteBody { ReturnPrevious = delete.ReturnPrevious }) },
         TransactionOperation nested => new OperationBody { Txn = ToBody(nested) },
-        _ => throw new UnreachableException($"No body for {operation}"),
+        _ => throw new UnreachableException($"Unexpected value: {operation}"),
     };
 
     private static PutBody ToBody(PutOperation put)

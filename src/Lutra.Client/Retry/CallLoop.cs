@@ -102,15 +102,16 @@ internal sealed class CallLoop(
         catch (Exception broken) when (life.Caused(broken, cancellationToken))
         {
             throw mayBeDone
-                ? new LutraException(LutraError.OutcomeUnknown, "This client was disposed before the answer arrived: the write may or may not be done.", broken)
+                ? new LutraException(LutraError.OutcomeUnknown, "This client was disposed before the response arrived: the write may or may not have been applied.", broken)
                 : ClientLifetime.Stopped(broken);
         }
         catch (OperationCanceledException late) when (!cancellationToken.IsCancellationRequested)
         {
             var name = Endpoints.Name(options.Endpoints[index]);
             throw mayBeDone
-                ? new LutraException(LutraError.OutcomeUnknown, $"{name} did not answer in time: the write may or may not be done.", late)
-                : new LutraException(LutraError.Unavailable, $"{name} did not answer in time.", late);
+                ? new LutraException(LutraError.OutcomeUnknown,
+                    $"The request to {name} timed out: the write may or may not have been applied.", late)
+                : new LutraException(LutraError.Unavailable, $"The request to {name} timed out.", late);
         }
     }
 
@@ -137,7 +138,7 @@ internal sealed class CallLoop(
         safety == CallSafety.Read || unknown is null || last.Error == LutraError.OutcomeUnknown
             ? Again(last)
             : new LutraException(
-                LutraError.OutcomeUnknown, $"The write may or may not be done: one attempt was not answered, and the last one was rejected: {last.Message}", last)
+                LutraError.OutcomeUnknown, $"The write may or may not have been applied: one attempt got no response, and the last one was rejected: {last.Message}", last)
             {
                 Leader = last.Leader,
             };

@@ -65,7 +65,7 @@ internal sealed class EndpointHealth(IReadOnlyList<ILutraClient> endpoints, Lutr
         {
             var name = Endpoints.Name(options.Endpoints[index]);
             throw new LutraException(
-                LutraError.Unavailable, string.Create(CultureInfo.InvariantCulture, $"{name} did not answer within {patience.TotalSeconds:0.##} seconds."), silent);
+                LutraError.Unavailable, string.Create(CultureInfo.InvariantCulture, $"{name} did not respond within {patience.TotalSeconds:0.##} seconds."), silent);
         }
     }
 

@@ -36,6 +36,6 @@ public sealed record RetryPolicy
     internal void Validate()
     {
         if (BackoffMin <= TimeSpan.Zero || BackoffMax < BackoffMin)
-            throw new LutraException(LutraError.InvalidArgument, $"The waits between tries ({BackoffMin} to {BackoffMax}) must be positive, and rise.");
+            throw new LutraException(LutraError.InvalidArgument, $"The retry backoff ({BackoffMin} to {BackoffMax}) must be positive, and the minimum must not exceed the maximum.");
     }
 }

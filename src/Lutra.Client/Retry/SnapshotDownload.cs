@@ -39,7 +39,7 @@ internal sealed class SnapshotDownload(CallLoop calls, ClientLifetime life)
         {
             if (await pieces.MoveNextAsync())
                 return new OwningEnumerator(pieces, stop);
-            throw new LutraException(LutraError.Unavailable, "The server answered with an empty snapshot.");
+            throw new LutraException(LutraError.Unavailable, "The server sent an empty snapshot.");
         }
         catch
         {

@@ -46,7 +46,7 @@ public sealed class LutraClientSettings
     public LutraClientOptions ToOptions()
     {
         if (Endpoints.Count == 0)
-            throw Invalid($"{nameof(Endpoints)} is empty. Name the servers, such as db1:2379.");
+            throw Invalid($"{nameof(Endpoints)} is empty. Specify the servers, such as db1:2379.");
         if (Password is not null && User is null)
             throw Invalid($"{nameof(Password)} is set, but {nameof(User)} is not.");
         if (User is not null && Password is null)

@@ -41,7 +41,7 @@ public sealed class LutraDistributedLock : IDistributedLock
     /// <param name="timeout">Null: no limit.</param>
     public async ValueTask<LutraDistributedLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
-            ?? throw new TimeoutException($"The lock '{Name}' was not free within {timeout}.");
+            ?? throw new TimeoutException($"Timed out after {timeout} waiting for the lock '{Name}'.");
 
     IDistributedSynchronizationHandle? IDistributedLock.TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
         Blocking.Run(() => TryAcquireAsync(timeout, cancellationToken));

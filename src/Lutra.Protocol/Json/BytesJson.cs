@@ -38,7 +38,7 @@ public static class BytesJson
         }
         catch (InvalidOperationException broken)
         {
-            throw new JsonException("A string holds half a surrogate pair or bytes that are not UTF-8: send such bytes as base64.", broken);
+            throw new JsonException("A string contains an unpaired surrogate or invalid UTF-8: send such bytes as base64.", broken);
         }
         finally
         {

@@ -12,7 +12,7 @@ public sealed class LabelConverter : JsonConverter<string>
         JsonTokenType.Number when reader.TryGetUInt64(out var number) => number.ToString(CultureInfo.InvariantCulture),
         JsonTokenType.String => reader.GetString(),
         JsonTokenType.Null => null,
-        _ => throw new JsonException("A label is an integer or a string."),
+        _ => throw new JsonException("A label must be an integer or a string."),
     };
 
     public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options)

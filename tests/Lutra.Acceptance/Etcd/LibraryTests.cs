@@ -121,7 +121,7 @@ public sealed class LibraryTestsOnEtcd(OneEtcd target) : LibraryTests(target)
     {
         var keyed = await Assert.ThrowsAsync<LutraException>(() => Library.PutAsync("a", "1", new WriteOptions("once"), Stop).AsTask());
         Assert.Equal(LutraError.InvalidArgument, keyed.Error);
-        Assert.Contains("is etcd, which knows no idempotency keys", keyed.Message, StringComparison.Ordinal);
+        Assert.Contains("is etcd, which does not support idempotency keys", keyed.Message, StringComparison.Ordinal);
         Assert.Null(await Library.GetAsync("a", cancellationToken: Stop));
         var (exitCode, output) = await RunAsync("snapshot", "save", Path.Combine(Path.GetTempPath(), "lutra-never-written.snap"));
         Assert.Equal(2, exitCode);

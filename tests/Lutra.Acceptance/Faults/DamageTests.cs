@@ -40,7 +40,7 @@ public sealed class DamageTests
                 {
                     await cluster.Process(2).ExitedAsync(LinkedCluster.Patience);
                     Assert.True(cluster.Process(2).ExitCode != 0, cluster.Process(2).Output);
-                    Assert.Contains("damaged", cluster.Process(2).Output, StringComparison.OrdinalIgnoreCase);
+                    Assert.Contains("corrupt", cluster.Process(2).Output, StringComparison.OrdinalIgnoreCase);
                     Assert.Contains(name.Split('/')[^1], cluster.Process(2).Output, StringComparison.Ordinal);
                     await File.WriteAllBytesAsync(path, whole);
                     refused++;

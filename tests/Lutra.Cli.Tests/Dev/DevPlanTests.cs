@@ -52,7 +52,7 @@ public sealed class DevPlanTests : IDisposable
     public void A_damaged_plan_file_is_refused_with_the_line(string line)
     {
         File.WriteAllLines(Path.Combine(folder, "nodes"), [line]);
-        Assert.Contains($"is damaged at \"{line}\"", Assert.Throws<IOException>(() => DevPlan.Open(folder, null)).Message, StringComparison.Ordinal);
+        Assert.Contains($"is corrupt at \"{line}\"", Assert.Throws<IOException>(() => DevPlan.Open(folder, null)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class TopViewTests
         var rows = TopView.Draw(Look, DateTimeOffset.UnixEpoch, 160, 40).Rows();
         Assert.Contains(rows, row => row.EndsWith("Node 1 is the leader", StringComparison.Ordinal));
         Assert.Contains(rows, row => row.StartsWith("1     leader", StringComparison.Ordinal) && row.Contains("1,200", StringComparison.Ordinal) && row.EndsWith("localhost:2379", StringComparison.Ordinal));
-        Assert.Contains(rows, row => row.StartsWith("3     does not answer", StringComparison.Ordinal) && row.Contains("12,000", StringComparison.Ordinal));
+        Assert.Contains(rows, row => row.StartsWith("3     unreachable", StringComparison.Ordinal) && row.Contains("12,000", StringComparison.Ordinal));
         Assert.Contains(rows, row => row.StartsWith("problem   Node 3 does not answer.", StringComparison.Ordinal));
         Assert.Contains("Disk  5 GiB of 10 GiB are free.", rows);
         Assert.DoesNotContain(rows, row => row.Contains('\e'));
@@ -45,7 +45,7 @@ public sealed class TopViewTests
         Assert.Equal(height, rows.Length);
         Assert.StartsWith("q quits"[..Math.Min(width, 7)], rows[^1], StringComparison.Ordinal);
         if (width >= 40)
-            Assert.Contains(rows, row => row.StartsWith("3     does not answer  12,000", StringComparison.Ordinal) || row.StartsWith("3     does not answer     ", StringComparison.Ordinal));
+            Assert.Contains(rows, row => row.StartsWith("3     unreachable  12,000", StringComparison.Ordinal) || row.StartsWith("3     unreachable     ", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class TopViewTests
     {
         var fault = new LutraException(LutraError.Unavailable, "localhost:2379 does not answer.");
         var rows = TopView.Draw(Look with { Fault = fault }, DateTimeOffset.UnixEpoch.AddSeconds(5), 100, 40).Rows();
-        Assert.Equal("No node has answered for 5 s. localhost:2379 does not answer.", rows[0]);
+        Assert.Equal("No node has responded for 5 s. localhost:2379 does not answer.", rows[0]);
         Assert.Contains(rows, row => row.StartsWith("1     leader", StringComparison.Ordinal));
     }
 }

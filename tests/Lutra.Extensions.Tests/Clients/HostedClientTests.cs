@@ -43,7 +43,7 @@ public sealed class HostedClientTests(RunningStore store)
 
     [Theory]
     [InlineData("lutra:Timeout", "00:00:05", "Endpoints is empty")]
-    [InlineData("lutra:Endpoints", "no port:", "is no endpoint")]
+    [InlineData("lutra:Endpoints", "no port:", "is not a valid endpoint")]
     [InlineData("lutra:Endpoint", "localhost:1", "'Endpoint'")]
     public async Task Invalid_settings_stop_the_host_at_its_start(string setting, string value, string told)
     {

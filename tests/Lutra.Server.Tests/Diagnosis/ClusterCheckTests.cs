@@ -54,7 +54,7 @@ public sealed class ClusterCheckTests
     public void A_silent_member_is_a_problem_and_comes_first()
     {
         var findings = Check($"{Healthy},\"version\":\"0.1.0\"", null, Healthy);
-        Assert.Equal(("Node 2 does not answer.", FindingLevel.Problem), (findings[0].Text, findings[0].Level));
+        Assert.Equal(("Node 2 is unreachable.", FindingLevel.Problem), (findings[0].Text, findings[0].Level));
         Assert.Equal(FindingLevel.Note, findings[^1].Level);
     }
 

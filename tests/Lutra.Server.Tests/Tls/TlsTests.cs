@@ -120,7 +120,7 @@ public sealed class TlsTests : IDisposable
         using var socket = await server.DialAsync();
         await socket.SendAsync(new byte[] { 22, 3, 1, 0, 5, 1, 0, 0, 1, 0 });
         Assert.Contains("use http://", await ReadAsync(socket), StringComparison.Ordinal);
-        await RefusedAsync(Options(server, clients), "is it https:// there?");
+        await RefusedAsync(Options(server, clients), "check that the server uses https://");
     }
 
     [Fact]

@@ -70,7 +70,7 @@ internal sealed class CompareAndSwapLoad(BenchPlan plan) : BenchWorkload(plan)
         request.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = key, Value = UnsafeByteOperations.UnsafeWrap(worker.NextValue()) } });
         var done = await worker.Channel.CallAsync(TxnMethod, request, TxnResponse.Parser, cancellationToken);
         if (!done.Succeeded)
-            throw new InvalidOperationException("A key changed that nobody else writes.");
+            throw new InvalidOperationException("A benchmark key was modified by another client.");
         last[worker.Number] = done.Header.Revision;
     }
 }

@@ -29,7 +29,7 @@ internal sealed class LiveElection
         Cluster = new DemoCluster(nodes, seed, options, static (from, to) => 12 + (int)(from.Value * to.Value % 5), Report);
         foreach (var node in Cluster.Nodes)
             known[node.Id] = (node.Core.Role, node.Core.Term);
-        AddEvent("All start as followers. Whose timer ends first asks for votes.");
+        AddEvent("All start as followers. The first to time out asks for votes.");
     }
 
     public DemoCluster Cluster { get; }
@@ -107,7 +107,7 @@ internal sealed class LiveElection
     {
         if (Chosen.IsDown)
         {
-            AddEvent($"Node {Chosen.Id} is dead already; r revives it.");
+            AddEvent($"Node {Chosen.Id} is already down; r restarts it.");
             return;
         }
 
@@ -131,7 +131,7 @@ internal sealed class LiveElection
     private void Cut()
     {
         Cluster.Cut(Chosen);
-        AddEvent($"Node {Chosen.Id} is cut off: it neither sends nor hears.");
+        AddEvent($"Node {Chosen.Id} is cut off: it neither sends nor receives.");
     }
 
     private void Heal()
@@ -166,7 +166,7 @@ internal sealed class LiveElection
     {
         if ((Chosen.IsLeader ? Chosen : Cluster.Leader) is not { } leader)
         {
-            AddEvent("A client wants to write, but nobody leads: it must wait.");
+            AddEvent("A client wants to write, but there is no leader: it must wait.");
             return;
         }
 
@@ -187,17 +187,19 @@ internal sealed class LiveElection
         }
 
         Chosen.Core.Campaign();
-        AddEvent($"Node {Chosen.Id}'s election timer ends now. Whoever hears a leader will not vote for it.");
+        AddEvent($"Node {Chosen.Id}'s election timer expires. Nodes that still have a leader will not vote for it.");
     }
 
     private void HandOver()
     {
         if (Cluster.Leader is not { } leader)
-            AddEvent("Nobody leads, so nobody can hand over.");
+            AddEvent("There is no leader to transfer from.");
         else if (leader.Core.TransferLeadership(Chosen.Id))
             AddEvent($"Node {leader.Id} hands leadership to node {Chosen.Id}: once its log is complete, it is told to campaign.");
         else
-            AddEvent(leader == Chosen ? $"Node {leader.Id} leads already; choose another." : $"Node {leader.Id} is handing over already.");
+            AddEvent(leader == Chosen ? $"Node {leader.Id} is already the leader; choose "
+                + "another." : $"Node {leader.Id} is already transferring "
+                + "leadership.");
     }
 
     private void Tick()
@@ -222,10 +224,10 @@ internal sealed class LiveElection
     {
         var said = node.Core.Role switch
         {
-            RoleName.PreCandidate => $"Node {node.Id} has heard nobody: would others vote for it in term {node.Term.Next.Value}?",
+            RoleName.PreCandidate => $"Node {node.Id} timed out: would others vote for it in term {node.Term.Next.Value}?",
             RoleName.Candidate => $"Node {node.Id} campaigns in term {node.Term.Value} and votes for itself.",
             RoleName.Leader => $"Node {node.Id} has a majority: it leads in term {node.Term.Value}.",
-            _ when before == RoleName.Leader => $"Node {node.Id} steps down: {(node.Core.Term > known[node.Id].Term ? $"it heard of term {node.Term.Value}" : "it hears no majority any more")}.",
+            _ when before == RoleName.Leader => $"Node {node.Id} steps down: {(node.Core.Term > known[node.Id].Term ? $"it heard of term {node.Term.Value}" : "it lost contact with the majority")}.",
             _ when before is RoleName.Candidate or RoleName.PreCandidate => $"Node {node.Id} is a follower again, in term {node.Term.Value}.",
             _ => null,
         };

@@ -19,8 +19,8 @@ internal static class ElectionView
         var grid = new Grid(Math.Max(1, width), Math.Max(1, height));
         if (!Fits(width, height))
         {
-            grid.Write(0, 0, $"The picture needs {WidthMin} columns and {HeightMin} rows;", Style.Plain);
-            grid.Write(0, 1, $"here are {width} and {height}. q ends it.", Style.Plain);
+            grid.Write(0, 0, $"The view needs {WidthMin} columns and {HeightMin} rows;", Style.Plain);
+            grid.Write(0, 1, $"this is {width} by {height}. Press q to quit.", Style.Plain);
             return grid;
         }
 
@@ -56,7 +56,7 @@ internal static class ElectionView
         var state = election.IsPaused ? $"paused at {election.Cluster.Now}" : $"speed {election.Speed}";
         grid.Write(grid.Width - 1 - state.Length, 0, state, election.IsPaused ? new Style(Colour.Yellow, IsBold: true) : Style.Faint);
         if (leaders.Length == 0)
-            grid.Write(x + 3, 0, "nobody leads", new Style(Colour.Yellow, IsBold: true));
+            grid.Write(x + 3, 0, "no leader", new Style(Colour.Yellow, IsBold: true));
         for (var at = 0; at < leaders.Length; at++)
         {
             var node = leaders[at];

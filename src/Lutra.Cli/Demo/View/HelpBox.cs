@@ -11,15 +11,15 @@ internal static class HelpBox
         "c  cut it off   h  connect it      + -  faster, slower",
         "x  split the network, or join it again",
         "p  a client writes (to the chosen node if it leads)",
-        "t  end its election timer   l  hand it the lead",
+        "t  expire its timer   l  make it the leader",
         "",
         "[filled] entries are committed, (others) are not yet.",
-        "The bar in a box: how long it has heard no leader.",
+        "The bar in a box: time since the last heartbeat.",
         "",
         "Try: k on the leader, then p; x, then p on both sides;",
         "k on three of five: nothing can be committed any more.",
         "",
-        "Any key goes on.",
+        "Press any key to continue.",
     ];
 
     public static void Draw(Grid grid)

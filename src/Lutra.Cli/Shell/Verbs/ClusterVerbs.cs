@@ -54,10 +54,10 @@ internal static class ClusterVerbs
                 """,
             Words = ["info", "status", "add", "remove"],
         },
-        new(["ping"], "ping [<text>]", "checks whether a server answers", static (shell, words, stop) => words.Count <= 1 ? PingAsync(shell, words, stop) : null)
+        new(["ping"], "ping [<text>]", "checks whether a server responds", static (shell, words, stop) => words.Count <= 1 ? PingAsync(shell, words, stop) : null)
         {
             Details = """
-                Prints PONG, or the text, if a server answers.
+                Prints PONG, or the text, if a server responds.
                 """,
         },
         new(["echo"], "echo <text>", "prints the text", static (shell, words, _) =>

@@ -16,7 +16,7 @@ internal static class MemberVerbs
         {
             Details = """
                 By id, member id or address. A leader transfers leadership first. The data
-                folder of a removed node cannot be used again.
+                directory of a removed node cannot be used again.
                   remove 4
                 """,
         },

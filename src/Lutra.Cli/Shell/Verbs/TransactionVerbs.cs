@@ -51,7 +51,7 @@ internal static class TransactionVerbs
         if (shell.Queued is not { } queued)
             return false;
         if (queued.Count == LutraLimits.TransactionOperationsMax)
-            throw new LutraException(LutraError.TooLarge, $"A transaction has at most {LutraLimits.TransactionOperationsMax} operations: commit or discard.");
+            throw new LutraException(LutraError.TooLarge, $"A transaction can have at most {LutraLimits.TransactionOperationsMax} operations: commit or discard.");
         queued.Add(operation);
         shell.WriteLine("QUEUED");
         return true;

@@ -18,7 +18,7 @@ internal sealed class FromEtcdOptions
     private readonly Option<string?> user = new("--from-user") { Description = "The user in etcd, as NAME:PASSWORD [LUTRA_FROM_USER]", HelpName = "USER" };
     private readonly Option<string?> ca = new("--from-cacert") { Description = "The CA that must have signed etcd's certificate", HelpName = "FILE" };
     private readonly Option<string?> certificate = new("--from-cert") { Description = "The client certificate for etcd", HelpName = "FILE" };
-    private readonly Option<string?> key = new("--from-key") { Description = "Its private key", HelpName = "FILE" };
+    private readonly Option<string?> key = new("--from-key") { Description = "The private key of --from-cert", HelpName = "FILE" };
 
     private Option[] Others => [prefix, into, overwrite, withoutUsers, user, ca, certificate, key];
 
@@ -50,7 +50,7 @@ internal sealed class FromEtcdOptions
         var plan = new EtcdCopyPlan(start, parsed.GetValue(into) is { } other ? TextFormat.ToBytes(other) : start, parsed.GetValue(overwrite));
         var endpoints = parsed.GetValue(from)!.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (endpoints.Length == 0)
-            throw new LutraException(LutraError.InvalidArgument, "--from-etcd is empty. Name an endpoint, such as: --from-etcd localhost:2379");
+            throw new LutraException(LutraError.InvalidArgument, "--from-etcd is empty. Specify an endpoint, such as: --from-etcd localhost:2379");
         await using var source = new EtcdSource([.. endpoints.Select(each => Endpoints.Parse(each, tls is null ? "http" : "https"))], tls, UserOf(parsed), timeout);
         await using var leases = new LeaseCopier(source, client, TimeProvider.System);
         using var copy = new EtcdCopy(source, client, plan, leases, cancellationToken);

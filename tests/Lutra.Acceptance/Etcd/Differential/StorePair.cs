@@ -184,7 +184,7 @@ internal sealed class StorePair(string etcd, string lutra) : IDisposable
         }
         catch (Exception silent) when (silent is HttpRequestException or OperationCanceledException)
         {
-            throw new HttpRequestException($"{(their.IsCompletedSuccessfully ? "Lutra" : "etcd")} gave no answer: {silent.Message}", silent);
+            throw new HttpRequestException($"{(their.IsCompletedSuccessfully ? "Lutra" : "etcd")} did not respond: {silent.Message}", silent);
         }
     }
 
