@@ -27,7 +27,7 @@ internal static class StatusReport
             leader?.Label, leader?.ClientAddress, raft.Commit.Value, view.Applied.Index.Value, raft.Last.Index.Value, view.Revision,
             view.CompactRevision, raft.Configuration.Members.Length, LutraVersion.Text, loop.Repair is { } repair ? RepairText(repair) : HealthOf(replica), [])
         {
-            OutOfSpace = !replica.HasRoom,
+            OutOfSpace = !replica.Maintenance.Space.HasRoom,
             Alarms = replica.Keyspace.Alarms.All,
         };
     }
@@ -54,8 +54,8 @@ internal static class StatusReport
 
     private static string HealthOf(Replica replica) =>
         replica.Raft.Leader is null ? "no leader is known"
-        : replica.SpaceProblem is { } trouble ? trouble
-        : replica.DifferentMembers is { Count: > 0 } different ? $"the data of nodes {string.Join(", ", different)} differs, and no majority agrees on one copy"
+        : replica.Maintenance.Space.Problem is { } trouble ? trouble
+        : replica.Maintenance.DifferentMembers is { Count: > 0 } different ? $"the data of nodes {string.Join(", ", different)} differs, and no majority agrees on one copy"
         : replica.Keyspace.Alarms.IsCorrupt ? "the alarm CORRUPT is active: writes are refused until it is cleared"
         : replica.Keyspace.Alarms.IsFull ? "the alarm NOSPACE is active: only reads and deletes are accepted until it is cleared"
         : "ok";

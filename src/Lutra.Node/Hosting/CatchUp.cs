@@ -26,7 +26,7 @@ internal sealed class CatchUp(NodeLoop loop, ReadHandler reads, NodeClock clock,
         while (!isDone && loop.Replica is { } replica)
         {
             var left = patientUntilMillis - clock.NowMillis;
-            var mustKnow = replica.IsAuthStateBehind || replica.Keyspace.Configuration.Members.Length == 1 || replica.Standing is { LeaderMember: not 0, Role: not NodeRole.Learner };
+            var mustKnow = replica.Storage.IsAuthStateBehind || replica.Keyspace.Configuration.Members.Length == 1 || replica.Standing is { LeaderMember: not 0, Role: not NodeRole.Learner };
             if (left <= 0 && !mustKnow)
                 return;
             try
@@ -50,5 +50,5 @@ internal sealed class CatchUp(NodeLoop loop, ReadHandler reads, NodeClock clock,
     /// not applied.
     /// </summary>
     public ValueTask WaitForUsersAsync(CancellationToken cancellationToken) =>
-        loop.Replica is { IsAuthStateBehind: true } ? WaitAsync(cancellationToken) : ValueTask.CompletedTask;
+        loop.Replica is { Storage.IsAuthStateBehind: true } ? WaitAsync(cancellationToken) : ValueTask.CompletedTask;
 }

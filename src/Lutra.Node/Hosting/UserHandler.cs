@@ -64,7 +64,7 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
     {
         if (loop.Replica is not { } replica)
             throw new LutraException(LutraError.Unavailable, "This node does not belong to a cluster yet.");
-        if (replica.Tokens.Use(token) is { } user)
+        if (replica.State.Tokens.Use(token) is { } user)
             return user;
 
         // The number after the last dot is the index of the entry that granted the token. If this node has not applied it yet, it waits. It
@@ -73,11 +73,11 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
             return null;
         if (index > replica.Keyspace.Applied.Index.Value)
             await reads.UpToDate().AsTask().WaitAsync(cancellationToken);
-        return replica.Tokens.Use(token);
+        return replica.State.Tokens.Use(token);
     }
 
     /// <summary>The same without waiting.</summary>
-    public string? UserOfToken(string token) => loop.Replica?.Tokens.Use(token);
+    public string? UserOfToken(string token) => loop.Replica?.State.Tokens.Use(token);
 
     public void Dispose() => passwords.Dispose();
 

@@ -84,7 +84,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     }
 
     /// <summary>Whether the damaged file is a table that can be replaced. Thread-safe.</summary>
-    public bool CanRepair(DamagedFileException damage) => TableStore.Owns(damage) && Replica is { CanBeRepaired: true };
+    public bool CanRepair(DamagedFileException damage) => TableStore.Owns(damage) && Replica is { Storage.CanBeRepaired: true };
 
     /// <summary>What to do about a damaged table without which this node cannot go on. Thread-safe.</summary>
     public RepairException RepairOf(DamagedFileException damage) => RepairException.Of(damage, context.Repair);
@@ -144,7 +144,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         else
         {
             formation.IsAlone = false;
-            replica.Submit(write);
+            replica.Requests.Submit(write);
         }
     }
 
@@ -155,7 +155,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         else if (replica is null)
             read.Failed(LutraError.Unavailable, NotReady);
         else
-            replica.Submit(read);
+            replica.Requests.Submit(read);
     }
 
     public void Submit(ClientLeaseRequest question)
@@ -165,7 +165,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         else if (replica is null)
             question.Answered(new LeaseAnswer(LutraError.Unavailable, NotReady, 0, 0));
         else
-            replica.Submit(question);
+            replica.Requests.Submit(question);
     }
 
     public void Submit(ClientMemberChange change)
@@ -179,7 +179,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         else
         {
             formation.IsAlone = false;
-            replica.Submit(change);
+            replica.Requests.Submit(change);
         }
     }
 
@@ -231,7 +231,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         replica?.Lost(peer);
     }
 
-    void IPeerEvents.PeerDied(NodeId peer) => replica?.PeerDied(peer);
+    void IPeerEvents.PeerDied(NodeId peer) => replica?.Raft.PeerDied(peer);
 
     void IPeerEvents.Unreachable(string address, string reason) => formation.Unreachable(address, reason);
 
@@ -296,7 +296,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         Replica opened;
         try
         {
-            opened = new Replica(context, options, identity, peers, formation, Metrics, Post, TryRepair);
+            opened = new Replica(new ReplicaContext(context, options, identity, peers, Metrics, Post), formation, TryRepair);
         }
         catch (DamagedFileException damage) when (TableStore.Owns(damage) && (!IsAlone(begun) || NeedsOf(begun).HasWholeLog))
         {
@@ -307,11 +307,11 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         }
 
         repair = null;
-        formation.IsAlone = opened.IsUnused;
+        formation.IsAlone = opened.Storage.IsUnused;
         Volatile.Write(ref replica, opened);
         formation.LogOpened(new OpenedLog(opened.Raft.Term, opened.Raft.Last.Index), peers);
         context.Tell(new NodeEvent(
-            NodeEventLevel.Information, $"Cluster {begun.Cluster}: opened at {opened.OpenedAt}, {opened.ReplayedBytes} bytes of log to replay."));
+            NodeEventLevel.Information, $"Cluster {begun.Cluster}: opened at {opened.Storage.OpenedAt}, {opened.Storage.ReplayedBytes} bytes of log to replay."));
         if (opened.Raft.Configuration.Voters.Count == 1)
             opened.Raft.Campaign();
     }
@@ -340,7 +340,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         if (replica.Log.Start == LogPosition.Zero)
             context.Failed(new RepairException(damage.Message));
         else
-            repair.Fetch(replica.TablesContain, received => context.Failed(new RepairException(damage.Message, received)));
+            repair.Fetch(replica.Tables.Durable.Index, received => context.Failed(new RepairException(damage.Message, received)));
     }
 
     /// <summary>A removed node stops once it no longer leads and its last answers had time to go out.</summary>
@@ -352,7 +352,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
             return;
         }
 
-        replica?.Removed(removed);
+        replica?.Requests.Removed(removed);
         if (removedMillis is null || replica?.Raft.Role == RoleName.Leader)
             removedMillis = nowMillis;
         if (nowMillis - removedMillis < RemovedLingersMillis)
@@ -374,7 +374,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     {
         if (drained is not { } done)
             return;
-        var busy = replica is not null && (replica.PendingWrites > 0 || replica.Raft.IsTransferring);
+        var busy = replica is not null && (replica.State.Pending.Count > 0 || replica.Raft.IsTransferring);
         if (busy && nowMillis < drainUntilMillis)
             return;
         drained = () => { };

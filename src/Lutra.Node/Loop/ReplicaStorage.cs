@@ -56,6 +56,11 @@ internal sealed class ReplicaStorage : IDisposable
     /// </summary>
     public bool IsAuthStateBehind => Keyspace.Applied.Index < lastAuthEntry;
 
+    /// <summary>
+    /// Whether damaged tables can be replaced: another member has the data, or the log still has everything. Thread-safe.
+    /// </summary>
+    public bool CanBeRepaired => Keyspace.Configuration.Members.Length > 1 || Log.Start == LogPosition.Zero;
+
     public void Dispose()
     {
         Log.Dispose();

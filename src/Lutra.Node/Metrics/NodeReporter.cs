@@ -50,11 +50,11 @@ internal static class NodeReporter
 
         return new ConsensusReport(
             StatusReport.RoleOf(raft.Role), raft.Leader is not null, raft.Term.Value, raft.Campaigns, raft.Commit.Value, raft.Last.Index.Value,
-            raft.Durable.Value, configuration.Voters.Count, configuration.Members.Count(member => member.Role == MemberRole.Learner), !replica.HasRoom,
+            raft.Durable.Value, configuration.Voters.Count, configuration.Members.Count(member => member.Role == MemberRole.Learner), !replica.Maintenance.Space.HasRoom,
             counters.RejectedHandshakes, counters.MalformedFrames, peers.DrainToImmutable())
         {
-            IsQuotaReached = replica.IsQuotaReached,
-            DifferentMembers = [.. replica.DifferentMembers],
+            IsQuotaReached = replica.Maintenance.Space.IsQuotaReached,
+            DifferentMembers = [.. replica.Maintenance.DifferentMembers],
         };
     }
 
@@ -67,13 +67,13 @@ internal static class NodeReporter
         var (keys, leases) = keyspace.Counts;
         return new StateReport(
             keyspace.Applied.Index.Value, keyspace.Revision.Value, keyspace.CompactRevision.Value, keys, leases, Sessions: 0, replica.Watches.Count,
-            replica.Watches.Behind, replica.ApplyBacklogBytes, replica.Log.Start.Index.Value, replica.Log.Sizes, replica.TableSizes)
+            replica.Watches.Behind, replica.State.BacklogBytes, replica.Log.Start.Index.Value, replica.Log.Sizes, replica.Tables.Sizes)
         {
             Done = Counts(keyspace.Measures),
             Alarms = keyspace.Alarms.All,
-            LastScrub = replica.LastScrub,
-            LastComparison = replica.LastComparison,
-            ScrubbedBytes = replica.ScrubbedBytes,
+            LastScrub = replica.Maintenance.LastScrub,
+            LastComparison = replica.Maintenance.LastComparison,
+            ScrubbedBytes = replica.Maintenance.ScrubbedBytes,
         };
     }
 }

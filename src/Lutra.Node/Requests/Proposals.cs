@@ -1,5 +1,5 @@
 using Lutra.Keyspace.Commands;
-using Lutra.Node.Loop;
+using Lutra.Node.Maintenance;
 using Lutra.Node.Peers;
 using Lutra.Raft;
 

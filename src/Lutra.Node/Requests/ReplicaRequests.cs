@@ -1,5 +1,6 @@
 using Lutra.Node.Leases;
 using Lutra.Node.Loop;
+using Lutra.Node.Maintenance;
 using Lutra.Node.Members;
 using Lutra.Node.Peers;
 using Lutra.Raft;
@@ -16,16 +17,20 @@ internal sealed class ReplicaRequests
     private readonly Reads reads;
     private readonly LeaseRequests leases;
     private readonly MemberRequests members;
+    private readonly MemberChanges memberChanges;
+    private readonly MemberTasks memberTasks;
 
-    public ReplicaRequests(
-        RaftNode raft, SpaceMonitor space, LeaderTasks leaderTasks, PeerConnections peers, PendingWrites pending, NodeClock clock, LutraNodeOptions options,
-        ulong origin)
+    /// <param name="hello">This node's current hello.</param>
+    public ReplicaRequests(ReplicaContext context, RaftNode raft, SpaceMonitor space, LeaseExpiry expiry, PendingWrites pending, Func<Hello> hello)
     {
-        var numbers = new RequestNumbers(origin);
+        var (peers, clock, options) = (context.Peers, context.Node.Clock, context.Options);
+        var numbers = new RequestNumbers(context.Identity.Origin);
+        memberChanges = new MemberChanges(raft, peers, clock, context.Node.Random, options.RequestTimeoutMillis);
+        memberTasks = new MemberTasks(raft, peers, memberChanges, hello, context.Node.Random, context.Node.Tell);
         proposals = new Proposals(raft, space, peers, pending, clock, options, numbers);
         reads = new Reads(raft, clock, options, numbers);
-        leases = new LeaseRequests(raft, reads, leaderTasks.Leases, peers, clock, options, numbers);
-        members = new MemberRequests(raft, leaderTasks.MemberChanges, peers, clock, options, numbers);
+        leases = new LeaseRequests(raft, reads, expiry, peers, clock, options, numbers);
+        members = new MemberRequests(raft, memberChanges, peers, clock, options, numbers);
     }
 
     public void Submit(ClientWrite write) => proposals.Submit(write);
@@ -60,7 +65,11 @@ internal sealed class ReplicaRequests
         leases.Flush();
         reads.Flush();
         members.Flush();
+        memberChanges.Flush();
     }
+
+    /// <summary>Advances the membership change that this node carries out as the leader.</summary>
+    public void FlushMemberChanges() => memberChanges.Flush();
 
     public void Answer(ReadAnswer answer) => reads.Answer(answer);
 
@@ -91,6 +100,7 @@ internal sealed class ReplicaRequests
         reads.Tick(nowMillis);
         leases.Tick(nowMillis);
         members.Tick(nowMillis);
+        memberTasks.Tick();
     }
 
     /// <summary>The node stops: ends all requests.</summary>

@@ -1,7 +1,6 @@
 using Lutra.Node.Apply;
 using Lutra.Node.Loop;
 using Lutra.Node.Peers;
-using Lutra.Node.Requests;
 using Lutra.Raft;
 using Lutra.Storage.Log;
 
@@ -16,8 +15,7 @@ internal sealed class Transfers : IDisposable
     private readonly NodeContext context;
     private readonly RaftNode raft;
     private readonly ReplicatedLog log;
-    private readonly Applier applier;
-    private readonly ReplicaRequests requests;
+    private readonly Action<StateToInstall> install;
     private readonly ConfigurationHistory configurations;
     private readonly TransferSender sender;
     private readonly TransferReceiver receiver;
@@ -25,16 +23,17 @@ internal sealed class Transfers : IDisposable
     private IncomingTransfer? received;
     private StateToInstall? installing;
 
-    public Transfers(
-        NodeContext context, RaftNode raft, ReplicaStorage storage, Applier applier, ReplicaRequests requests, ConfigurationHistory configurations,
-        PeerConnections peers, Action<LoopInput> post, int chunkBytes)
+    /// <param name="install">Passes a received state to the state machine.</param>
+    public Transfers(ReplicaContext replica, RaftNode raft, ReplicaStorage storage, Action<StateToInstall> install)
     {
-        (this.context, this.raft, log, this.applier, this.requests, this.configurations) = (context, raft, storage.Log, applier, requests, configurations);
+        (context, this.raft, log, this.install) = (replica.Node, raft, storage.Log, install);
+        var (peers, chunkBytes) = (replica.Peers, replica.Options.Tuning.TransferChunkBytes);
+        configurations = new ConfigurationHistory(storage.Recovered.Applied.Index, storage.Recovered.Configuration);
         var events = new TransferEvents(
             context.Scheduler.Ready,
             (to, frame) => peers.Send(to, frame),
-            (to, frame) => post(new ActionInput(_ => peers.Send(to, frame))),
-            transfer => post(new ActionInput(_ => Complete(transfer))));
+            (to, frame) => replica.OnLoop(() => peers.Send(to, frame)),
+            transfer => replica.OnLoop(() => Complete(transfer)));
         sender = new TransferSender(storage.Tables, raft, configurations, context.Random, chunkBytes, events);
         receiver = new TransferReceiver(context.Files, events);
     }
@@ -92,6 +91,9 @@ internal sealed class Transfers : IDisposable
         }
     }
 
+    /// <summary>Thread-safe.</summary>
+    public void ConfigurationApplied(LogIndex index, Configuration configuration) => configurations.Add(index, configuration);
+
     public void Flushed(LogPosition durable) => configurations.Forget(durable.Index);
 
     /// <summary>The tables were replaced; the log and the core follow.</summary>
@@ -107,7 +109,6 @@ internal sealed class Transfers : IDisposable
         }
 
         raft.SnapshotInstalled(state.Position, state.Configuration);
-        requests.Applied(state.Position.Index);
         context.Tell(new NodeEvent(NodeEventLevel.Information, $"Installed a snapshot at {state.Position} from the leader."));
         installing = null;
         if (received is not null)
@@ -137,6 +138,6 @@ internal sealed class Transfers : IDisposable
         if (received.Position.Index <= raft.Commit)
             return;
         installing = new StateToInstall(received.Position, offered.Configuration, received.Paths);
-        applier.Submit(installing);
+        install(installing);
     }
 }

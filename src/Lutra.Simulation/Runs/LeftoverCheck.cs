@@ -35,7 +35,7 @@ internal static class LeftoverCheck
     // A node that died between writing a table and cutting the log cuts it with the next table.
     private static string? LogOf(SimulatedNode node, Replica replica, LogPosition durable)
     {
-        if (replica.OpenedAt == durable)
+        if (replica.Storage.OpenedAt == durable)
             return null;
         var inTables = durable.Index;
         var bytes = 0L;

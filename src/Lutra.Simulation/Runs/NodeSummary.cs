@@ -13,9 +13,9 @@ internal static class NodeSummary
 
     private static string RoomOf(SimulatedNode node, Replica replica)
     {
-        if (replica.HasRoom)
+        if (replica.Maintenance.Space.HasRoom)
             return "";
-        var sizes = replica.TableSizes;
+        var sizes = replica.Tables.Sizes;
         var quota = node.Options.QuotaBytes > 0 ? $", of {node.Options.QuotaBytes}" : "";
         return $", no room ({sizes.TableBytes + sizes.MemtableBytes} bytes in the store{quota})";
     }

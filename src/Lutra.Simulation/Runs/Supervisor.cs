@@ -157,7 +157,7 @@ internal sealed class Supervisor
     public void CheckAll()
     {
         FollowWrongValues();
-        if (cluster.Leader?.Loop?.Replica?.DifferentMembers.Count > 0)
+        if (cluster.Leader?.Loop?.Replica?.Maintenance.DifferentMembers.Count > 0)
             DecideWrongValues();
         foreach (var node in cluster.Nodes)
         {

@@ -25,7 +25,7 @@ public sealed class BacklogTests
         {
             leader.Requests.Write(new WriteCommand(new PutOperation(Bytes(number.ToString(CultureInfo.InvariantCulture)), new byte[ValueBytes])), null, response => done += response.IsDone ? 1 : 0);
             cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(10));
-            largest = Math.Max(largest, slow.Loop!.Replica!.ApplyBacklogBytes);
+            largest = Math.Max(largest, slow.Loop!.Replica!.State.BacklogBytes);
         }
 
         Assert.True(cluster.Scheduler.RunUntil(() => done == 600, TimeSpan.FromSeconds(5)), $"Only {done} writes were done.");

@@ -60,9 +60,9 @@ public sealed class DataComparisonTests
     {
         var cluster = Filled(seed: 3, nodes: 3);
         var leader = cluster.Leader!;
-        Assert.True(cluster.Scheduler.RunUntil(() => leader.Loop!.Replica!.LastComparison is not null, Long));
-        var first = leader.Loop!.Replica!.LastComparison;
-        Assert.True(cluster.Scheduler.RunUntil(() => leader.Loop!.Replica!.LastComparison > first, Long));
+        Assert.True(cluster.Scheduler.RunUntil(() => leader.Loop!.Replica!.Maintenance.LastComparison is not null, Long));
+        var first = leader.Loop!.Replica!.Maintenance.LastComparison;
+        Assert.True(cluster.Scheduler.RunUntil(() => leader.Loop!.Replica!.Maintenance.LastComparison > first, Long));
         Assert.All(cluster.Nodes, node => Assert.DoesNotContain(node.LogLines, line => line.Text.Contains("differs", StringComparison.Ordinal)));
     }
 

@@ -19,10 +19,10 @@ public sealed class QuotaTests
         var cluster = Started(seed: (ulong)nodes, nodes, options => options with { QuotaBytes = QuotaBytes });
         for (var round = 0; round < 4; round++)
         {
-            Assert.All(cluster.Nodes, node => Assert.True(node.Loop!.Replica!.HasRoom));
+            Assert.All(cluster.Nodes, node => Assert.True(node.Loop!.Replica!.Maintenance.Space.HasRoom));
             var keys = Fill(cluster);
             Assert.InRange(keys, 10, 70);
-            Assert.True(cluster.Scheduler.RunUntil(() => !cluster.Leader!.Loop!.Replica!.HasRoom, Long));
+            Assert.True(cluster.Scheduler.RunUntil(() => !cluster.Leader!.Loop!.Replica!.Maintenance.Space.HasRoom, Long));
 
             // At every node, for puts in any place, and for leases.
             foreach (var node in cluster.Nodes)
@@ -40,7 +40,7 @@ public sealed class QuotaTests
 
             Assert.Equal(LutraError.NoSpace, Write(cluster, cluster.Leader!, Put("more")).Error);
             Assert.True(Write(cluster, cluster.Leader!, new CompactCommand(cluster.Leader!.Loop!.Replica!.Keyspace.Revision)).IsDone);
-            Assert.True(cluster.Scheduler.RunUntil(() => cluster.Nodes.All(node => node.Loop!.Replica!.HasRoom), Long), $"round {round}");
+            Assert.True(cluster.Scheduler.RunUntil(() => cluster.Nodes.All(node => node.Loop!.Replica!.Maintenance.Space.HasRoom), Long), $"round {round}");
         }
     }
 
@@ -65,9 +65,9 @@ public sealed class QuotaTests
         var cluster = Started(seed: 5, nodes: 1, options => options with { QuotaBytes = QuotaBytes });
         var large = new WriteCommand(new PutOperation(Bytes("large"), new byte[700_000]));
         Assert.Equal(LutraError.NoSpace, Write(cluster, cluster.Leader!, large).Error);
-        Assert.False(cluster.Leader!.Loop!.Replica!.HasRoom);
+        Assert.False(cluster.Leader!.Loop!.Replica!.Maintenance.Space.HasRoom);
         cluster.MustPut(cluster.Leader!, "small", "x");
-        Assert.True(cluster.Leader!.Loop!.Replica!.HasRoom);
+        Assert.True(cluster.Leader!.Loop!.Replica!.Maintenance.Space.HasRoom);
     }
 
     [Theory]
@@ -90,7 +90,7 @@ public sealed class QuotaTests
             foreach (var key in Enumerable.Range(0, keys).Where(key => key % 4 != 3))
                 Assert.True(Write(cluster, Leader(), new WriteCommand(new DeleteOperation(KeyRange.Single(Bytes($"key{key}"))))).IsDone);
             Assert.True(Write(cluster, Leader(), new CompactCommand(Leader().Loop!.Replica!.Keyspace.Revision)).IsDone);
-            var hasRoom = cluster.Scheduler.RunUntil(() => cluster.Nodes.All(node => node.Loop!.Replica!.HasRoom), Long);
+            var hasRoom = cluster.Scheduler.RunUntil(() => cluster.Nodes.All(node => node.Loop!.Replica!.Maintenance.Space.HasRoom), Long);
             Assert.True(hasRoom, $"Round {round} ends without room.");
             Assert.Equal(Value, cluster.Get(Leader(), "key3"));
         }

@@ -27,7 +27,7 @@ internal sealed class NodeObserver(InvariantChecker cluster, SimulatedNode node)
             Restarted(replica);
         if (backlogBytes > node.Options.ApplyBacklogBytesMax && replica.Raft.Last.Index > end && !leads && replica.Raft.Role != RoleName.Leader)
             TookMore(replica.Raft);
-        (end, backlogBytes) = (replica.Raft.Last.Index, replica.ApplyBacklogBytes);
+        (end, backlogBytes) = (replica.Raft.Last.Index, replica.State.BacklogBytes);
         if (replica.Raft.Term != term || replica.Raft.Role == RoleName.Leader != leads)
             TermOrRoleChanged(replica.Raft);
         if (leads && replica.Raft.Last != last)

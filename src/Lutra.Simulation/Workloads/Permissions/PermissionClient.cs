@@ -236,7 +236,7 @@ internal sealed class PermissionClient(WorkloadContext context, int number, Auth
     {
         var replica = node.Loop!.Replica;
         var known = KnownBy(node);
-        if (user.DrawToken(Random) is { } token && replica?.Tokens.Use(token.Text) is { } name)
+        if (user.DrawToken(Random) is { } token && replica?.State.Tokens.Use(token.Text) is { } name)
         {
             Tokens = (Tokens.Good + (token.IsOver ? 0 : 1), Tokens.Over + (token.IsOver ? 1 : 0));
             return (Caller.User(name, known), token.IsOver);

@@ -88,7 +88,7 @@ internal sealed class QuotaWorkload : IWorkload
     // Everything was deleted and compacted. A node that was removed meanwhile is not checked.
     private void WaitForRoom(IReadOnlyList<SimulatedNode> nodes)
     {
-        isWaitingForRoom = nodes.Any(node => node.Loop?.Replica is { HasRoom: false });
+        isWaitingForRoom = nodes.Any(node => node.Loop?.Replica is { Maintenance.Space.HasRoom: false });
         if (isWaitingForRoom)
             context.Scheduler.After(checkInterval, () => WaitForRoom(nodes));
     }

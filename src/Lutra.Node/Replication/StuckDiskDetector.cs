@@ -1,7 +1,7 @@
 using Lutra.Raft;
 using Lutra.Storage.Files;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replication;
 
 /// <summary>
 /// Detects a disk that accepts writes but does not complete them. Heartbeats do not wait for the disk, so the others would follow such a

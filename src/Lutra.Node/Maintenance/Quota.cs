@@ -2,7 +2,7 @@ using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Maintenance;
 
 /// <summary>
 /// The operator's limit for tables and memtables. Beyond it a leader refuses writes that need space. Compaction runs at once while the

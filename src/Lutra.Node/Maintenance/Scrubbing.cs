@@ -1,6 +1,6 @@
 using Lutra.Storage.Tables;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Maintenance;
 
 /// <summary>
 /// Lets the scrubbers read the tables and the log at a gentle rate, and pauses ten times as long as a round took, so that it costs little.

@@ -3,7 +3,7 @@ using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Maintenance;
 
 /// <summary>Reads the log once a round, as much at a time as it is allowed to, because reading checks it.</summary>
 /// <param name="damaged">Called for the first damage of a round.</param>

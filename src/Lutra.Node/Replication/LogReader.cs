@@ -2,7 +2,7 @@ using Lutra.Raft;
 using Lutra.Storage.Log;
 using Lutra.Storage.Scheduling;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replication;
 
 /// <summary>Reads entries that are no longer in memory, for followers that are behind, without blocking the loop.</summary>
 internal sealed class LogReader(ReplicatedLog log, IScheduler scheduler, Action<NodeId, LogIndex, IReadOnlyList<Entry>> read) : IStage

@@ -1,6 +1,6 @@
 using Lutra.Raft;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Replication;
 
 /// <summary>Role, term and leader as the Raft core last reported them, in the form in which other threads and clients see them.</summary>
 internal sealed class ReplicaStatus(RaftNode raft, ClusterId cluster, NodeClock clock)

@@ -2,7 +2,7 @@ using Lutra.Keyspace.Commands;
 using Lutra.Node.Peers;
 using Lutra.Raft;
 
-namespace Lutra.Node.Loop;
+namespace Lutra.Node.Maintenance;
 
 /// <summary>
 /// Reports to peers whether this node's disk has space, refuses writes if this node or a majority has none, and hands leadership from a
