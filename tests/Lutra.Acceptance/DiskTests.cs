@@ -151,7 +151,7 @@ public sealed class DiskTests
             {
                 await node.ExitedAsync(Soon);
                 Assert.NotEqual(0, node.ExitCode);
-                Assert.Matches($"{Path.GetFileName(name)}.*damaged", node.Output);
+                Assert.Matches($"{Path.GetFileName(name)}.*corrupt", node.Output);
                 return;
             }
 

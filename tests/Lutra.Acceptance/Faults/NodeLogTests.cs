@@ -15,7 +15,7 @@ public sealed class NodeLogTests
         cluster.Process(leader).Pause();
         var (hangs, returns) = ($"Node {leader + 1} does not answer.", $"Node {leader + 1} is reachable again.");
         await witness.UntilAsync(() => witness.Output.Contains(hangs, StringComparison.Ordinal));
-        Assert.Contains($"Node {leader + 1} no longer leads", witness.Output, StringComparison.Ordinal);
+        Assert.Contains($"Node {leader + 1} is no longer the leader", witness.Output, StringComparison.Ordinal);
 
         // The client asks the hung node first, and then the others.
         var endpoints = $"{cluster.Address(leader)},{cluster.Address(other)}";

@@ -78,7 +78,7 @@ public sealed class EntryTests : IDisposable
         payload[2] = 4;
         var exception = Assert.Throws<UnsupportedEntryException>(() => fixture.Append(payload));
         Assert.Equal(4u, exception.RequiredLevel);
-        Assert.Contains("Entry 1@1 of the log cannot be applied: it needs feature level 4", exception.Message, StringComparison.Ordinal);
+        Assert.Contains("Entry 1@1 of the log cannot be applied: it requires feature level 4", exception.Message, StringComparison.Ordinal);
     }
 
     [Fact]

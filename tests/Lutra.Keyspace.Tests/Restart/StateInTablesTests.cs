@@ -106,7 +106,7 @@ public sealed class StateInTablesTests : IDisposable
         StateRecord.Initial.Write(bytes);
         var later = bytes.Written.ToArray();
         later[0] = 2;
-        Assert.Contains("layout 2", Assert.Throws<FormatException>(() => StateRecord.Read(later)).Message, StringComparison.Ordinal);
+        Assert.Contains("format 2", Assert.Throws<FormatException>(() => StateRecord.Read(later)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -269,7 +269,7 @@ public sealed class RuleTests
         one.Formation.Lost(new NodeId(3));
         one.GetsPeerView(2, 1, 2, 3);
         Assert.Null(one.Writing);
-        Assert.Contains("Waiting for 3 at localhost:3003: it answered before", one.Waiting, StringComparison.Ordinal);
+        Assert.Contains("Waiting for 3 at localhost:3003: the connection was lost", one.Waiting, StringComparison.Ordinal);
     }
 
     private static Subject Hearing(Subject two)

@@ -70,7 +70,7 @@ public sealed class BoltFormatTests
         var bytes = BoltFixture.File([("a"u8.ToArray(), [])]);
         Assert.Single(BoltFixture.Read([.. bytes, .. new byte[5000]]).Items);
         var damage = Assert.Throws<DamagedFileException>(() => BoltFixture.Read(bytes.AsSpan(..^1)));
-        Assert.Contains("cut off", damage.Message, StringComparison.Ordinal);
+        Assert.Contains("truncated", damage.Message, StringComparison.Ordinal);
     }
 
     [Fact]

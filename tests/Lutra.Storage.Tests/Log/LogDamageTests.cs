@@ -128,7 +128,7 @@ public sealed class LogDamageTests
         var path = small.Disk.Paths.First(path => path.EndsWith("1.log", StringComparison.Ordinal));
         small.Disk.Plant(path, new byte[4096]);
         var error = Assert.Throws<DamagedFileException>(() => small.Restart());
-        Assert.Contains("batch 1 was durable", error.Message, StringComparison.Ordinal);
+        Assert.Contains("batch 1 is incomplete, although", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -43,23 +43,23 @@ public sealed class HostileTableTests
     }
 
     [Fact]
-    public void A_filter_that_misses_a_key_is_refused() => AssertRefused("denies", Forge(newest, older, isInFilter: key => key != "b"));
+    public void A_filter_that_misses_a_key_is_refused() => AssertRefused("missing from the Bloom filter", Forge(newest, older, isInFilter: key => key != "b"));
 
     [Fact]
     public void Wrong_counts_are_refused()
     {
-        AssertRefused("counts", Forge(newest, older, change: footer => footer with { EntryCount = 4 }));
-        AssertRefused("counts", Forge(newest, older, change: footer => footer with { KeyCount = 1 }));
-        AssertRefused("contradicts", Forge(newest, older, change: footer => footer with { KeyCount = 4 }));
-        AssertRefused("contradicts", Forge(newest, older, change: footer => footer with { KeyCount = 0 }));
+        AssertRefused("the footer lists", Forge(newest, older, change: footer => footer with { EntryCount = 4 }));
+        AssertRefused("the footer lists", Forge(newest, older, change: footer => footer with { KeyCount = 1 }));
+        AssertRefused("inconsistent", Forge(newest, older, change: footer => footer with { KeyCount = 4 }));
+        AssertRefused("inconsistent", Forge(newest, older, change: footer => footer with { KeyCount = 0 }));
     }
 
     [Fact]
     public void An_older_tree_that_contradicts_the_counts_is_refused()
     {
-        AssertRefused("contradicts", Forge(newest, older, change: footer => footer with { Older = default }));
-        AssertRefused("contradicts", Forge(newest, older, change: footer => footer with { KeyCount = 3 }));
-        AssertRefused("contradicts", Forge(newest, change: footer => footer with { Older = footer.Newest }));
+        AssertRefused("inconsistent", Forge(newest, older, change: footer => footer with { Older = default }));
+        AssertRefused("inconsistent", Forge(newest, older, change: footer => footer with { KeyCount = 3 }));
+        AssertRefused("inconsistent", Forge(newest, change: footer => footer with { Older = footer.Newest }));
     }
 
     [Fact]
@@ -76,8 +76,8 @@ public sealed class HostileTableTests
         AssertRefused("invalid block reference", Forge(newest, older, change: footer => footer with { Older = footer.Older with { IndexLevels = 2 } }));
         foreach (var levels in (int[])[0, -1, 41, 1_000_000])
         {
-            AssertRefused("contradicts", Forge(newest, older, change: footer => footer with { Newest = footer.Newest with { IndexLevels = levels } }));
-            AssertRefused("contradicts", Forge(newest, older, change: footer => footer with { Older = footer.Older with { IndexLevels = levels } }));
+            AssertRefused("inconsistent", Forge(newest, older, change: footer => footer with { Newest = footer.Newest with { IndexLevels = levels } }));
+            AssertRefused("inconsistent", Forge(newest, older, change: footer => footer with { Older = footer.Older with { IndexLevels = levels } }));
         }
     }
 
