@@ -24,6 +24,7 @@ public sealed class KeyspaceStore : IDisposable
     private StateRecord state;
     private StateRecord stateInTables;
     private Configuration configuration = Configuration.Empty;
+    private DecodedCommand? unfinished;
 
     // Every publish replaces the whole object, so readers always see a consistent state.
     private PublishedState published;
@@ -66,6 +67,9 @@ public sealed class KeyspaceStore : IDisposable
     /// <summary>The oldest revision that can be read; 0 if nothing was compacted.</summary>
     public Revision CompactRevision => Volatile.Read(ref published).CompactRevision;
 
+    /// <summary>Rises while an entry works through many keys. Thread-safe.</summary>
+    public long Progress => applier.Progress;
+
     public KeyspaceMeasures Measures { get; } = new();
 
     public (long Keys, long Leases) Counts => Volatile.Read(ref published).State is var now ? (now.Keys, now.Leases) : default;
@@ -100,11 +104,24 @@ public sealed class KeyspaceStore : IDisposable
     }
 
     /// <summary>
-    /// Applies the next entry. Readers see it after <see cref="Publish"/>. Builds no result unless <paramref name="wantResult"/>. Throws
-    /// only if the node must stop:
-    /// <see cref="UnsupportedEntryException"/> for an entry of another build, anything else for a broken invariant. Applier only.
+    /// Like <see cref="TryApply"/>, but applies the whole entry without waiting for the disk. For entries or tables that do not spill.
     /// </summary>
     public AppliedEntry Apply(in Entry entry, bool wantResult)
+    {
+        while (true)
+        {
+            if (TryApply(entry, wantResult) is { } done)
+                return done;
+        }
+    }
+
+    /// <summary>
+    /// Applies the next entry, or one slice of a large one. Readers see it after <see cref="TryPublish"/>. Builds no result unless
+    /// <paramref name="wantResult"/>. Throws only if the node must stop:
+    /// <see cref="UnsupportedEntryException"/> for an entry of another build, anything else for a broken invariant. Applier only.
+    /// </summary>
+    /// <returns>Null if more remains: call again with the same entry once <see cref="TableStore.HasRoom"/> is true.</returns>
+    public AppliedEntry? TryApply(in Entry entry, bool wantResult)
     {
         Invariant.Holds(entry.Index == applied.Index.Next, "Entries must be applied in log order, without gaps.");
         Invariant.Holds(entry.Term >= applied.Term, "Terms never decrease along the log.");
@@ -112,12 +129,15 @@ public sealed class KeyspaceStore : IDisposable
         {
             var answer = entry.Kind switch
             {
-                EntryKind.Empty => default,
+                EntryKind.Empty => default(AppliedEntry),
                 EntryKind.Configuration => ApplyConfiguration(entry),
                 EntryKind.Command => ApplyCommand(entry, wantResult),
                 _ => throw new FormatException($"entry kind {(byte)entry.Kind} is unknown"),
             };
-            applied = entry.Position;
+            if (answer is null)
+                tables.EndSlice();
+            else
+                applied = entry.Position;
             return answer;
         }
         catch (FormatException exception)
@@ -126,10 +146,15 @@ public sealed class KeyspaceStore : IDisposable
         }
     }
 
+    /// <summary>Like <see cref="TryPublish"/>, for a batch that was not spilled.</summary>
+    public void Publish() => Invariant.Holds(TryPublish(), "A spilled batch waits for the disk.");
+
     /// <summary>Makes all applied entries visible to readers at once. Applier only.</summary>
-    public void Publish()
+    /// <returns>False if a spilled batch is not durable yet: call again once <see cref="TableStore.HasRoom"/> is true.</returns>
+    public bool TryPublish()
     {
-        var wasCompacted = state.Floor != stateInTables.Floor;
+        Invariant.Holds(unfinished is null, "Only whole entries are published.");
+        var wasCompacted = state.Floor != published.State.Floor;
         if (state != stateInTables)
         {
             stateBytes.Clear();
@@ -138,12 +163,15 @@ public sealed class KeyspaceStore : IDisposable
             stateInTables = state;
         }
 
+        if (!tables.TryComplete(applied))
+            return false;
         counter.Publishing(applied);
         tables.Publish(applied);
         if (wasCompacted)
             tables.Reclaim();
         Volatile.Write(ref published, new PublishedState(applied, state, configuration, applier.Auth.State, applier.Alarms.State));
         counter.Published(pinNewest, state.Revision);
+        return true;
     }
 
     /// <summary>Returns the changes of leases since the last call, in order. Applier only.</summary>
@@ -178,11 +206,14 @@ public sealed class KeyspaceStore : IDisposable
 
     public void Dispose() => tables.Dispose();
 
-    private AppliedEntry ApplyCommand(in Entry entry, bool wantResult)
+    private AppliedEntry? ApplyCommand(in Entry entry, bool wantResult)
     {
-        var command = CommandCodec.DecodeWithBody(entry.Payload);
-        var outcome = applier.Apply(command, ref state, entry.Position, wantResult);
-        return new AppliedEntry(command.Envelope.Proposal, wantResult ? outcome.Result : null, outcome.Refusal);
+        var command = unfinished ?? CommandCodec.DecodeWithBody(entry.Payload);
+        var outcome = unfinished is null
+            ? applier.Apply(command, ref state, entry.Position, wantResult)
+            : applier.Continue(command, ref state, entry.Position);
+        unfinished = outcome is null ? command : null;
+        return outcome is { } done ? new AppliedEntry(command.Envelope.Proposal, wantResult ? done.Result : null, done.Refusal) : null;
     }
 
     private AppliedEntry ApplyConfiguration(in Entry entry)

@@ -96,7 +96,7 @@ public sealed class KeyspaceView : IDisposable
         LeaseReader.Find(tables, lease) is { } record ? new GrantedLease(lease, record.TtlSeconds, record.RemainingSeconds) : null;
 
     /// <summary>The keys attached to a lease, sorted.</summary>
-    public IReadOnlyList<byte[]> KeysOfLease(long lease) => LeaseReader.KeysOf(tables, lease);
+    public IReadOnlyList<byte[]> KeysOfLease(long lease) => [.. LeaseReader.KeysOf(tables, lease)];
 
     /// <summary>
     /// The cluster configuration at <paramref name="index"/>, which lies between the position of the tables when this view was pinned and

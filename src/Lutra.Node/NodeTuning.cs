@@ -31,9 +31,6 @@ internal sealed record NodeTuning
     /// <summary>How many recently written keys the applier caches, from 1.</summary>
     public int RecentKeys { get; init; } = 32_768;
 
-    /// <summary>The most keys that one request may delete: others wait meanwhile, and each takes memory until the next flush.</summary>
-    public int DeletedKeysMax { get; init; } = 250_000;
-
     /// <summary>The most memory for the answer of a read; a range that needs more is read in pieces.</summary>
     public long ResponseBytesMax { get; init; } = KeyspaceLimits.ResponseBytesMax;
 

@@ -30,6 +30,7 @@ internal static class CoveragePoints
     public static readonly Mark TablesFailed = new(MarkClass.Rare);
     public static readonly Mark TablesHaveSpaceAgain = new(MarkClass.Rare);
     public static readonly Mark MergeFailed = new(MarkClass.Rare);
+    public static readonly Mark SpilledBatchCommitted = new(MarkClass.Rare);
     public static readonly Mark StateInstalled = new(MarkClass.Rare);
     public static readonly Mark PartialManifestDeleted = new(MarkClass.Rare);
     public static readonly Mark ApplierHasNoRoom = new(MarkClass.Rare);

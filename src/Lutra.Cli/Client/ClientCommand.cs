@@ -96,7 +96,7 @@ internal abstract class ClientCommand : Command
         };
     }
 
-    protected TimeSpan TimeoutOf(ParseResult parsed) => timeout.Of(parsed);
+    protected virtual TimeSpan TimeoutOf(ParseResult parsed) => timeout.Of(parsed);
 
     protected bool HasTimeout(ParseResult parsed) => timeout.IsGiven(parsed);
 

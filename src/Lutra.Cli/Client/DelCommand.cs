@@ -2,15 +2,14 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Cli.Transfer;
 using Spectre.Console;
 
 namespace Lutra.Cli.Client;
 
 internal sealed class DelCommand : ClientCommand
 {
-    // Other writes wait while a piece is deleted.
-    private const int PieceKeys = 5000;
+    // Millions of keys take longer than the usual timeout.
+    private static readonly TimeSpan RangeTimeout = TimeSpan.FromMinutes(10);
 
     private readonly Argument<string?> key = new("key") { Description = "The key", Arity = ArgumentArity.ZeroOrOne };
     private readonly RangeOptions range = new();
@@ -36,15 +35,7 @@ internal sealed class DelCommand : ClientCommand
             return ExitCode.Error;
 
         var what = single is null ? range.Of(parsed) : KeyRange.Single(TextFormat.ToBytes(single));
-        DeleteResult done;
-        try
-        {
-            done = await client.DeleteAsync(new DeleteOperation(what), default, cancellationToken);
-        }
-        catch (LutraException refusal) when (refusal.Error == LutraError.TooLarge && single is null)
-        {
-            done = await DeleteInPiecesAsync(client, what, cancellationToken);
-        }
+        var done = await client.DeleteAsync(new DeleteOperation(what), default, cancellationToken);
         if (writer.IsJson)
             ResultWriter.Json(new JsonObject { ["deleted"] = done.Deleted, ["revision"] = done.Revision.Value });
         else
@@ -52,28 +43,7 @@ internal sealed class DelCommand : ClientCommand
         return done.Deleted == 0 && single is not null ? ExitCode.NotFound : ExitCode.Ok;
     }
 
-    /// <summary>For more keys than a server deletes at once. Each piece is deleted as a whole.</summary>
-    private static async Task<DeleteResult> DeleteInPiecesAsync(ILutraClient client, KeyRange what, CancellationToken cancellationToken)
-    {
-        var piece = await ReadPieceAsync(client, what, cancellationToken);
-        return await TransferProgress.ShowAsync("Deleting", piece.Count, async moved =>
-        {
-            for (var (left, deleted) = (what, 0L); ; piece = await ReadPieceAsync(client, left, cancellationToken))
-            {
-                // The first key after the last of the piece.
-                var end = piece.More ? (byte[])[.. piece.KeyValues[^1].Key.Span, 0] : left.End;
-                var done = await client.DeleteAsync(new DeleteOperation(new KeyRange(left.From, end)), default, cancellationToken);
-                deleted += done.Deleted;
-                if (!piece.More)
-                    return done with { Deleted = deleted };
-                moved(deleted);
-                left = new KeyRange(end!.Value, left.End);
-            }
-        });
-    }
-
-    private static ValueTask<RangeResult> ReadPieceAsync(ILutraClient client, KeyRange left, CancellationToken cancellationToken) =>
-        client.RangeAsync(new RangeOperation(left, Limit: PieceKeys, KeysOnly: true), default, cancellationToken);
+    protected override TimeSpan TimeoutOf(ParseResult parsed) => range.IsGiven(parsed) && !HasTimeout(parsed) ? RangeTimeout : base.TimeoutOf(parsed);
 
     private static async Task<bool> ConfirmAsync(ILutraClient client, KeyRange what, CancellationToken cancellationToken)
     {

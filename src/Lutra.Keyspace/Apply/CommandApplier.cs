@@ -39,6 +39,9 @@ internal sealed class CommandApplier
 
     public List<LeaseChange> LeaseChanges => leases.Changes;
 
+    /// <inheritdoc cref="KeyspaceStore.Progress"/>
+    public long Progress => keys.Progress;
+
     /// <summary>Loads the state of the tables after somebody else has written them.</summary>
     public void Begin(KeyspaceView view)
     {
@@ -49,7 +52,8 @@ internal sealed class CommandApplier
 
     /// <param name="state">The state before, and on return the state after.</param>
     /// <param name="position">The position of the entry.</param>
-    public Outcome Apply(in DecodedCommand command, ref StateRecord state, LogPosition position, bool buildResult)
+    /// <returns>Null if the slice is full: call <see cref="Continue"/>.</returns>
+    public Outcome? Apply(in DecodedCommand command, ref StateRecord state, LogPosition position, bool buildResult)
     {
         var envelope = command.Envelope;
         CoveragePoints.LogTimeWentBack.HitIf(envelope.TimeMillis < state.TimeMillis);
@@ -68,7 +72,19 @@ internal sealed class CommandApplier
         return Execute(command.Command, ref state, position, buildResult, isKept: false);
     }
 
-    private Outcome ApplyWithKey(in DecodedCommand command, ref StateRecord state, LogPosition position)
+    /// <summary>Applies the next slice of the same command; null if more remains.</summary>
+    public Outcome? Continue(in DecodedCommand command, ref StateRecord state, LogPosition position)
+    {
+        CoveragePoints.EntryContinued.Hit();
+        var outcome = command.Command is RevokeLeaseCommand revoke
+            ? Revoked(leases.ContinueRevoke(revoke, keys, ref state, position.Index.Value))
+            : Written(execution.Continue(), ref state);
+        if (outcome is { } done && command.Envelope.IdempotencyKey is { } key)
+            idempotency.Put(key, IdempotencyTable.HashOf(command), done, ref state, position.Index.Value);
+        return outcome;
+    }
+
+    private Outcome? ApplyWithKey(in DecodedCommand command, ref StateRecord state, LogPosition position)
     {
         var key = command.Envelope.IdempotencyKey!;
         var hash = IdempotencyTable.HashOf(command);
@@ -83,11 +99,12 @@ internal sealed class CommandApplier
         }
 
         var outcome = Execute(command.Command, ref state, position, buildResult: true, isKept: true);
-        idempotency.Put(key, hash, outcome, ref state, position.Index.Value);
+        if (outcome is { } done)
+            idempotency.Put(key, hash, done, ref state, position.Index.Value);
         return outcome;
     }
 
-    private Outcome Execute(Command command, ref StateRecord state, LogPosition position, bool buildResult, bool isKept)
+    private Outcome? Execute(Command command, ref StateRecord state, LogPosition position, bool buildResult, bool isKept)
     {
         var index = position.Index.Value;
         if (Alarms.State.Check(command) is { } alarmed)
@@ -101,26 +118,20 @@ internal sealed class CommandApplier
         switch (command)
         {
             case WriteCommand write:
-                var outcome = execution.Execute(write.Operation, state, index, buildResult, isKept);
-                state = state with { Revision = keys.Revision, Keys = state.Keys + keys.KeysAdded };
-                return outcome;
+                return Written(execution.Execute(write.Operation, state, index, buildResult, isKept), ref state);
             case CompactCommand compact:
                 return Compact(compact.Revision.Value, ref state);
             case SetFeatureLevelCommand set:
                 return SetFeatureLevel(set.Level, ref state);
             case RetiredCommand:
-                return default;
+                return new Outcome(null, null);
             case GrantLeaseCommand grant:
                 var granted = leases.Grant(grant, ref state, index);
                 measures.LeasesGranted.Add(granted.Refusal is null ? 1 : 0);
                 return granted;
             case RevokeLeaseCommand revoke:
                 keys.Begin(state.Revision, index);
-                var keysBefore = state.Keys;
-                var revoked = leases.Revoke(revoke, keys, ref state, index, position.Term.Value);
-                measures.LeasesRevoked.Add(revoked.Refusal is null ? 1 : 0);
-                measures.Did(0, (int)(keysBefore - state.Keys), 0);
-                return revoked;
+                return Revoked(leases.Revoke(revoke, keys, ref state, index, position.Term.Value));
             case CheckpointLeasesCommand checkpoint:
                 return leases.Checkpoint(checkpoint, state, index, position.Term.Value);
             case AuthCommand auth:
@@ -130,6 +141,24 @@ internal sealed class CommandApplier
             default:
                 throw new InvalidOperationException($"Unexpected value: {command.GetType().Name}.");
         }
+    }
+
+    private Outcome? Written(Outcome? outcome, ref StateRecord state)
+    {
+        if (outcome is not null)
+            state = state with { Revision = keys.Revision, Keys = state.Keys + keys.KeysAdded };
+        return outcome;
+    }
+
+    private Outcome? Revoked(Outcome? outcome)
+    {
+        if (outcome is { Refusal: null })
+        {
+            measures.LeasesRevoked.Add();
+            measures.Did(0, (int)-keys.KeysAdded, 0);
+        }
+
+        return outcome;
     }
 
     // Like etcd: any revision up to the current one. A compaction uses no revision.

@@ -13,6 +13,7 @@ internal static class CompareEvaluator
         var isEmpty = true;
         for (; walk.MoveNext(); isEmpty = false)
         {
+            keys.ReportProgress();
             if (!HoldsFor(compare, walk.Version.Live, walk.Version.Value))
                 return false;
         }

@@ -16,6 +16,7 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
     private long revisionBefore;
     private ulong index;
     private uint subNext;
+    private long progress;
 
     /// <summary>The current revision, including changes of this request.</summary>
     public long Revision => HasChanges ? revisionBefore + 1 : revisionBefore;
@@ -24,6 +25,14 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
 
     /// <summary>Created minus deleted keys of this request.</summary>
     public long KeysAdded { get; private set; }
+
+    /// <inheritdoc cref="TableStore.IsSliceFull"/>
+    public bool IsSliceFull => tables.IsSliceFull;
+
+    /// <inheritdoc cref="KeyspaceStore.Progress"/>
+    public long Progress => Volatile.Read(ref progress);
+
+    public void ReportProgress() => Volatile.Write(ref progress, progress + 1);
 
     /// <summary>Begins the request of entry <paramref name="entryIndex"/> on the state at <paramref name="revision"/>.</summary>
     public void Begin(long revision, ulong entryIndex)

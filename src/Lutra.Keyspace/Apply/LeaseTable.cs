@@ -14,6 +14,9 @@ internal sealed class LeaseTable(TableStore tables)
     private readonly ByteWriter tableKey = new();
     private readonly ByteWriter value = new();
 
+    // Where the next slice of a revocation begins.
+    private byte[] nextKey = [];
+
     /// <summary>Changes of leases for the leader's clock, until somebody takes them.</summary>
     public List<LeaseChange> Changes { get; } = [];
 
@@ -39,19 +42,31 @@ internal sealed class LeaseTable(TableStore tables)
         return new Outcome(new GrantLeaseResult(new Revision(state.Revision), command.Lease, command.TtlSeconds), null);
     }
 
-    /// <summary>Ends a lease and deletes its keys.</summary>
+    /// <summary>Ends a lease and deletes its keys. Null if the slice is full: call <see cref="ContinueRevoke"/>.</summary>
     /// <param name="term">The term of the entry.</param>
-    public Outcome Revoke(RevokeLeaseCommand command, KeyTable keys, ref StateRecord state, ulong index, ulong term)
+    public Outcome? Revoke(RevokeLeaseCommand command, KeyTable keys, ref StateRecord state, ulong index, ulong term)
     {
         if (command.Term is { } found && found != term)
             return Outcome.Refused(LutraError.InvalidArgument,
                 $"The expiry of lease {command.Lease} was ignored: it was decided in an earlier term ({found}).");
         if (Find(command.Lease) is null)
             return Outcome.Refused(LutraError.LeaseNotFound, $"Lease {command.Lease} does not exist or has expired.");
+        nextKey = [];
+        return ContinueRevoke(command, keys, ref state, index);
+    }
+
+    /// <summary>Deletes the next slice of keys; null if more remain.</summary>
+    public Outcome? ContinueRevoke(RevokeLeaseCommand command, KeyTable keys, ref StateRecord state, ulong index)
+    {
         using (var view = keys.Pin())
         {
-            foreach (var key in LeaseReader.KeysOf(view, command.Lease))
+            foreach (var key in LeaseReader.KeysOf(view, command.Lease, nextKey))
+            {
+                nextKey = key;
+                if (keys.IsSliceFull)
+                    return null;
                 keys.Delete(key, command.Lease);
+            }
         }
 
         Span<byte> own = stackalloc byte[TableKeys.LeaseBytes];

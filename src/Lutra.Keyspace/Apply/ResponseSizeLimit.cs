@@ -77,6 +77,7 @@ internal sealed class ResponseSizeLimit(KeyTable keys, TransactionPath path, lon
         var walk = new LiveKeyCursor(view, range.Range, revision);
         while (responseBytes <= bytesMax && walk.MoveNext())
         {
+            keys.ReportProgress();
             if (!RevisionFilter.Passes(range, walk.Version))
                 continue;
             var size = SizeBytes(walk.Key.Length, range.KeysOnly ? 0 : walk.Version.Value.Length);

@@ -1,14 +1,20 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 
 namespace Lutra.Keyspace;
 
 /// <summary>
 /// Executes a put, delete, range or transaction: chooses the branches, checks every operation on the state before, then runs them in order,
-/// so that later reads see earlier writes. All or nothing.
+/// so that later reads see earlier writes. All or nothing. It pauses when a slice is full, between operations or within a deletion.
 /// </summary>
 internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
 {
     private readonly TransactionPath path = new(keys);
+    private readonly KeyDeletion deletion = new(keys);
+
+    // The transactions that have begun and not ended, the innermost last.
+    private readonly List<OpenBranch> branches = [];
+    private Operation? request;
     private bool buildsResult;
     private (int Puts, int Deletes, int Ranges) did;
 
@@ -16,7 +22,8 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
     /// <param name="buildResult">False if nobody waits for the result.</param>
     /// <param name="isKept">The result will be stored for repeats and must be small.</param>
     /// <param name="index">The index of the entry.</param>
-    public Outcome Execute(Operation operation, in StateRecord state, ulong index, bool buildResult, bool isKept)
+    /// <returns>Null if the slice is full: call <see cref="Continue"/>.</returns>
+    public Outcome? Execute(Operation operation, in StateRecord state, ulong index, bool buildResult, bool isKept)
     {
         keys.Begin(state.Revision, index);
         path.Decide(operation);
@@ -28,7 +35,16 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
         path.Restart();
         buildsResult = buildResult;
         did = default;
-        var result = Run(operation);
+        request = operation;
+        return Continue();
+    }
+
+    /// <summary>Executes the next slice; null if more remains.</summary>
+    public Outcome? Continue()
+    {
+        if (!TryRun(request!, depth: 0, out var result))
+            return null;
+        request = null;
         measures.Did(did.Puts, did.Deletes, did.Ranges);
         return new Outcome(result, null);
     }
@@ -46,14 +62,24 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
             : $"The response could exceed the limit of {bytesMax} bytes. Request less data at once.");
     }
 
-    private OperationResult? Run(Operation operation) => operation switch
+    private bool TryRun(Operation operation, int depth, out OperationResult? result)
     {
-        PutOperation put => RunPut(put),
-        DeleteOperation delete => RunDelete(delete),
-        RangeOperation range => RunRange(range),
-        TransactionOperation transaction => RunTransaction(transaction),
-        _ => throw new InvalidOperationException($"Unexpected value: {operation.GetType().Name}."),
-    };
+        switch (operation)
+        {
+            case PutOperation put:
+                result = RunPut(put);
+                return true;
+            case RangeOperation range:
+                result = RunRange(range);
+                return true;
+            case DeleteOperation delete:
+                return TryRunDelete(delete, out result);
+            case TransactionOperation transaction:
+                return TryRunTransaction(transaction, depth, out result);
+            default:
+                throw new InvalidOperationException($"No rule for {operation.GetType().Name}.");
+        }
+    }
 
     private PutResult? RunPut(PutOperation put)
     {
@@ -77,34 +103,17 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
     private void Put(PutOperation put, in LiveKey previous, ReadOnlySpan<byte> value) =>
         keys.Put(put.Key.Span, previous, put.IgnoreLease ? previous.Lease : put.Lease, value);
 
-    private DeleteResult? RunDelete(DeleteOperation delete)
+    private bool TryRunDelete(DeleteOperation delete, out OperationResult? result)
     {
-        did.Deletes++;
-        var previous = buildsResult && delete.ReturnPrevious ? ImmutableArray.CreateBuilder<KeyValue>() : null;
-        long deleted = 0;
-        if (delete.Range.IsSingleKey)
+        if (!deletion.IsRunning)
         {
-            if (keys.TryFind(delete.Range.From.Span, keys.Revision, out var found))
-            {
-                previous?.Add(found.ToKeyValue(delete.Range.From.Span, withValue: true));
-                keys.Delete(delete.Range.From.Span, found.Lease);
-                deleted = 1;
-            }
-        }
-        else
-        {
-            // The view does not include the tombstones that are added during the walk.
-            using var view = keys.Pin();
-            var walk = new LiveKeyCursor(view, delete.Range, keys.Revision);
-            var needsVersion = previous is not null || LeaseReader.MayHaveKeys(view);
-            for (; needsVersion ? walk.MoveNext() : walk.MoveNextKey(); deleted++)
-            {
-                previous?.Add(walk.Version.ToKeyValue(walk.Key, withValue: true));
-                keys.Delete(walk.Key, needsVersion ? walk.Version.Lease : 0);
-            }
+            did.Deletes++;
+            deletion.Begin(delete.Range, buildsResult && delete.ReturnPrevious);
         }
 
-        return buildsResult ? new DeleteResult(new Revision(keys.Revision), deleted, previous?.DrainToImmutable() ?? []) : null;
+        var isDone = deletion.Step();
+        result = isDone && buildsResult ? deletion.TakeResult() : null;
+        return isDone;
     }
 
     private RangeResult? RunRange(RangeOperation range)
@@ -124,16 +133,34 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
         return RangeReader.Read(view, range, revision, keys.Revision, responseBytesMax: long.MaxValue, counter: null);
     }
 
-    private TransactionResult? RunTransaction(TransactionOperation transaction)
+    private bool TryRunTransaction(TransactionOperation transaction, int depth, out OperationResult? result)
     {
-        var branch = path.Branch(transaction, out var succeeded);
-        var results = buildsResult ? ImmutableArray.CreateBuilder<OperationResult>(branch.Length) : null;
-        foreach (var operation in branch)
+        if (branches.Count == depth)
         {
-            var result = Run(operation);
-            results?.Add(result!);
+            var chosen = path.Branch(transaction, out var holds);
+            branches.Add(new OpenBranch(chosen, holds, buildsResult ? new OperationResult[chosen.Length] : null, Next: 0));
         }
 
-        return results is null ? null : new TransactionResult(new Revision(keys.Revision), succeeded, results.MoveToImmutable());
+        result = null;
+        var (operations, succeeded, results, next) = branches[depth];
+        for (; next < operations.Length; next++)
+        {
+            if (keys.IsSliceFull || !TryRun(operations[next], depth + 1, out var inner))
+            {
+                branches[depth] = branches[depth] with { Next = next };
+                return false;
+            }
+
+            keys.ReportProgress();
+            results?[next] = inner!;
+        }
+
+        branches.RemoveAt(depth);
+        if (results is not null)
+            result = new TransactionResult(new Revision(keys.Revision), succeeded, ImmutableCollectionsMarshal.AsImmutableArray(results));
+        return true;
     }
+
+    /// <param name="Next">The first operation that is not complete.</param>
+    private readonly record struct OpenBranch(ImmutableArray<Operation> Operations, bool Succeeded, OperationResult[]? Results, int Next);
 }

@@ -4,11 +4,12 @@ namespace Lutra.Keyspace;
 internal sealed class CountBuild
 {
     /// <summary>With more changes, building again later is cheaper.</summary>
-    private const int ChangesMax = 100_000;
+    private const int ChangeBytesMax = 8 * 1024 * 1024;
+    private const int ChangeOverheadBytes = 48;
 
     // Applier only.
     private readonly List<(byte[] Key, int By, ulong Index)> changes = [];
-    private bool isTooMuch;
+    private long changeBytes;
     private ulong builtAt;
     private CountBuckets? built;
 
@@ -25,15 +26,15 @@ internal sealed class CountBuild
 
     public void Note(ReadOnlySpan<byte> key, int by, ulong index)
     {
-        isTooMuch |= changes.Count == ChangesMax;
-        if (!isTooMuch)
+        changeBytes += ChangeOverheadBytes + key.Length;
+        if (changeBytes <= ChangeBytesMax)
             changes.Add((key.ToArray(), by, index));
     }
 
     /// <summary>Applies the changes since the counted state. False if there were too many.</summary>
     public bool Replay(CountBuckets buckets)
     {
-        if (isTooMuch)
+        if (changeBytes > ChangeBytesMax)
             return false;
         foreach (var (key, by, index) in changes)
         {

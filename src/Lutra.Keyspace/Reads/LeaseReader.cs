@@ -12,25 +12,17 @@ internal static class LeaseReader
         return cursor.Seek([TableKeys.LeaseKeys], ulong.MaxValue) && cursor.Key[0] == TableKeys.LeaseKeys;
     }
 
-    /// <summary>The keys attached to a lease, sorted.</summary>
-    public static List<byte[]> KeysOf(TableView tables, long lease)
+    /// <summary>The keys attached to a lease, sorted, beginning at <paramref name="from"/>. They are read as they are enumerated.</summary>
+    public static IEnumerable<byte[]> KeysOf(TableView tables, long lease, ReadOnlyMemory<byte> from = default)
     {
-        List<byte[]> keys = [];
         var head = new byte[TableKeys.LeaseBytes];
         TableKeys.WriteLeaseKeys(head, lease);
-        using var cursor = tables.OpenCursor();
-        byte[] last = [];
-        for (var found = cursor.Seek(head, ulong.MaxValue); found && cursor.Key.StartsWith(head); found = cursor.Next())
+        var cursor = tables.OpenKeys();
+        for (var found = cursor.Seek([.. head, .. from.Span]); found && cursor.Key.StartsWith(head); found = cursor.Next())
         {
-            // The newest version comes first; older ones are skipped.
-            if (cursor.Key.SequenceEqual(last))
-                continue;
-            last = cursor.Key.ToArray();
-            if (!LeaseTable.IsDetached(cursor.Value.Span))
-                keys.Add(last[TableKeys.LeaseBytes..]);
+            if (cursor.TryGet(ulong.MaxValue, out _, out var value) && !LeaseTable.IsDetached(value.Span))
+                yield return cursor.Key[TableKeys.LeaseBytes..].ToArray();
         }
-
-        return keys;
     }
 
     public static LeaseRecord? Find(TableView tables, long lease)

@@ -11,7 +11,7 @@ namespace Lutra.Node.Apply;
 
 /// <summary>
 /// Applies committed entries to the keyspace in log order and completes the writes of this node's clients. Each batch becomes visible at
-/// once. Pauses while the tables need to flush.
+/// once. A large entry takes many steps. Pauses while the tables need to flush.
 /// </summary>
 internal sealed class Applier(
     KeyspaceStore keyspace, TableStore tables, PendingWrites pending, ulong origin, NodeMetrics measures, ApplierEvents events) : IStage
@@ -20,16 +20,25 @@ internal sealed class Applier(
 
     private readonly Lock gate = new();
     private readonly Queue<IApplyWork> queue = new();
-    private readonly List<(ClientWrite Write, AppliedEntry Outcome)> toAnswer = [];
+    private readonly List<AppliedEntry> toAnswer = [];
     private readonly List<ClientWrite> ended = [];
     private Term lastTerm = keyspace.Applied.Term;
     private long backlogBytes;
+    private long steps;
+
+    // The batch that is not published yet.
+    private int batchEntries;
+    private long? batchBegan;
+    private bool isBatchComplete;
 
     public string Name => "applier";
 
     public StageKind Kind => StageKind.Prompt;
 
     public long BacklogBytes => Interlocked.Read(ref backlogBytes);
+
+    /// <summary>Rises while entries are applied, also within a large one. Thread-safe.</summary>
+    public long Progress => Volatile.Read(ref steps) + keyspace.Progress;
 
     /// <summary>Called by the loop, in log order.</summary>
     public void Submit(IReadOnlyList<Entry> entries)
@@ -59,69 +68,90 @@ internal sealed class Applier(
 
     private bool ApplySome(EntriesToApply work)
     {
-        var began = measures.Apply.Start();
-        var first = work.Done;
-        var last = Math.Min(first + BatchEntriesMax, work.Entries.Count);
-        for (var at = first; at < last; at++)
+        Volatile.Write(ref steps, steps + 1);
+        batchBegan ??= measures.Apply.Start();
+        while (!isBatchComplete)
         {
-            var entry = work.Entries[at];
-            if (entry.Index <= keyspace.Applied.Index)
-            {
-                // The log caught up while a newer state was being installed. That state already contains this entry.
-                EndContained(entry);
-                continue;
-            }
-
-            if (entry.Term != lastTerm)
-            {
-                lastTerm = entry.Term;
-                EndLost(entry.Term);
-            }
-
-            Apply(entry);
+            if (!TryApply(work.Entries[work.Done]))
+                return KeepWaiters();
+            work.Done++;
+            // A batch has one term: the writes of an earlier one must be answered before the remaining ones are declared lost.
+            isBatchComplete = ++batchEntries == BatchEntriesMax || tables.IsBatchFull
+                || work.Done == work.Entries.Count || work.Entries[work.Done].Term != lastTerm;
         }
 
         // Before publishing, so that a reader who sees the new users also finds the matching tokens.
         if (keyspace.TakeAuthEvents() is { Count: > 0 } happened)
             events.AuthChanged(happened);
-        keyspace.Publish();
-        measures.Apply.Stop(began);
-        measures.AppliedEntries.Add(last - first);
+        if (!keyspace.TryPublish())
+            return KeepWaiters();
+        measures.Apply.Stop(batchBegan.Value);
+        measures.AppliedEntries.Add(batchEntries);
+        (batchBegan, batchEntries, isBatchComplete) = (null, 0, false);
+        Published(work);
+        return true;
+    }
+
+    private void Published(EntriesToApply work)
+    {
         events.Published();
         if (keyspace.TakeLeaseChanges() is { Count: > 0 } changes)
             events.LeasesChanged(changes);
-        foreach (var (write, outcome) in toAnswer)
-            write.Applied(outcome);
+        foreach (var outcome in toAnswer)
+            pending.Take(outcome.Proposal.Number)?.Applied(outcome);
         toAnswer.Clear();
-
-        var applied = work.Entries[last - 1].Index;
-        work.Done = last;
-        if (last == work.Entries.Count)
+        if (work.Done == work.Entries.Count)
         {
             Interlocked.Add(ref backlogBytes, -work.SizeBytes);
             Dequeue();
         }
 
-        events.Applied(applied);
+        events.Applied(work.Entries[work.Done - 1].Index);
+    }
+
+    /// <summary>False if the entry needs another step.</summary>
+    private bool TryApply(in Entry entry)
+    {
+        if (entry.Index <= keyspace.Applied.Index)
+        {
+            // The log caught up while a newer state was being installed. That state already contains this entry.
+            EndContained(entry);
+            return true;
+        }
+
+        if (entry.Term != lastTerm)
+        {
+            lastTerm = entry.Term;
+            EndLost(entry.Term);
+        }
+
+        var isAwaited = OwnNumberOf(entry) is { } number && pending.MarkApplying(number);
+        if (keyspace.TryApply(entry, isAwaited) is not { } outcome)
+            return false;
+        if (isAwaited)
+            toAnswer.Add(outcome);
+        if (entry.Kind == EntryKind.Configuration)
+            events.ConfigurationApplied(entry.Index, Configuration.Decode(entry.Payload.Span));
         return true;
     }
 
-    private void Apply(in Entry entry)
+    /// <summary>The batch needs another step, and its writes must not time out meanwhile. Returns whether that step can follow at once.</summary>
+    private bool KeepWaiters()
     {
-        var waiter = TakeWaiter(entry);
-        var outcome = keyspace.Apply(entry, waiter is not null);
-        if (waiter is not null)
-            toAnswer.Add((waiter, outcome));
-        if (entry.Kind == EntryKind.Configuration)
-            events.ConfigurationApplied(entry.Index, Configuration.Decode(entry.Payload.Span));
+        foreach (var outcome in toAnswer)
+            pending.MarkApplying(outcome.Proposal.Number);
+        return tables.HasRoom;
     }
 
-    private void EndContained(in Entry entry) =>
-        TakeWaiter(entry)?.Failed(LutraError.OutcomeUnknown, "This node installed a snapshot and lost the result of the write: it may or may not have been applied.");
+    private void EndContained(in Entry entry)
+    {
+        if (OwnNumberOf(entry) is { } number && pending.Take(number) is { } write)
+            write.Failed(LutraError.OutcomeUnknown, "This node installed a newer state that contains the write but not its result: it may or may not have succeeded.");
+    }
 
-    private ClientWrite? TakeWaiter(in Entry entry) =>
+    private ulong? OwnNumberOf(in Entry entry) =>
         entry.Kind == EntryKind.Command && CommandCodec.ReadProposal(entry.Payload.Span) is var proposal && proposal.Origin == origin
-            ? pending.Take(proposal.Number)
+            ? proposal.Number
             : null;
 
     private bool Install(StateToInstall state)

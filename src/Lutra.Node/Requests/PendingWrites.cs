@@ -23,6 +23,7 @@ internal sealed class PendingWrites
     {
         lock (gate)
         {
+            write.IsApplying = false;
             byNumber.Add(write.Number, write);
             byAge.Enqueue((write.Number, write.DeadlineMillis));
         }
@@ -34,16 +35,39 @@ internal sealed class PendingWrites
             return byNumber.Remove(number, out var write) ? write : null;
     }
 
+    /// <summary>The applier is working on a write, so its next deadline is extended. False if the write no longer waits.</summary>
+    public bool MarkApplying(ulong number)
+    {
+        lock (gate)
+        {
+            if (!byNumber.TryGetValue(number, out var write))
+                return false;
+            write.IsApplying = true;
+            return true;
+        }
+    }
+
     /// <summary>Takes writes that timed out. Deadlines are almost in order of arrival, so one may be found slightly late.</summary>
-    public void TakeExpired(long nowMillis, List<ClientWrite> into)
+    /// <param name="extensionMillis">The additional time for a write that is being applied.</param>
+    public void TakeExpired(long nowMillis, int extensionMillis, List<ClientWrite> into)
     {
         lock (gate)
         {
             while (byAge.TryPeek(out var oldest) && (oldest.DeadlineMillis <= nowMillis || !byNumber.ContainsKey(oldest.Number)))
             {
                 byAge.Dequeue();
-                if (byNumber.Remove(oldest.Number, out var write))
+                if (!byNumber.TryGetValue(oldest.Number, out var write))
+                    continue;
+                if (write.IsApplying)
+                {
+                    write.IsApplying = false;
+                    byAge.Enqueue((oldest.Number, nowMillis + extensionMillis));
+                }
+                else
+                {
+                    byNumber.Remove(oldest.Number);
                     into.Add(write);
+                }
             }
         }
     }

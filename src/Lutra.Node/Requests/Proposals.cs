@@ -88,7 +88,7 @@ internal sealed class Proposals(RaftNode raft, SpaceMonitor room, PeerConnection
 
     public void Tick(long nowMillis)
     {
-        pending.TakeExpired(nowMillis, scratch);
+        pending.TakeExpired(nowMillis, options.RequestTimeoutMillis, scratch);
         CoveragePoints.WriteUnknownForTime.HitIf(scratch.Count > 0);
         foreach (var write in scratch)
             write.Failed(LutraError.OutcomeUnknown, "The write timed out: it may or may not have been applied.");

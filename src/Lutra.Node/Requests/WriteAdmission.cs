@@ -29,8 +29,6 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
         var envelope = new CommandEnvelope(new ProposalId(origin, number), clock.WallMillis, idempotencyKey, EncodableCaller(caller, command));
         if (CommandRules.Check(envelope, command) is { } refused)
             throw new LutraException(refused.Error, refused.Message);
-        if (command is WriteCommand write && loop.Replica is { } replica && replica.Keyspace.Counts.Keys > options.Tuning.DeletedKeysMax)
-            CheckDeletions(write.Operation, replica.Keyspace, options.Tuning.DeletedKeysMax);
         var encoded = CommandCodec.Encode(envelope, command);
         if (CommandRules.CheckSize(encoded.Length) is { } tooLarge)
             throw new LutraException(tooLarge.Error, tooLarge.Message);
@@ -45,24 +43,6 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
 
     /// <summary>Called once for each admitted write, when it has ended.</summary>
     public void Leave(int commandBytes) => admission.Leave(commandBytes);
-
-    private static void CheckDeletions(Operation operation, KeyspaceStore keyspace, int keysMax)
-    {
-        if (operation is TransactionOperation transaction)
-        {
-            foreach (var inner in transaction.Then.Concat(transaction.Else))
-                CheckDeletions(inner, keyspace, keysMax);
-        }
-        if (operation is not DeleteOperation { Range.IsSingleKey: false } delete)
-            return;
-        using var view = keyspace.Pin();
-        var keys = view.Range(new RangeOperation(delete.Range, CountOnly: true)).Count;
-        if (keys <= keysMax)
-            return;
-        throw new LutraException(
-            LutraError.TooLarge,
-            $"This would delete {keys} keys; one request deletes at most {keysMax}. Nothing was changed. 'lutra del' deletes in pieces.");
-    }
 
     // Older nodes cannot decode callers and alarms, so these wait until the cluster has agreed on a feature level that has them.
     private Caller EncodableCaller(in Caller caller, Command command)

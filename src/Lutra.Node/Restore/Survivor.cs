@@ -17,7 +17,7 @@ namespace Lutra.Node.Restore;
 internal sealed class Survivor : IDisposable
 {
     // No flush happens: at most one memtable and the backlog of entries are applied.
-    private static readonly TableOptions InMemory = new(MemtableBytes: int.MaxValue);
+    private static readonly TableOptions InMemory = new(MemtableBytes: int.MaxValue) { SpillBytes = long.MaxValue };
 
     private readonly IDisposable folderLock;
     private readonly TableStore tables;

@@ -78,7 +78,10 @@ internal static class RandomNodeOptions
             ApplyBacklogBytesMax = Or(random, 64 * 1024 * 1024, 1, 65_536),
         };
         // So slow that data is compared in several pieces, and so fast that damage is still found in time.
-        return drawn with { Tuning = drawn.Tuning with { ScrubBytesPerSecond = Or(random, 8 * 1024 * 1024, 2 * 1024 * 1024, 8 * 1024 * 1024) } };
+        var tuning = drawn.Tuning with { ScrubBytesPerSecond = Or(random, 8 * 1024 * 1024, 2 * 1024 * 1024, 8 * 1024 * 1024) };
+        // So small that transactions and deletions of a few keys take several slices and are spilled.
+        tuning = tuning with { Tables = tuning.Tables with { SpillBytes = Or(random, 8 * 1024 * 1024, 512, 8192) } };
+        return drawn with { Tuning = tuning };
     }
 
     private static int Or(Random random, int usual, double least, double most)

@@ -10,4 +10,8 @@ namespace Lutra.Storage.Tables;
 /// <param name="StepBytes">The approximate size of one read and write of a flush or merge. Between two, others have their turn.</param>
 public sealed record TableOptions(
     int MemtableBytes = 16 * 1024 * 1024, int BlockBytes = 8 * 1024, int TablesMax = 6, long BlockCacheBytes = 8 * 1024 * 1024,
-    int MoreBytesWhenFull = 64 * 1024 * 1024, int TableBytes = 16 * 1024 * 1024, int StepBytes = 1024 * 1024);
+    int MoreBytesWhenFull = 64 * 1024 * 1024, int TableBytes = 16 * 1024 * 1024, int StepBytes = 1024 * 1024)
+{
+    /// <summary>A batch of this size is spilled to tables of this size instead of growing in memory.</summary>
+    public long SpillBytes { get; init; } = 8 * 1024 * 1024;
+}

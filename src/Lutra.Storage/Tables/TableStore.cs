@@ -19,6 +19,9 @@ public sealed class TableStore : IDisposable
     /// <inheritdoc cref="KeyBytesMax"/>
     public const int ValueBytesMax = 64 << 20;
 
+    // The approximate memory of an entry beside its key and value.
+    private const int EntryOverheadBytes = 32;
+
     private readonly TableOptions options;
     private readonly CurrentTableVersion current;
     private readonly TableMaintenance maintenance;
@@ -27,6 +30,8 @@ public sealed class TableStore : IDisposable
 
     // Applier only: the memtable of the current batch, null between a publish and the next put.
     private Memtable? batch;
+    private long batchBytes;
+    private long sliceBytes;
 
     // Applier only: keeps the values that it found until it publishes.
     private long? read;
@@ -89,6 +94,12 @@ public sealed class TableStore : IDisposable
     /// </summary>
     public bool HasRoom => current.HasRoom;
 
+    /// <summary>The batch should be published after the current log entry, so that only large entries are spilled. Applier only.</summary>
+    public bool IsBatchFull => batchBytes > options.SpillBytes / 2;
+
+    /// <summary>A log entry that has more to put should call <see cref="EndSlice"/> first. Applier only.</summary>
+    public bool IsSliceFull => sliceBytes > options.SpillBytes / 8;
+
     /// <summary>Thread-safe.</summary>
     public TableSizes Sizes
     {
@@ -126,14 +137,47 @@ public sealed class TableStore : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, KeyBytesMax);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, ValueBytesMax);
-        batch ??= current.BeginBatch();
-        batch.Put(key, version, value);
+        var sizeBytes = EntryOverheadBytes + key.Length + value.Length;
+        batchBytes += sizeBytes;
+        sliceBytes += sizeBytes;
+        if (current.Spilled is { } spilled)
+            spilled.Put(key, version, value);
+        else
+            (batch ??= current.BeginBatch()).Put(key, version, value);
+    }
+
+    /// <summary>
+    /// Interrupts a batch, and spills it to disk if it is large. Put more once <see cref="HasRoom"/> is true. Values from
+    /// <see cref="TryGet"/> become invalid. Applier only.
+    /// </summary>
+    public void EndSlice()
+    {
+        sliceBytes = 0;
+        EndRead();
+        if (batchBytes <= options.SpillBytes)
+            return;
+        current.Spill();
+        current.Spilled?.Rotate();
+        maintenance.Wake();
+    }
+
+    /// <summary>
+    /// Ends a batch that may have been spilled. True if it can be published; otherwise call again once <see cref="HasRoom"/> is true.
+    /// Applier only.
+    /// </summary>
+    public bool TryComplete(LogPosition applied)
+    {
+        if (current.Spilled is not { IsDurable: false } spilled)
+            return true;
+        spilled.Complete(applied);
+        maintenance.Wake();
+        return false;
     }
 
     /// <summary>Publishes all puts since the last call as the effect of the log up to <paramref name="applied"/>. Applier only.</summary>
     public void Publish(LogPosition applied)
     {
-        batch = null;
+        (batch, batchBytes, sliceBytes) = (null, 0, 0);
         EndRead();
         if (current.Publish(applied))
             maintenance.Wake();
@@ -146,7 +190,7 @@ public sealed class TableStore : IDisposable
     public bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value)
     {
         read ??= cache.Enter();
-        var held = current.Hold().TableVersion;
+        var held = HoldUnpublished();
         try
         {
             return held.TryGet(key, versionMax, held.Active.Count, out version, out value);
@@ -157,11 +201,14 @@ public sealed class TableStore : IDisposable
         }
     }
 
-    /// <summary>A view that includes unpublished puts. Applier only; dispose it before the next <see cref="Publish"/>.</summary>
+    /// <summary>
+    /// A view that includes unpublished puts; in a spilled batch it may show later ones too. Applier only; dispose it before the next
+    /// <see cref="Publish"/>.
+    /// </summary>
     public TableView PinUnpublished()
     {
-        var held = current.Hold();
-        return new TableView(held.TableVersion, held.TableVersion.Active.Count, held.Applied, cache);
+        var held = HoldUnpublished();
+        return new TableView(held, held.Active.Count, Applied, cache);
     }
 
     /// <summary>A view of the published state, unchanged until it is disposed. Thread-safe and lock-free.</summary>
@@ -256,6 +303,7 @@ public sealed class TableStore : IDisposable
     {
         maintenance.Stop();
         scrubber.Stop();
+        current.Spilled?.Dispose();
         current.Latest.TableVersion.Release();
     }
 
@@ -264,6 +312,8 @@ public sealed class TableStore : IDisposable
         var held = current.Hold();
         return new TableView(held.TableVersion, held.Visible, held.Applied, cache);
     }
+
+    private TableVersion HoldUnpublished() => current.Spilled?.HoldOver(current) ?? current.Hold().TableVersion;
 
     private void EndRead()
     {

@@ -13,6 +13,9 @@ internal sealed class KeyspaceFixture : IDisposable
     /// <summary>A few commands fill a memtable, a few tables are merged.</summary>
     public static readonly TableOptions Small = new(MemtableBytes: 2_000, BlockBytes: 200, TablesMax: 2, BlockCacheBytes: 4_000);
 
+    /// <summary>An entry that changes two keys takes several slices, and one that changes three is spilled.</summary>
+    public static readonly TableOptions Spilling = Small with { SpillBytes = 100 };
+
     /// <summary>Any two tables are merged.</summary>
     public static readonly TableOptions MergesAlways = Small with { TablesMax = 1 };
 
@@ -46,6 +49,9 @@ internal sealed class KeyspaceFixture : IDisposable
 
     /// <summary>The failure of the process; null while it runs.</summary>
     public Exception? Crash { get; private set; }
+
+    /// <summary>Called whenever an entry needs another step.</summary>
+    public Action? BetweenSlices { get; set; }
 
     /// <summary>The timestamp of the next commands.</summary>
     public long TimeMillis { get; set; } = 1_000_000;
@@ -211,12 +217,34 @@ internal sealed class KeyspaceFixture : IDisposable
 
     private AppliedEntry Apply(in Entry entry, bool wantResult, bool publish)
     {
-        var applied = Store.Apply(entry, wantResult);
-        if (publish)
-            Store.Publish();
+        AppliedEntry? applied;
+        while ((applied = Store.TryApply(entry, wantResult)) is null)
+        {
+            if (!Pause())
+                return default;
+        }
+
+        while ((publish || Tables.IsBatchFull) && !Store.TryPublish())
+        {
+            if (!Pause())
+                return default;
+        }
+
         if (!Tables.HasRoom)
             Scheduler.RunUntilIdle();
-        return applied;
+        return applied.Value;
+    }
+
+    /// <summary>False if the process crashed.</summary>
+    private bool Pause()
+    {
+        if (!Tables.HasRoom)
+            Scheduler.RunUntil(() => Tables.HasRoom || Crash is not null, TimeSpan.FromMinutes(1));
+        if (Crash is not null)
+            return false;
+        Assert.True(Tables.HasRoom);
+        BetweenSlices?.Invoke();
+        return true;
     }
 
     private SimulatedProcess StartProcess() => Scheduler.StartProcess("node", crash => Crash = crash);

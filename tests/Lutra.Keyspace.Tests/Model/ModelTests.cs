@@ -1,6 +1,7 @@
 using FsCheck;
 using FsCheck.Fluent;
 using Lutra.Keyspace.Commands;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Tests.Model;
 
@@ -9,11 +10,13 @@ namespace Lutra.Keyspace.Tests.Model;
 /// </summary>
 public sealed class ModelTests
 {
-    [Fact]
-    public void K05_every_answer_every_old_revision_and_every_restart_agrees_with_the_model() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void K05_every_answer_every_old_revision_and_every_restart_agrees_with_the_model(bool spills) =>
         Prop.ForAll(Steps(), steps =>
         {
-            using var run = new ModelComparison();
+            using var run = new ModelComparison(spills ? KeyspaceFixture.Spilling : KeyspaceFixture.Small);
             foreach (var step in steps)
                 run.Step(new Random(step));
             run.CompareEverything();
@@ -33,10 +36,10 @@ public sealed class ModelTests
 }
 
 /// <summary>One run: a keyspace, a second one that replays the same log in other batches, and the model.</summary>
-internal sealed class ModelComparison : IDisposable
+internal sealed class ModelComparison(TableOptions options) : IDisposable
 {
     private readonly ModelKeyspace model = new();
-    private readonly KeyspaceFixture fixture = new(KeyspaceFixture.Small);
+    private readonly KeyspaceFixture fixture = new(options);
     private KeyspaceFixture follower = new(seed: 2);
 
     public void Step(Random random)

@@ -102,25 +102,6 @@ public sealed class QuotaTests
         }
     }
 
-    [Fact]
-    public void A_request_that_would_delete_too_many_keys_is_refused()
-    {
-        var cluster = Started(seed: 6, nodes: 1, options => options with { Tuning = options.Tuning with { DeletedKeysMax = 5 } });
-        for (var key = 0; key < 7; key++)
-            cluster.MustPut(cluster.Leader!, $"{key}", "x");
-        var all = new DeleteOperation(KeyRange.All);
-        foreach (var operation in (Operation[])[all, new TransactionOperation([], [all], [])])
-        {
-            var refused = Write(cluster, cluster.Leader!, new WriteCommand(operation));
-            Assert.Equal(LutraError.TooLarge, refused.Error);
-            Assert.Contains("delete 7 keys", refused.Message, StringComparison.Ordinal);
-        }
-
-        var some = new DeleteOperation(new KeyRange(Bytes("2"), ReadOnlyMemory<byte>.Empty));
-        Assert.True(Write(cluster, cluster.Leader!, new WriteCommand(some)).IsDone);
-        Assert.True(Write(cluster, cluster.Leader!, new WriteCommand(all)).IsDone);
-    }
-
     private static int Fill(SimulatedCluster cluster)
     {
         for (var key = 0; ; key++)

@@ -192,7 +192,9 @@ internal sealed class TableMaintenance : IStage
 
     private void Finish(TableJob job)
     {
-        if (job == flush && manifest.Tables.Count > 0)
+        if (job is SpillJob)
+            retries.Succeeded();
+        if (job is FlushJob && manifest.Tables.Count > 0)
             flushedSinceSample += manifest.Tables[0].LengthBytes;
         if (job == install)
             (sampleIsWanted, isDamaged) = (true, false);
@@ -267,15 +269,21 @@ internal sealed class TableMaintenance : IStage
 
     private ulong TakeNumber() => nextNumber++;
 
-    private FlushJob? BeginFlush()
+    private TableJob? BeginFlush()
     {
-        if (current.Latest.TableVersion.Waiting is not [.., var oldest])
-            return null;
-        if (oldest.Count == 0)
-            return new FlushJob(oldest, null, open, current, events);
-        var writer = new TableWriter(options.BlockBytes, oldest.Count);
-        var source = new TableCursor([new MemtableCursor(oldest, uint.MaxValue)]);
-        return new FlushJob(oldest, new TableBuild(files, Wake, TakeNumber(), source, null, writer, options.StepBytes), open, current, events);
+        // Read first: no memtable begins to wait during a spill, so those that are older than the batch are found below.
+        var spilled = current.Spilled;
+        if (current.Latest.TableVersion.Waiting is [.., var oldest])
+            return new FlushJob(oldest, oldest.Count == 0 ? null : BeginBuild(oldest), open, current, events);
+        if (spilled?.Unwritten is { } unwritten)
+            return new SpillJob(spilled, BeginBuild(unwritten), open, events);
+        return spilled?.Uncommitted is { } applied ? new SpillCommit(spilled, applied, events) : null;
+    }
+
+    private TableBuild BeginBuild(Memtable memtable)
+    {
+        var source = new TableCursor([new MemtableCursor(memtable, uint.MaxValue)]);
+        return new TableBuild(files, Wake, TakeNumber(), source, null, new TableWriter(options.BlockBytes, memtable.Count), options.StepBytes);
     }
 
     /// <summary>Estimates the dead space, and merges everything if that is worthwhile. False if there is nothing to check.</summary>

@@ -24,12 +24,16 @@ internal sealed class Memtable
 
     private readonly Arena arena = new();
     private readonly uint head;
+
+    // The last node of each level; null unless keys are expected in ascending order.
+    private readonly uint[]? tails;
     private int levels = 1;
 
     // Deterministic: the same puts build the same list in every run.
     private uint heightState = 0x9E3779B9;
 
-    public Memtable()
+    /// <param name="expectsAscending">Puts try the end of the list before they search.</param>
+    public Memtable(bool expectsAscending = false)
     {
         head = arena.Allocate(LinksAt + (HeightMax * sizeof(uint)));
         ref var node = ref arena.At(head);
@@ -37,6 +41,7 @@ internal sealed class Memtable
         Unsafe.WriteUnaligned(ref Unsafe.Add(ref node, KeyLengthAt), 0);
         for (var level = 0; level < HeightMax; level++)
             Link(ref node, level) = 0;
+        tails = expectsAscending ? [.. Enumerable.Repeat(head, HeightMax)] : null;
     }
 
     /// <summary>The number of puts; writer only.</summary>
@@ -54,7 +59,10 @@ internal sealed class Memtable
         var size = LinksAt + (height * sizeof(uint)) + key.Length + value.Length;
         Span<uint> before = stackalloc uint[HeightMax];
         before.Fill(head);
-        Search(key, version, before, out _);
+        if (tails is not null && Count > 0 && Compare(tails[0], key, version) < 0)
+            tails.CopyTo(before);
+        else
+            Search(key, version, before, out _);
 
         var reference = arena.Allocate(size);
         ref var node = ref arena.At(reference);
@@ -72,6 +80,8 @@ internal sealed class Memtable
         // The lowest level first: a reader that finds the node on a higher level can then continue below.
         for (var level = 0; level < height; level++)
             Volatile.Write(ref Link(ref arena.At(before[level]), level), reference);
+        for (var level = 0; tails is not null && level < height; level++)
+            tails[level] = before[level] == tails[level] ? reference : tails[level];
         if (height > levels)
             Volatile.Write(ref levels, height);
         Count++;

@@ -19,6 +19,7 @@ internal sealed class CurrentTableVersion
     private bool isInstalling;
     private bool diskIsFull;
     private volatile bool hasRoom = true;
+    private volatile SpilledBatch? spilled;
 
     /// <param name="tables">Newest first; the caller releases them afterwards.</param>
     public CurrentTableVersion(TableOptions options, Table[] tables, LogPosition durable)
@@ -29,7 +30,13 @@ internal sealed class CurrentTableVersion
 
     public Published Latest => Volatile.Read(ref published);
 
-    public bool HasRoom => hasRoom;
+    public bool HasRoom => spilled?.HasRoom ?? hasRoom;
+
+    /// <summary>The open batch if it was spilled, otherwise null.</summary>
+    public SpilledBatch? Spilled => spilled;
+
+    // While the disk is full, committed entries are applied in memory for as long as possible.
+    private bool MayGrow => diskIsFull && published.TableVersion.Active.EntryBytes - options.MemtableBytes < options.MoreBytesWhenFull;
 
     public bool IsInstalling
     {
@@ -62,6 +69,16 @@ internal sealed class CurrentTableVersion
         }
     }
 
+    /// <summary>Continues the open batch on disk.</summary>
+    public void Spill()
+    {
+        lock (swap)
+        {
+            if (!MayGrow)
+                spilled ??= new SpilledBatch(published.TableVersion.Active, options.SpillBytes);
+        }
+    }
+
     /// <returns>True if a memtable now waits for a flush.</returns>
     public bool Publish(LogPosition applied)
     {
@@ -71,7 +88,10 @@ internal sealed class CurrentTableVersion
             if (applied.Index < published.Applied.Index)
                 throw new InvalidOperationException($"The applied position must not decrease (from {published.Applied} to {applied}).");
             batchIsOpen = false;
-            Volatile.Write(ref published, new Published(published.TableVersion, published.TableVersion.Active.Count, applied));
+            if (spilled is { } batch)
+                PublishSpilled(batch, applied);
+            else
+                Volatile.Write(ref published, new Published(published.TableVersion, published.TableVersion.Active.Count, applied));
             return RotateWhereDue();
         }
     }
@@ -161,6 +181,19 @@ internal sealed class CurrentTableVersion
         }
     }
 
+    private void PublishSpilled(SpilledBatch batch, LogPosition applied)
+    {
+        if (!batch.IsDurable)
+            throw new InvalidOperationException("A spilled batch is published only after it is durable.");
+        var old = published.TableVersion;
+        Volatile.Write(ref published, new Published(new TableVersion(new Memtable(), [], [.. batch.Tables(), .. old.Tables], applied), 0, applied));
+        old.Release();
+        batch.Dispose();
+        spilled = null;
+        // Flushing the empty memtable writes nothing, and reports the new durable position.
+        flushIsRequested = true;
+    }
+
     private void RequireNoInstallation()
     {
         if (isInstalling)
@@ -180,8 +213,7 @@ internal sealed class CurrentTableVersion
         var (version, applied) = (published.TableVersion, published.Applied);
         var isFull = version.Active.EntryBytes >= options.MemtableBytes;
         var rotates = !batchIsOpen && (isFull || flushIsRequested) && version.Waiting.Length < WaitingMax;
-        var mayGrow = diskIsFull && version.Active.EntryBytes - options.MemtableBytes < options.MoreBytesWhenFull;
-        hasRoom = rotates || !isFull || version.Waiting.Length < WaitingMax || mayGrow;
+        hasRoom = rotates || !isFull || version.Waiting.Length < WaitingMax || MayGrow;
         CoveragePoints.ApplierHasNoRoom.HitIf(!hasRoom);
         if (!rotates)
             return false;

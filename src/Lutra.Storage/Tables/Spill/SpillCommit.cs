@@ -1,0 +1,26 @@
+using Lutra.Raft;
+
+namespace Lutra.Storage.Tables;
+
+/// <summary>Adds all tables of a spilled batch to the manifest. The applier then publishes them.</summary>
+internal sealed class SpillCommit(SpilledBatch batch, LogPosition applied, TableEvents events) : TableJob
+{
+    public override bool Prepare() => true;
+
+    public override Manifest Apply(Manifest manifest) =>
+        manifest with { Applied = applied, Tables = [.. batch.Tables().Select(table => table.Record), .. manifest.Tables] };
+
+    public override void Finish()
+    {
+        CoveragePoints.SpilledBatchCommitted.Hit();
+        batch.IsDurable = true;
+        events.RoomAgain();
+    }
+
+    public override void Close()
+    {
+        // The batch owns the files.
+    }
+
+    public override void Abandon() => Close();
+}

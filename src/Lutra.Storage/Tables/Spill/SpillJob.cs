@@ -1,0 +1,21 @@
+namespace Lutra.Storage.Tables;
+
+/// <summary>Writes the next memtable of a spilled batch to a table. The manifest does not change.</summary>
+internal sealed class SpillJob(SpilledBatch batch, TableBuild build, Func<ManifestTable, Table> open, TableEvents events) : TableJob
+{
+    public override bool IsBusy => build.IsBusy;
+
+    public override bool Prepare() => build.Step();
+
+    public override Manifest Apply(Manifest manifest) => manifest;
+
+    public override void Finish()
+    {
+        batch.Written(open(build.Result!));
+        events.RoomAgain();
+    }
+
+    public override void Close() => build.Close();
+
+    public override void Abandon() => build.Discard();
+}
