@@ -35,9 +35,9 @@ public sealed class CommandSweepTests
         var before = Environment.CurrentDirectory;
         try
         {
-            // Commands that take an odd text for a file name write it here.
-            Environment.CurrentDirectory = directory.FullName;
-            await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = directory.FullName, RequestTimeoutMillis = 120_000 });
+            // Commands that take an odd text for a file name write it here. Even "../.." stays within the test's directory.
+            Environment.CurrentDirectory = directory.CreateSubdirectory("files/two/deep").FullName;
+            await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = directory.FullName, BcryptCost = 4, RequestTimeoutMillis = 120_000 });
             await node.WaitUntilReadyAsync();
             await using var server = await LutraServer.StartAsync(node, new LutraServerOptions
             {
@@ -47,7 +47,7 @@ public sealed class CommandSweepTests
             foreach (var (path, command) in CommandTree.All().Where(one => one.Command.Subcommands.Count == 0 && !Endless.Contains(one.Path)))
             {
                 var hasEndpoints = command.Options.Any(option => option.Name == "--endpoints");
-                foreach (var odd in CommandTree.Odd(path, command))
+                foreach (var odd in CommandTree.Odd(path, command, $"localhost:{server.Address.Port}"))
                 {
                     string[] args = hasEndpoints ? [.. odd, "--endpoints", $"localhost:{server.Address.Port}"] : odd;
                     var run = await CommandRun.OfAsync(args);
@@ -114,7 +114,7 @@ public sealed class CommandSweepTests
         var directory = Directory.CreateTempSubdirectory("lutra-cli-sweep-");
         try
         {
-            await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = directory.FullName, RequestTimeoutMillis = 120_000 });
+            await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = directory.FullName, BcryptCost = 4, RequestTimeoutMillis = 120_000 });
             await node.WaitUntilReadyAsync();
             await node.PutAsync("--key", "found");
             await node.PutAsync("-5", "found");

@@ -48,7 +48,7 @@ internal static class CommandTree
     }
 
     /// <summary>Command lines that may be valid or not. Every failure must have a message.</summary>
-    public static IEnumerable<string[]> Odd(string path, Command command)
+    public static IEnumerable<string[]> Odd(string path, Command command, string server)
     {
         var words = path.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         string[] odd = ["", " ", "-1", "0", "\ud800", "a\0b", "\u001b[31m", new string('x', 70_000), "{", "'", "\"", "key=\n", "%", "../..", "1=1=1"];
@@ -57,7 +57,11 @@ internal static class CommandTree
             if (command.Arguments.Count > 0)
                 yield return [.. words, .. command.Arguments.SelectMany(argument => Enumerable.Repeat(value, Math.Max(1, argument.Arity.MinimumNumberOfValues)))];
             foreach (var option in command.Options.Where(option => option.ValueType != typeof(bool) && option.Name is not ("--endpoints" or "--timeout" or "--output")))
-                yield return [.. words, .. command.Arguments.SelectMany(argument => Enumerable.Repeat("7", argument.Arity.MinimumNumberOfValues)), $"{option.Name}={value}"];
+            {
+                // By itself, "0" is the address of a server that does not belong to the test.
+                var given = option.Name == "--from-etcd" ? $"{server}/{value}" : value;
+                yield return [.. words, .. command.Arguments.SelectMany(argument => Enumerable.Repeat("7", argument.Arity.MinimumNumberOfValues)), $"{option.Name}={given}"];
+            }
         }
     }
 
