@@ -9,6 +9,7 @@ namespace Lutra.Cli.Tests;
 public sealed class DeterminismTests
 {
     [Fact]
+    [CheckTier]
     public async Task X06_two_processes_give_the_same_bytes_under_different_garbage_collectors()
     {
         var plain = Run("--jobs=1", []);

@@ -20,7 +20,7 @@ public sealed class LatencyHistogramTests
                 var told = histogram.Percentile(share);
                 return told >= exact && told <= exact + (exact / 64) + 1;
             }) && histogram.Count == sorted.Length && histogram.MaxMicros == sorted[^1];
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Cases(100));
 
     [Fact]
     public void Histograms_can_be_merged()

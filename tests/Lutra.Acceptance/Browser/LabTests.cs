@@ -5,6 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Lutra.Acceptance.Browser;
 
 /// <summary>The packaged lab at <c>/lab</c> of a node, used in a real browser.</summary>
+[FullTier]
 public sealed class LabTests
 {
     [Fact]

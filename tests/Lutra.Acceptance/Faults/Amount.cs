@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Lutra.Acceptance.Faults;
 
-/// <summary>How much of a fault a test injects: a little by default, more by hand with an environment variable (docs/testing.md).</summary>
+/// <summary>How much of a fault a test injects: the tier's count, unless an environment variable overrides it (docs/testing.md).</summary>
 internal static class Amount
 {
     /// <summary>
@@ -11,6 +11,6 @@ internal static class Amount
     /// </summary>
     public static int Seed { get; } = Of("LUTRA_FAULT_SEED", Random.Shared.Next(1_000_000));
 
-    public static int Of(string variable, int byItself) =>
-        int.TryParse(Environment.GetEnvironmentVariable(variable), CultureInfo.InvariantCulture, out var wanted) ? wanted : byItself;
+    public static int Of(string variable, int fallback) =>
+        int.TryParse(Environment.GetEnvironmentVariable(variable), CultureInfo.InvariantCulture, out var wanted) ? wanted : fallback;
 }

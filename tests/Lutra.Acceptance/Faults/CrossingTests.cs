@@ -8,7 +8,6 @@ namespace Lutra.Acceptance.Faults;
 /// Two clusters with overlapping addresses, and mistakes at the first start. Nodes that do not belong together say so, and no data are
 /// mixed.
 /// </summary>
-[Trait("Faults", "RP12")]
 public sealed class CrossingTests : IDisposable
 {
     private readonly ProcessFolder nodes = new();

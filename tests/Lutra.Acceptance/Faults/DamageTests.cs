@@ -4,7 +4,6 @@ using Lutra.Acceptance.Links;
 namespace Lutra.Acceptance.Faults;
 
 /// <summary>Flipped bytes and zeroed sectors in every file of a stopped node (LUTRA_DAMAGES for more places).</summary>
-[Trait("Faults", "RP7")]
 public sealed class DamageTests
 {
     private const int SectorBytes = 512;
@@ -13,7 +12,7 @@ public sealed class DamageTests
     [Fact]
     public async Task RP7_damage_is_found_and_named_or_makes_no_difference_and_hurts_no_other_node()
     {
-        var perFile = Amount.Of("LUTRA_DAMAGES", 1);
+        var perFile = Amount.Of("LUTRA_DAMAGES", Tier.Pick(1, full: 100));
         await using var cluster = await LinkedCluster.StartAsync(3, new LinkedClusterOptions { More = small });
         await FurnishAsync(cluster);
         var random = new Random(Amount.Seed);

@@ -6,7 +6,6 @@ using Lutra.Acceptance.Processes;
 namespace Lutra.Acceptance.Faults;
 
 /// <summary>Real file systems of a few megabytes, filled by others or by writes (pitfall D09).</summary>
-[Trait("Faults", "RP6")]
 public sealed class FullDiskTests
 {
     private static readonly RangeOperation everything = new(KeyRange.All, CountOnly: true);

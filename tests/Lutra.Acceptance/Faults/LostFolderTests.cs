@@ -9,7 +9,6 @@ using Lutra.Client;
 namespace Lutra.Acceptance.Faults;
 
 /// <summary>Folders that were lost, reverted to an older copy, or restored from a snapshot.</summary>
-[Trait("Faults", "RP10")]
 public sealed partial class LostFolderTests
 {
     [Fact]

@@ -4,13 +4,12 @@ using Lutra.Acceptance.Links;
 namespace Lutra.Acceptance.Faults;
 
 /// <summary>Links cut in one or both directions, in every shape, and bad links (LUTRA_PARTITIONS for more).</summary>
-[Trait("Faults", "RP3")]
 public sealed class PartitionTests
 {
     [Fact]
     public async Task RP3_partitions_of_every_shape_lose_nothing_and_stop_no_majority()
     {
-        var wanted = Amount.Of("LUTRA_PARTITIONS", 3);
+        var wanted = Amount.Of("LUTRA_PARTITIONS", Tier.Pick(3, full: 60));
         var during = new Figures("RP3, while cut");
         var after = new Figures("RP3, healed");
         await using var cluster = await LinkedCluster.StartAsync(5);
@@ -35,7 +34,7 @@ public sealed class PartitionTests
     [Fact]
     public async Task RP3_rough_links_cost_time_and_nothing_else()
     {
-        var wanted = Amount.Of("LUTRA_PARTITIONS", 2);
+        var wanted = Amount.Of("LUTRA_PARTITIONS", Tier.Pick(2, full: 60));
         await using var cluster = await LinkedCluster.StartAsync(3, new LinkedClusterOptions { ClientsThroughProxies = true });
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var random = new Random(Amount.Seed);
@@ -65,7 +64,7 @@ public sealed class PartitionTests
     [Fact]
     public async Task RP3_packets_that_the_kernel_drops_both_ways_and_one_way_lose_nothing()
     {
-        var wanted = Amount.Of("LUTRA_PARTITIONS", 2);
+        var wanted = Amount.Of("LUTRA_PARTITIONS", Tier.Pick(2, full: 60));
         using var network = NamespaceNetwork.Create(3);
         var during = new Figures("RP3, namespaces, while cut");
         await using var cluster = await LinkedCluster.StartAsync(3, new LinkedClusterOptions { Network = network });

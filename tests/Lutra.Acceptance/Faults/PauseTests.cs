@@ -6,14 +6,13 @@ namespace Lutra.Acceptance.Faults;
 /// <summary>
 /// SIGSTOP and SIGCONT: a process that pauses without knowing it (LUTRA_PAUSES for more, each up to LUTRA_PAUSE_SECONDS).
 /// </summary>
-[Trait("Faults", "RP2")]
 public sealed class PauseTests
 {
     [Fact]
     public async Task RP2_who_stood_still_serves_nothing_old_and_no_lease_ends_early()
     {
-        var wanted = Amount.Of("LUTRA_PAUSES", 3);
-        var secondsMax = Amount.Of("LUTRA_PAUSE_SECONDS", 3);
+        var wanted = Amount.Of("LUTRA_PAUSES", Tier.Pick(3, full: 40));
+        var secondsMax = Amount.Of("LUTRA_PAUSE_SECONDS", Tier.Pick(3, full: 30));
         var figures = new Figures("RP2");
         await using var cluster = await LinkedCluster.StartAsync(3);
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);

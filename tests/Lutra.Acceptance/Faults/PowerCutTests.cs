@@ -8,7 +8,6 @@ namespace Lutra.Acceptance.Faults;
 /// Power cuts of one or all nodes: what was not synced is lost. Each node has its own file system, and continues on a copy of its image
 /// from the moment of the cut (LUTRA_POWER_CUTS for more).
 /// </summary>
-[Trait("Faults", "RP4")]
 public sealed class PowerCutTests
 {
     private const int Nodes = 3;
@@ -17,7 +16,7 @@ public sealed class PowerCutTests
     [Fact]
     public async Task RP4_after_power_cuts_everything_acknowledged_is_there()
     {
-        var wanted = Amount.Of("LUTRA_POWER_CUTS", 3);
+        var wanted = Amount.Of("LUTRA_POWER_CUTS", Tier.Pick(3, full: 200));
         var figures = new Figures("RP4");
         var disks = new List<ImageDisk>();
         try

@@ -6,7 +6,6 @@ using Lutra.Acceptance.Processes;
 namespace Lutra.Acceptance.Faults;
 
 /// <summary>A real disk that accepts writes and does not complete them: strace delays every sync of the leader for two minutes.</summary>
-[Trait("Faults", "RP9")]
 public sealed class StuckDiskTests
 {
     // A node stops after 20 s with a stuck disk.

@@ -9,7 +9,6 @@ namespace Lutra.Acceptance.Faults;
 /// One sync or write of a running leader or follower fails: the first, the second and so on up to the fiftieth (LUTRA_SYNC_ERRORS for more
 /// points). The next one would succeed, so a node that retried would acknowledge what the kernel has dropped.
 /// </summary>
-[Trait("Faults", "RP5")]
 public sealed class SyncErrorTests
 {
     private const int NthMax = 50;
@@ -21,7 +20,7 @@ public sealed class SyncErrorTests
     public async Task RP5_a_sync_or_write_that_fails_ends_the_node_and_loses_nothing()
     {
         Tools.Require("strace");
-        var wanted = Amount.Of("LUTRA_SYNC_ERRORS", 2);
+        var wanted = Amount.Of("LUTRA_SYNC_ERRORS", Tier.Pick(2, full: 160));
         var figures = new Figures("RP5");
         await using var cluster = await LinkedCluster.StartAsync(3, new LinkedClusterOptions { More = ["--memtable-size=262144", "--segment-size=4194304"] });
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
@@ -76,7 +75,7 @@ public sealed class SyncErrorTests
     public async Task RP5_a_sync_that_fails_while_a_node_starts_ends_it_and_the_next_start_goes_well()
     {
         Tools.Require("strace");
-        var wanted = Amount.Of("LUTRA_SYNC_ERRORS", 4) / 4;
+        var wanted = Amount.Of("LUTRA_SYNC_ERRORS", Tier.Pick(4, full: 160)) / 4;
         await using var cluster = await LinkedCluster.StartAsync(3);
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var ended = 0;

@@ -5,6 +5,7 @@ using Lutra.Acceptance.Processes;
 namespace Lutra.Acceptance.Packages;
 
 /// <summary>Installs what <c>./pack</c> made as a new user would: outside of the checkout, with an empty package cache.</summary>
+[FullTier]
 public sealed partial class InstallTests : IDisposable
 {
     private readonly string folder = Directory.CreateTempSubdirectory("lutra-install-").FullName;

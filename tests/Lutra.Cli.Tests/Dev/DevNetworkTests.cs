@@ -21,7 +21,7 @@ public sealed class DevNetworkTests : IDisposable
             node.Start();
             nodes.Add(node);
             _ = EchoAsync(node);
-            members.Add(new DevMember(number, ((IPEndPoint)node.LocalEndpoint).Port, FreePort(), IsFounder: true));
+            members.Add(new DevMember(number, ((IPEndPoint)node.LocalEndpoint).Port, LoopbackPorts.Next(), IsFounder: true));
             network.Connect(members[^1]);
         }
     }
@@ -144,12 +144,5 @@ public sealed class DevNetworkTests : IDisposable
         {
             // The test has ended.
         }
-    }
-
-    private static int FreePort()
-    {
-        using var probe = new TcpListener(IPAddress.Loopback, 0);
-        probe.Start();
-        return ((IPEndPoint)probe.LocalEndpoint).Port;
     }
 }

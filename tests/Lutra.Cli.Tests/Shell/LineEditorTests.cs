@@ -86,6 +86,7 @@ public sealed class LineEditorTests
         Assert.Equal("[20x", Read([Keys.Escape, .. Keys.Text("[20x\n")]));
 
     [Fact]
+    [CheckTier]
     public void A_large_paste_is_cut_at_the_line_limit()
     {
         var line = Read([.. Keys.Paste(new string('x', LineBuffer.LengthMax + 10)), Keys.Enter]);

@@ -6,6 +6,7 @@ using Lutra.Protocol.Etcd;
 namespace Lutra.Client.Tests.Grpc;
 
 /// <summary>Reads messages from bytes in any pieces, from a server that may send anything.</summary>
+[Collection(nameof(RunsAlone))]
 public sealed class GrpcFrameReaderTests
 {
     [Theory]

@@ -32,6 +32,6 @@ public sealed class EndpointTurnsTests
             }
 
             return asked.Chunk(run.count).All(round => round.Distinct().Count() == round.Length);
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Cases(100));
     }
 }

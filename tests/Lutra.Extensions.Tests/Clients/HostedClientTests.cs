@@ -57,7 +57,7 @@ public sealed class HostedClientTests(RunningStore store)
     [Fact]
     public async Task The_health_check_tells_whether_the_store_answers()
     {
-        var builder = Hosts.Create(("lutra:Endpoints", store.Address), ("gone:Endpoints", $"localhost:{Acceptance.Processes.LoopbackPorts.Next()}"));
+        var builder = Hosts.Create(("lutra:Endpoints", store.Address), ("gone:Endpoints", $"localhost:{LoopbackPorts.Next()}"));
         builder.AddLutraClient("lutra").AddKeyedLutraClient("gone", settings => settings.ConnectTimeout = TimeSpan.Zero);
         builder.Services.AddHealthChecks().AddLutra().AddLutra("gone", timeout: TimeSpan.FromMinutes(1));
         using var host = builder.Build();

@@ -1,5 +1,4 @@
 using System.Net;
-using Lutra.Acceptance.Processes;
 using Lutra.Extensions.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -66,7 +66,7 @@ public sealed class ConfigurationTests(RunningStore store)
     {
         var nobody = new Client.LutraClient(new Client.LutraClientOptions
         {
-            Endpoints = Client.Endpoints.ParseList($"localhost:{Acceptance.Processes.LoopbackPorts.Next()}"),
+            Endpoints = Client.Endpoints.ParseList($"localhost:{LoopbackPorts.Next()}"),
             ConnectTimeout = TimeSpan.Zero,
         });
         using var manager = new ConfigurationManager();

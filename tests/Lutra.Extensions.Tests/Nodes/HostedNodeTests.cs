@@ -102,7 +102,7 @@ public sealed class HostedNodeTests : IDisposable
 
     private IHost[] Replicas(int count)
     {
-        var addresses = Enumerable.Range(0, count).Select(_ => $"localhost:{Acceptance.Processes.LoopbackPorts.Next()}").ToArray();
+        var addresses = Enumerable.Range(0, count).Select(_ => $"localhost:{LoopbackPorts.Next()}").ToArray();
         return
         [
             .. addresses.Select((address, at) =>

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Extensions.Tests.Samples;
 
@@ -27,6 +26,7 @@ public sealed class VotesTests : IDisposable
     }
 
     [Fact]
+    [CheckTier]
     public async Task Two_replicas_go_on_when_the_third_is_killed()
     {
         var peers = Enumerable.Range(0, 3).Select(_ => $"localhost:{LoopbackPorts.Next()}").ToArray();

@@ -127,5 +127,5 @@ public sealed class AuthFormatTests
                     // As expected.
                 }
             }
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Cases(100));
 }

@@ -36,7 +36,7 @@ public sealed class KeyRightsTests
             var ranges = Enumerable.Range(0, random.Next(6)).Select(_ => Draw(random)).Where(range => AuthRules.CheckPermission(new Permission(PermissionKind.Read, range)) is null).ToArray();
             var asked = Draw(random);
             Assert.Equal(NaivelyCovered(ranges, asked), KeyPermissions.Of(ranges).Cover(asked));
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(5000));
+        }).Check(Seeded.Cases(5000));
 
     // All keys between two bounds have the same permissions, so the first key of each interval is enough.
     private static bool NaivelyCovered(KeyRange[] ranges, KeyRange asked)

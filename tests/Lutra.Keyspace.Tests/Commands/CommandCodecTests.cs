@@ -89,7 +89,7 @@ public sealed class CommandCodecTests
             var (decodedEnvelope, decoded) = CommandCodec.Decode(payload);
             Assert.Equal(full, decodedEnvelope);
             Assert.Equal(payload, CommandCodec.Encode(decodedEnvelope, decoded));
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(2000));
+        }).Check(Seeded.Cases(2000));
 
     [Fact]
     public void C03_the_proposal_is_read_and_the_time_is_stamped_without_decoding()
@@ -215,7 +215,7 @@ public sealed class CommandCodecTests
             for (var flips = random.Next(1, 6); flips > 0; flips--)
                 payload[random.Next(payload.Length)] = (byte)(random.Next(2) == 0 ? random.Next(256) : random.Next(6));
             AssertRefusedOrReadCheaply(payload);
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(5000));
+        }).Check(Seeded.Cases(5000));
 
     [Fact]
     public void Nested_lists_with_huge_counts_allocate_little()

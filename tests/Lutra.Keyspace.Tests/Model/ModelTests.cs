@@ -20,7 +20,7 @@ public sealed class ModelTests
             foreach (var step in steps)
                 run.Step(new Random(step));
             run.CompareEverything();
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(150).WithEndSize(150));
+        }).Check(Seeded.Cases(150).WithEndSize(150));
 
     private static Arbitrary<int[]> Steps() =>
         Arb.From(Gen.Choose(0, int.MaxValue - 1).ArrayOf(), Shorter);

@@ -28,7 +28,7 @@ public sealed class CountTests
                 Check(fixture, Range(from, end), wanted);
                 Check(fixture, KeyRange.All, model.Count);
             }
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Cases(100));
     }
 
     [Fact]

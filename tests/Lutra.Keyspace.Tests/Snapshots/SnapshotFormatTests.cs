@@ -89,7 +89,7 @@ public sealed class SnapshotFormatTests
         {
             // A declared exception.
         }
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     [Theory]
     [InlineData("0101", 99UL)]

@@ -18,7 +18,7 @@ public sealed class DiskErrorTests
     {
         var cluster = Small(seed: 1);
         var ledger = new Ledger(cluster);
-        for (var at = 1; at <= 150; at += Sweep.Stride(everyday: 7))
+        for (var at = 1; at <= 150; at += Tier.Pick(7, full: 1))
             FailSync(cluster, ledger, ofTheLeader, faults => faults.FailSyncIn = at, $"sync {at}");
         foreach (var file in (string[])["log/0", "log/start", "log/spare", "tables/manifest"])
         {
@@ -60,7 +60,7 @@ public sealed class DiskErrorTests
         var stopped = 0;
         var cluster = Small(seed: 3);
         var ledger = new Ledger(cluster);
-        for (var at = 1; at <= 150; at += Sweep.Stride(everyday: 3))
+        for (var at = 1; at <= 150; at += Tier.Pick(3, full: 1))
         {
             var victim = Victim(cluster, ofTheLeader: at % 2 == 0);
             victim.Disk.Faults.FailWriteIn = at;

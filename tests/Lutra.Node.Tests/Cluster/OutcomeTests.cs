@@ -14,7 +14,7 @@ public sealed class OutcomeTests
     public void C02_nothing_that_was_said_not_to_be_done_is_ever_seen()
     {
         var totals = new Totals();
-        for (var seed = 1ul; seed <= (Sweep.All ? 200ul : 12ul); seed++)
+        for (var seed = 1ul; seed <= Tier.Pick(12ul, full: 200ul); seed++)
             new Run(seed).ThroughFaults(TimeSpan.FromSeconds(15), totals);
 
         // The test needs each kind of outcome to prove anything.

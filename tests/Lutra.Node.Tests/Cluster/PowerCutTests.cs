@@ -33,11 +33,11 @@ public sealed class PowerCutTests
     {
         var cluster = Small(seed: 1);
         var ledger = new Ledger(cluster);
-        for (var at = 1; at <= 400; at += Sweep.Stride(everyday: 13))
+        for (var at = 1; at <= 400; at += Tier.Pick(37, 13, 1))
             CutWhileWriting(cluster, ledger, ofTheLeader, faults => faults.CrashIn = at, $"operation {at}");
         foreach (var part in Writing)
         {
-            for (var round = 0; round < (Sweep.All ? 20 : 2); round++)
+            for (var round = 0; round < Tier.Pick(2, full: 20); round++)
                 CutWhileWriting(cluster, ledger, ofTheLeader, faults => faults.CrashOn = part, part);
         }
 
@@ -52,7 +52,7 @@ public sealed class PowerCutTests
         var cluster = Small(seed);
         var ledger = new Ledger(cluster);
         var victim = cluster.Nodes.First(node => node != cluster.Leader);
-        for (var at = 1; CutWhileTakingOver(cluster, ledger, victim, faults => faults.CrashIn = at, $"operation {at}"); at += Sweep.Stride(everyday: 3))
+        for (var at = 1; CutWhileTakingOver(cluster, ledger, victim, faults => faults.CrashIn = at, $"operation {at}"); at += Tier.Pick(11, 3, 1))
         {
             // Until the transfer ends before the power cut.
         }
@@ -81,7 +81,7 @@ public sealed class PowerCutTests
             });
         }
 
-        for (var at = 1; at <= 400; at += Sweep.Stride(everyday: 7))
+        for (var at = 1; at <= 400; at += Tier.Pick(7, full: 1))
         {
             for (var writer = 0; writer < Writers; writer++)
                 WriteOn(writer);

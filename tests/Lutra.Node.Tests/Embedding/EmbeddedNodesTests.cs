@@ -1,5 +1,4 @@
 using System.Text;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Node.Tests.Embedding;
 

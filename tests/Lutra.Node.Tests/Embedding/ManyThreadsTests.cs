@@ -1,5 +1,3 @@
-using Lutra.Acceptance.Processes;
-
 namespace Lutra.Node.Tests.Embedding;
 
 /// <summary>Embedded nodes that are called from many threads and stopped meanwhile.</summary>

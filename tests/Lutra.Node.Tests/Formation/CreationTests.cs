@@ -30,7 +30,7 @@ public sealed class CreationTests
         for (var seed = 0; seed < (size == 5 ? 1 : 4); seed++)
         {
             var steps = StepsToSettle(seed, size);
-            for (var at = 0; at <= steps; at++)
+            for (var at = 0; at <= steps; at += Tier.Pick(7, full: 1))
             {
                 // One of five nodes: the proposer, then each of the others.
                 foreach (var victim in size == 5 ? [0, 1 + (at % 4)] : Enumerable.Range(0, size).ToArray())
@@ -58,7 +58,7 @@ public sealed class CreationTests
     [InlineData(5)]
     public void Nodes_that_come_and_go_make_one_cluster(int size)
     {
-        for (var seed = 0; seed < 1000; seed++)
+        for (var seed = 0; seed < Tier.Pick(100, full: 1000); seed++)
         {
             var world = World(seed, size);
             var random = new Random(seed);
@@ -86,7 +86,7 @@ public sealed class CreationTests
     [InlineData(5, 2)]
     public void Wiped_minorities_make_no_second_cluster(int size, int wipes)
     {
-        for (var seed = 0; seed < 1000; seed++)
+        for (var seed = 0; seed < Tier.Pick(100, full: 1000); seed++)
         {
             var world = World(seed, size);
             var random = new Random(seed);

@@ -3,6 +3,7 @@ using Lutra.Node.Hosting;
 namespace Lutra.Node.Tests.Watches;
 
 /// <summary>How readers of watches wait and wake up.</summary>
+[Collection(nameof(RunsAlone))]
 public sealed class WatchWaitTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
@@ -20,11 +21,12 @@ public sealed class WatchWaitTests
         await next.WaitAsync(Patience, TestContext.Current.CancellationToken);
 
         // One thread signals while another waits, repeatedly. After a lost signal the test would hang.
+        var rounds = Tier.Pick(1000, full: 20_000);
         var calls = 0;
         var caller = Task.Run(
             () =>
             {
-                for (var last = -1; last < 20_000;)
+                for (var last = -1; last < rounds;)
                 {
                     if (Volatile.Read(ref calls) is var now && now != last)
                         last = now;
@@ -34,7 +36,7 @@ public sealed class WatchWaitTests
                 }
             },
             TestContext.Current.CancellationToken);
-        for (; calls <= 20_000; Interlocked.Increment(ref calls))
+        for (; calls <= rounds; Interlocked.Increment(ref calls))
             await wait.Something().AsTask().WaitAsync(Patience, TestContext.Current.CancellationToken);
         await caller.WaitAsync(Patience, TestContext.Current.CancellationToken);
     }

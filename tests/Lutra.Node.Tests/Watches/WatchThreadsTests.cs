@@ -6,7 +6,8 @@ namespace Lutra.Node.Tests.Watches;
 public sealed class WatchThreadsTests : IDisposable
 {
     private const int Writers = 4;
-    private const int WritesEach = 2000;
+
+    private static readonly int WritesEach = Tier.Pick(500, 2000, 2000);
 
     private readonly string folder = Directory.CreateTempSubdirectory("lutra-watch-").FullName;
 
@@ -18,7 +19,7 @@ public sealed class WatchThreadsTests : IDisposable
         var stop = TestContext.Current.CancellationToken;
         await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = folder, SegmentSizeBytes = 4 * 1024 * 1024, RequestTimeoutMillis = 120_000 }, null, stop);
         await node.WaitUntilReadyAsync(stop);
-        const long last = 1 + (Writers * WritesEach);
+        var last = 1L + (Writers * WritesEach);
         var done = new ConcurrentBag<string>();
         var watches = Task.WhenAll(Enumerable.Range(0, 16).Select(number => Task.Run(
             async () =>

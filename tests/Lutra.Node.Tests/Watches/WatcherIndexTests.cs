@@ -9,7 +9,7 @@ public sealed class WatcherIndexTests
 {
     [Fact]
     public void It_finds_whom_a_look_at_each_finds_while_watchers_come_and_go() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed => Compare(new Random(seed))).Check(Config.QuickThrowOnFailure.WithMaxTest(60));
+        Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed => Compare(new Random(seed))).Check(Seeded.Cases(60));
 
     private static void Compare(Random random)
     {

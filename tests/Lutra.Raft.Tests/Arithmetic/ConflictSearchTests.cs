@@ -27,7 +27,7 @@ public sealed class ConflictSearchTests
 
             Assert.Equal((ulong)common.Count, next.Previous.Value);
             Assert.InRange(questions, 1, followers.Length + 2);
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Cases(100));
 
     [Theory]
     [InlineData(0, 1)] // the follower's run of the term begins at 1

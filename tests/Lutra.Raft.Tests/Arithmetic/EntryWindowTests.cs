@@ -47,7 +47,7 @@ public sealed class EntryWindowTests
                 if (plain.Count > 0)
                     Assert.Equal(plain[^1], window[plain[^1].Index]);
             }
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Cases(100));
 
     [Fact]
     public void Nothing_outside_the_window_is_read_or_overwritten()

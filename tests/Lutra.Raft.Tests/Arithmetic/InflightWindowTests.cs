@@ -43,5 +43,5 @@ public sealed class InflightWindowTests
                 Assert.Equal((plain.Count, (long)plain.Sum(one => one.Bytes)), (window.Count, window.Bytes));
                 Assert.Equal(plain.Count >= 10 || plain.Sum(one => one.Bytes) >= 1000, window.IsFull);
             }
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Cases(100));
 }

@@ -39,11 +39,11 @@ public sealed class MajorityTests
                 return reached == 0;
             var candidates = values.Where(one => values.Count(value => value >= one) * 2 > values.Length);
             return reached == candidates.Max();
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Cases(100));
 
     [Fact]
     public void Two_majorities_of_the_same_voters_always_meet() =>
-        Prop.ForAll<byte>(voters => Majority.Of(voters) * 2 > voters).QuickCheckThrowOnFailure();
+        Prop.ForAll<byte>(voters => Majority.Of(voters) * 2 > voters).Check(Seeded.Cases(100));
 
     [Fact]
     public void A_vote_is_won_exactly_when_each_half_has_more_than_half_of_its_voters() =>
@@ -60,7 +60,7 @@ public sealed class MajorityTests
 
             var expected = HasHalf(incoming, granted) && (outgoing == 0 || HasHalf(outgoing, granted));
             return tally.IsWon(new Configuration(members, Nodes(outgoing))) == expected;
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Cases(100));
 
     private static MemberRole Role(NodeId node, byte incoming) =>
         Nodes(incoming).Contains(node) ? MemberRole.Voter : MemberRole.Leaving;

@@ -103,7 +103,7 @@ public sealed class ProgressTests
                 Assert.True(progress.Matched <= progress.HighestSent);
                 matched = progress.Matched;
             }
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Cases(100));
 
     private static Progress At(ulong next) => new(new NodeId(2), new LogIndex(next), new InflightWindow(4, 1000), nowTick: 0);
 

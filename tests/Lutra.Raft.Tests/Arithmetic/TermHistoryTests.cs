@@ -41,7 +41,7 @@ public sealed class TermHistoryTests
 
                 AssertEqual(history, plain, first, startTerm);
             }
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Cases(100));
 
     [Fact]
     public void A_summary_of_runs_is_read_back_however_far_it_reaches_below_the_start()

@@ -68,7 +68,7 @@ public sealed class ConfigurationFormatTests
             byte[] source = [2, .. bytes];
             if (Configuration.TryDecode(source, out var configuration, out _))
                 Assert.Equal(source, configuration.Encode());
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Cases(100));
 
     [Fact]
     public void A_flipped_bit_is_refused_or_read_to_what_writes_the_same_bytes()

@@ -5,6 +5,7 @@ using Pb = Lutra.Protocol.Etcd;
 namespace Lutra.Server.Tests.Etcd;
 
 /// <summary>How an HTTP/2 connection is kept alive and closed.</summary>
+[Collection(nameof(RunsAlone))]
 public sealed class ConnectionTests : IAsyncLifetime
 {
     private const string Watch = "/etcdserverpb.Watch/Watch";

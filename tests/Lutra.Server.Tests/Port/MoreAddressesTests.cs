@@ -8,7 +8,7 @@ public sealed class MoreAddressesTests
     [Fact]
     public async Task Every_address_serves_clients_and_metrics_addresses_only_metrics_and_health()
     {
-        int[] ports = [FreePort(), FreePort()];
+        int[] ports = [LoopbackPorts.Next(), LoopbackPorts.Next()];
         await using var server = await LutraServer.StartAsync(new MemoryStore(), new LutraServerOptions
         {
             Address = "127.0.0.1:0",
@@ -35,11 +35,4 @@ public sealed class MoreAddressesTests
     public async Task Every_non_loopback_address_needs_tls() =>
         await Assert.ThrowsAsync<Server.Port.ListenException>(() => LutraServer.StartAsync(
             new MemoryStore(), new LutraServerOptions { Address = "127.0.0.1:0", MoreAddresses = ["0.0.0.0:0"] }));
-
-    private static int FreePort()
-    {
-        using var listener = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
 }

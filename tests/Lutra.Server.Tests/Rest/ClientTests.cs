@@ -104,7 +104,7 @@ public sealed class ClientTests
             SendAsync(client, operation).GetAwaiter().GetResult();
             return Operations.Describe(operation) == Operations.Describe(server.Store.LastOperation!);
         });
-        property.QuickCheckThrowOnFailure();
+        property.Check(Seeded.Cases(100));
     }
 
     private static async Task SendAsync(LutraClient client, Operation operation)

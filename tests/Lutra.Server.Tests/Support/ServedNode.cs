@@ -48,7 +48,7 @@ internal sealed class ServedNode : IAsyncDisposable
     /// <summary>Starts the node in <paramref name="directory"/>, or restarts it.</summary>
     /// <param name="peerAddress">The address for its peers; null: the address for clients.</param>
     public async Task StartAsync(
-        string directory, string label = "1", IReadOnlyList<string>? peers = null, int bcryptCost = 10, int requestTimeoutMillis = PatientMillis, string? peerAddress = null,
+        string directory, string label = "1", IReadOnlyList<string>? peers = null, int bcryptCost = 4, int requestTimeoutMillis = PatientMillis, string? peerAddress = null,
         bool join = false, long? requestBytesMax = null) => door.Node = await LutraNode.StartAsync(new()
         {
             Label = label,

@@ -64,7 +64,7 @@ public sealed class LinearizabilityCheckerTests
         {
             var history = Any(new Random(seed));
             Assert.Equal(ByAllOrders(history), Check(history).Kind == VerdictKind.Linearizable);
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(2000));
+        }).Check(Seeded.Cases(2000));
 
     [Fact]
     public void What_nobody_knows_may_have_happened_late_or_never()

@@ -13,7 +13,8 @@ public sealed class FaultTests
     {
         // A fault that strikes when voters change needs changes of members.
         ImmutableArray<string> faults = fault == "split-change" ? ["members", fault] : [fault];
-        var report = SimulationRun.Run(RandomScenario.Draw(5, TimeSpan.FromSeconds(40)) with { Voters = 3, Clients = 2, Faults = faults, BeyondBudget = false });
+        var scenario = RandomScenario.Draw(5, TimeSpan.FromSeconds(40)) with { Voters = 3, Clients = 2, Faults = faults, BeyondBudget = false };
+        var report = SimulationRun.Run(Tier.Pick(scenario with { Clients = 1, Workloads = ["lists"] }, full: scenario));
         Assert.True(report.Violation is null, $"{report.Scenario.ReproLine}: {report.Violation}");
         Assert.Contains(report.Timeline, entry => !entry.Text.StartsWith("leads", StringComparison.Ordinal) && entry.At < TimeSpan.FromSeconds(40) && entry.Text != "storm");
     }

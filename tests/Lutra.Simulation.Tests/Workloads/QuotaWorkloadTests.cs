@@ -36,6 +36,7 @@ public sealed class QuotaWorkloadTests
     }
 
     [Fact]
+    [CheckTier]
     public void Alarms_of_a_snapshot_are_those_of_the_cluster_that_begins_with_it_and_other_workloads_bear_them()
     {
         var report = SimulationRun.Run(RandomScenario.Draw(3, TimeSpan.FromSeconds(30)) with

@@ -10,15 +10,18 @@ public sealed class WorkloadTests
     [MemberData(nameof(Workloads))]
     public void Each_workload_does_something_and_sees_nothing_wrong_while_nodes_die(string workload)
     {
-        var report = SimulationRun.Run(RandomScenario.Draw(9, TimeSpan.FromSeconds(30)) with { Voters = 3, Clients = 5, Faults = ["kill", "partition"], Workloads = [workload], BeyondBudget = false });
+        // Backups make few requests, so they always need the whole time.
+        var seconds = workload == "backups" ? 30 : Tier.Pick(10, full: 30);
+        var report = SimulationRun.Run(RandomScenario.Draw(9, TimeSpan.FromSeconds(seconds)) with { Voters = 3, Clients = 5, Faults = ["kill", "partition"], Workloads = [workload], BeyondBudget = false });
         Assert.True(report.Violation is null, $"{report.Scenario.ReproLine}: {report.Violation}");
         Assert.True(report.RequestsDone > 100, $"Only {report.RequestsDone} requests were done.");
     }
 
     [Fact]
+    [CheckTier]
     public void More_writes_than_a_node_takes_make_no_election_and_all_end()
     {
-        for (ulong seed = 1; seed <= 5; seed++)
+        for (ulong seed = 1; seed <= Tier.Pick(1ul, full: 5ul); seed++)
         {
             var report = SimulationRun.Run(RandomScenario.Draw(seed, TimeSpan.FromSeconds(30)) with { Voters = 3, Clients = 3, Faults = [], Workloads = ["overload", "counting"], BareMajority = false });
             Assert.True(report.Violation is null, $"{report.Scenario.ReproLine}: {report.Violation}");

@@ -36,7 +36,7 @@ public sealed class BoltFormatTests
 
         // Each page except the first two belongs to exactly one tree.
         Assert.Equal((ulong)(BoltFixture.File(items).Length / 4096) - 2, pagesRead);
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     [Fact]
     public void Every_branch_page_has_at_least_two_children()
@@ -129,7 +129,7 @@ public sealed class BoltFormatTests
         {
             // A bucket that became a plain value, which only readers of buckets notice.
         }
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     private static byte[] Deep() => BoltFixture.File([.. Enumerable.Range(0, 500).Select(number => (BigEndian(number), new byte[90]))]);
 

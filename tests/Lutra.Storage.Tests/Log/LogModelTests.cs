@@ -9,7 +9,7 @@ public sealed class LogModelTests
     [Fact]
     public void The_log_agrees_with_a_list_over_random_commands_and_crashes() =>
         Prop.ForAll(ArbMap.Default.GeneratorFor<ushort>().ArrayOf(60).ToArbitrary(), commands => Execute(commands))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(150));
+            .Check(Seeded.Cases(150));
 
     private static void Execute(ushort[] commands)
     {

@@ -61,7 +61,7 @@ public sealed class TableModelTests
             Assert.True(options == TableFixture.SmallTables || fixture.TablePaths.Count <= options.TablesMax);
             Assert.Empty(fixture.Failures);
             Assert.Null(fixture.Crash);
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(40));
+        }).Check(Seeded.Cases(Tier.Pick(15, 40, 400)));
 
     [Fact]
     public void A_merge_drops_what_its_rule_drops_and_readings_above_the_floor_do_not_notice() =>
@@ -90,5 +90,5 @@ public sealed class TableModelTests
                 Assert.Equal(expected, found);
             }
             Assert.True(rule.Dropped > 0);
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(40));
+        }).Check(Seeded.Cases(Tier.Pick(15, 40, 400)));
 }

@@ -34,7 +34,7 @@ public sealed class EtcdReadTests
         fixture.Put("next");
         restored.Put("next");
         AssertSame(fixture, restored);
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     [Fact]
     public void S10_after_a_jump_no_revision_of_the_old_store_can_be_read_or_comes_again() => Prop.ForAll<int>(seed =>
@@ -46,7 +46,7 @@ public sealed class EtcdReadTests
         Assert.Equal(restored.Store.Revision, restored.Store.CompactRevision);
         Assert.Throws<LutraException>(() => restored.All(fixture.Store.Revision.Value));
         Assert.Equal(restored.Store.Revision.Value + 1, restored.Put("next").Revision.Value);
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     [Fact]
     public void Users_and_roles_come_with_their_hashes_and_rights()
@@ -81,7 +81,7 @@ public sealed class EtcdReadTests
         using var file = EtcdFixture.OnDisk(saved);
         var contents = EtcdFixture.Check(saved);
         Assert.Equal((fixture.Store.Counts.Keys, fixture.Store.Counts.Leases, fixture.Store.Revision), (EtcdKeyCount.Of(file, contents, _ => { }), contents.Leases, contents.Revision));
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     [Fact]
     public void Every_damaged_byte_is_found()
@@ -154,7 +154,7 @@ public sealed class EtcdReadTests
         {
             // A declared exception.
         }
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     [Theory]
     [InlineData(true)]

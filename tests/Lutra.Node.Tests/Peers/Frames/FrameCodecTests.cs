@@ -17,7 +17,7 @@ public sealed class FrameCodecTests
     {
         foreach (var frame in new FrameSamples(new Random(seed)).All())
             Assert.Equal(FrameText.Of(frame), FrameText.Of(Decode(Encode(frame))));
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     [Fact]
     public void A_hello_survives_the_wire_and_what_a_later_protocol_adds_is_passed_over() => Prop.ForAll<int, byte[]>((seed, more) =>
@@ -27,7 +27,7 @@ public sealed class FrameCodecTests
         HelloCodec.Write(writer, hello);
         byte[] longer = [.. writer.Written[FrameHeader.SizeBytes..].ToArray(), .. more];
         Assert.Equal(FrameText.Of(hello), FrameText.Of(HelloCodec.ReadHello(new ByteReader(longer.AsMemory(1)), out _, out _)));
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     [Fact]
     public void Every_kind_of_frame_and_of_message_is_among_the_samples()
@@ -98,7 +98,7 @@ public sealed class FrameCodecTests
             for (var length = 1; length < body.Length; length++)
                 Assert.Throws<FormatException>(() => DecodeBody(body[..length]));
         }
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     [Fact]
     public void What_follows_a_frame_inside_its_length_is_refused()

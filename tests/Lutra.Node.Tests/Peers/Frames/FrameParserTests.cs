@@ -29,7 +29,7 @@ public sealed class FrameParserTests
 
         Assert.False(parser.IsInsideFrame);
         Assert.Equal(frames.Select(FrameText.Of), taken);
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     [Fact]
     public void Every_flipped_bit_is_seen() => Prop.ForAll<int>(seed =>
@@ -44,7 +44,7 @@ public sealed class FrameParserTests
             byte[] stream = [.. bytes, .. new byte[256 * 1024]];
             Assert.Throws<FormatException>(() => ReadAll(parser, stream, stopAfter: 1));
         }
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     [Theory]
     [InlineData(0u)]
@@ -105,7 +105,7 @@ public sealed class FrameParserTests
                 Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, (4L * mutated.Length) + (1024 * 1024));
             }
         }
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     [Fact]
     public void The_most_items_in_the_fewest_bytes_cost_little()
@@ -156,7 +156,7 @@ public sealed class FrameParserTests
                 // The declared exception.
             }
         }
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Cases(100));
 
     private static int ReadAll(FrameParser parser, byte[] stream, int stopAfter = int.MaxValue)
     {
