@@ -4,21 +4,23 @@ using Lutra.Acceptance.Upgrades;
 
 namespace Lutra.Acceptance;
 
-/// <summary>The programs in samples/ work, both compiled now, and compiled for release 0.1.0 and run with the current libraries.</summary>
+/// <summary>The programs in samples/ work, both compiled now, and compiled for each release and run with the current libraries.</summary>
 public sealed class SampleTests
 {
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Three_replicas_inside_one_program_agree(bool compiledFor010) =>
-        Assert.Equal("name = otter, at revision 2", await RunAsync(compiledFor010, "Embedded", ThreeAddresses()));
+    private const string Current = "current";
+
+    public static TheoryData<string> Builds => [Current, .. Tier.Pick([], full: OldRelease.Versions)];
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_state_machine_of_ones_own_runs_on_the_consensus_core_alone(bool compiledFor010)
+    [MemberData(nameof(Builds))]
+    public async Task Three_replicas_inside_one_program_agree(string build) =>
+        Assert.Equal("name = otter, at revision 2", await RunAsync(build, "Embedded", ThreeAddresses()));
+
+    [Theory]
+    [MemberData(nameof(Builds))]
+    public async Task A_state_machine_of_ones_own_runs_on_the_consensus_core_alone(string build)
     {
-        var told = await RunAsync(compiledFor010, "OwnStateMachine");
+        var told = await RunAsync(build, "OwnStateMachine");
         Assert.Contains("leads in term 1.", told, StringComparison.Ordinal);
         Assert.Contains("The same at a follower: NotLeader", told, StringComparison.Ordinal);
         for (var node = 1; node <= 3; node++)
@@ -26,11 +28,10 @@ public sealed class SampleTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Row_4_2_the_calls_of_a_small_Raft_library_have_their_counterparts(bool compiledFor010)
+    [MemberData(nameof(Builds))]
+    public async Task Row_4_2_the_calls_of_a_small_Raft_library_have_their_counterparts(string build)
     {
-        var told = (await RunAsync(compiledFor010, "ThreeServers", ThreeAddresses())).Split('\n');
+        var told = (await RunAsync(build, "ThreeServers", ThreeAddresses())).Split('\n');
         Assert.Equal(["Follower", "Follower", "Leader"], told[..3].Select(line => line.Split(": ")[1]).Order());
         Assert.Equal("Value: world, Exists: True", told[3]);
         Assert.Equal("The key that nobody put: Exists: False", told[4]);
@@ -38,9 +39,8 @@ public sealed class SampleTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Programs_agree_through_a_store(bool compiledFor010)
+    [MemberData(nameof(Builds))]
+    public async Task Programs_agree_through_a_store(string build)
     {
         await using var cluster = await RealCluster.StartAsync(1);
         string[] expected =
@@ -48,14 +48,14 @@ public sealed class SampleTests
             "Lu is 3.", "The job was free: True.", "Now it is ann's.", "The lock is ours: True, and nobody else's: True.", "doors/front is open.", "doors/front is closed.",
             "ann speaks.", "Nobody speaks: True.",
         ];
-        Assert.Equal(expected, (await RunAsync(compiledFor010, "Together", cluster.Address(0))).Split('\n'));
+        Assert.Equal(expected, (await RunAsync(build, "Together", cluster.Address(0))).Split('\n'));
     }
 
     private static string[] ThreeAddresses() => [.. Enumerable.Range(0, 3).Select(_ => $"localhost:{LoopbackPorts.Next()}")];
 
-    private static async Task<string> RunAsync(bool compiledFor010, string sample, params string[] arguments)
+    private static async Task<string> RunAsync(string build, string sample, params string[] arguments)
     {
-        var folder = compiledFor010 ? await OldRelease.SamplesOnTodaysLibrariesAsync() : AppContext.BaseDirectory;
+        var folder = build == Current ? AppContext.BaseDirectory : await OldRelease.Of(build).SamplesOnCurrentLibrariesAsync();
         string[] words = [Path.Combine(folder, $"{sample}.dll"), .. arguments];
         using var run = Process.Start(new ProcessStartInfo("dotnet", words) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         try

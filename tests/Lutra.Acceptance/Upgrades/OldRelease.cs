@@ -4,31 +4,58 @@ using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Upgrades;
 
-/// <summary>Release 0.1.0, built from the history of this repository, once for each build of the tests.</summary>
-internal static class OldRelease
+/// <summary>An earlier release, built from the history of this repository and kept beside the tests. Without the history its tests are skipped.</summary>
+internal sealed class OldRelease
 {
-    private const string Commit = "ab1f422";
-
+    private static readonly OldRelease[] All = [new("0.1.0", "ab1f422"), new("0.2.0", "5ea42119")];
     private static readonly string[] SampleNames = ["Embedded", "OwnStateMachine", "ThreeServers", "Together"];
-    private static readonly string Built = Path.Combine(AppContext.BaseDirectory, "release-0.1.0");
-    private static readonly string Samples = Path.Combine(Built, "samples");
-    private static readonly Lazy<Task> Build = new(BuildAsync);
 
-    /// <summary>The command of its program. The test is skipped if the history is missing.</summary>
-    public static async Task<string[]> ProgramAsync()
+    private readonly string version;
+    private readonly string commit;
+    private readonly Lazy<Task> build;
+    private readonly Lazy<Task<string>> samples;
+
+    private OldRelease(string version, string commit)
     {
-        await Build.Value;
+        this.version = version;
+        this.commit = commit;
+        build = new(BuildAsync);
+        samples = new(AddCurrentLibrariesAsync);
+    }
+
+    public static string[] Versions => [.. All.Select(release => release.version)];
+
+    private string Built => Path.Combine(AppContext.BaseDirectory, $"release-{version}");
+
+    public static OldRelease Of(string version) => All.Single(release => release.version == version);
+
+    /// <summary>The command of its program. A variable such as LUTRA_PROGRAM_0_2_0 names a binary to use instead of building one.</summary>
+    public async Task<string[]> ProgramAsync()
+    {
+        if (Environment.GetEnvironmentVariable($"LUTRA_PROGRAM_{version.Replace('.', '_')}") is { Length: > 0 } program)
+            return [program];
+
+        await build.Value;
         return ["dotnet", Path.Combine(Built, "lutra.dll")];
     }
 
-    /// <summary>A folder with its compiled samples beside the current libraries.</summary>
-    public static async Task<string> SamplesOnTodaysLibrariesAsync()
+    /// <summary>A directory with its compiled samples beside the current libraries.</summary>
+    public Task<string> SamplesOnCurrentLibrariesAsync() => samples.Value;
+
+    private async Task<string> AddCurrentLibrariesAsync()
     {
-        await Build.Value;
-        return Samples;
+        await build.Value;
+        var directory = Path.Combine(Built, "samples");
+        foreach (var library in Directory.EnumerateFiles(AppContext.BaseDirectory, "*.dll"))
+        {
+            if (!SampleNames.Contains(Path.GetFileNameWithoutExtension(library)))
+                File.Copy(library, Path.Combine(directory, Path.GetFileName(library)), overwrite: true);
+        }
+
+        return directory;
     }
 
-    private static async Task BuildAsync()
+    private async Task BuildAsync()
     {
         if (Directory.Exists(Built))
             return;
@@ -38,8 +65,8 @@ internal static class OldRelease
         {
             // A shallow clone or an archive has no history.
             var archive = Path.Combine(work, "source.tar");
-            if (await RunAsync("git", "-C", Repository.Root(), "archive", $"--output={archive}", Commit) is { } missing)
-                Tools.NotRun($"the history of the repository has no commit {Commit} ({missing.Trim()})");
+            if (await RunAsync("git", "-C", Repository.Root(), "archive", $"--output={archive}", commit) is { } missing)
+                Tools.NotRun($"the history of the repository has no commit {commit} ({missing.Trim()})");
 
             var source = Directory.CreateDirectory(Path.Combine(work, "source")).FullName;
             await TarFile.ExtractToDirectoryAsync(archive, source, overwriteFiles: false);
@@ -47,7 +74,7 @@ internal static class OldRelease
             var solution = Path.Combine(source, "Release.slnx");
             await File.WriteAllTextAsync(solution, $"<Solution>{string.Concat(projects.Select(project => $"<Project Path=\"{project}\" />"))}</Solution>");
             if (await RunAsync("dotnet", "build", solution, "--nologo", "-c", "Release", "-p:RunAnalyzers=false") is { } failure)
-                Assert.Fail($"Release 0.1.0 cannot be built: {failure}");
+                Assert.Fail($"Release {version} cannot be built: {failure}");
             FolderCopy.Make(OutputOf("src/Lutra.Cli"), Built + ".part");
             CopySamples(Path.Combine(Built + ".part", "samples"));
             Directory.Move(Built + ".part", Built);
@@ -63,8 +90,6 @@ internal static class OldRelease
         void CopySamples(string to)
         {
             Directory.CreateDirectory(to);
-            foreach (var library in Directory.EnumerateFiles(AppContext.BaseDirectory, "*.dll"))
-                File.Copy(library, Path.Combine(to, Path.GetFileName(library)));
             foreach (var name in SampleNames)
             {
                 foreach (var file in new[] { $"{name}.dll", $"{name}.runtimeconfig.json" })

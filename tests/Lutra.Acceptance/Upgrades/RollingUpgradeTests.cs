@@ -5,14 +5,18 @@ using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Upgrades;
 
+[FullTier]
 public sealed class RollingUpgradeTests
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);
 
-    [Fact]
-    public async Task Nodes_of_0_1_0_are_replaced_one_by_one_under_load_without_losing_a_write()
+    public static TheoryData<string> Releases => [.. OldRelease.Versions];
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task Nodes_of_a_release_are_replaced_one_by_one_under_load_without_losing_a_write(string release)
     {
-        var old = await OldRelease.ProgramAsync();
+        var old = await OldRelease.Of(release).ProgramAsync();
         // Small memtables cut the log early, so that nodes that were away receive the state from a leader of the other release.
         // 0.1.0 may lose writes that it forwards while leadership moves: they end as unknown after the timeout.
         await using var cluster = await RealCluster.StartAsync(3, old, "--memtable-size=65536", "--request-timeout=7000");

@@ -1,23 +1,80 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
+using System.Text.Json;
+using Lutra.Node.Hosting;
+using Lutra.Node.Restore;
 
 namespace Lutra.Node.Tests.Upgrades;
 
+/// <summary>Data that earlier releases wrote. The script <c>record</c> creates the archive of a release.</summary>
 public sealed class OldDataTests : IDisposable
 {
     private readonly string folder = Directory.CreateTempSubdirectory("lutra-old-data-").FullName;
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
-    [Fact]
-    public async Task The_folder_of_a_node_of_0_1_0_that_was_killed_opens_with_all_its_data()
+    [Theory]
+    [InlineData("0.1.0")]
+    [InlineData("0.2.0")]
+    public async Task The_directory_of_a_killed_node_opens_with_all_its_data(string release)
     {
-        await using (var sample = new GZipStream(File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Upgrades", "release-0.1.0.tar.gz")), CompressionMode.Decompress))
-            await TarFile.ExtractToDirectoryAsync(sample, folder, overwriteFiles: false);
+        await ExtractAsync(release);
+        await AssertAllDataAsync(folder);
+    }
+
+    [Theory]
+    [InlineData("0.2.0")]
+    public async Task History_roles_and_idempotency_keys_are_kept(string release)
+    {
+        await ExtractAsync(release);
+        await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = folder });
+        await node.WaitUntilReadyAsync();
+
+        var repeated = await node.PutAsync(new PutOperation("once"u8.ToArray(), "first"u8.ToArray()), new WriteOptions { IdempotencyKey = "once" });
+        Assert.Equal(new Revision(4), repeated.Revision);
+
+        using var recorded = JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(folder, "hashkv.json")));
+        var history = node.HashOfRevisions(node.Revision);
+        Assert.Equal(recorded.RootElement.GetProperty("hash").GetUInt32(), history.Hash);
+        Assert.Equal(new Revision(3), history.CompactRevision);
+
+        Assert.Equal("readers", Assert.Single((await node.Users.UserAsync("alice")).Roles));
+        Assert.Equal(PermissionKind.Read, Assert.Single((await node.Users.RoleAsync("readers")).Permissions).Kind);
+    }
+
+    [Theory]
+    [InlineData("0.2.0")]
+    public async Task A_snapshot_is_restored_with_all_its_data(string release)
+    {
+        await ExtractAsync(release);
+        var restored = Path.Combine(folder, "restored");
+        FolderTools.Restore(Path.Combine(folder, "snapshot.lutra"), new RestoreOptions { Directory = restored, Label = "1" }, _ => { });
+        await AssertAllDataAsync(restored);
+    }
+
+    [Theory]
+    [InlineData("0.2.0")]
+    public async Task A_killed_cluster_is_recovered_with_all_its_data(string release)
+    {
+        await ExtractAsync(release);
+        var recovered = Path.Combine(folder, "recovered");
+        using (var survivors = FolderTools.OpenSurvivors([.. Directory.GetDirectories(Path.Combine(folder, "cluster")).Order()]))
+            FolderTools.Recover(survivors, recovered, revisionJump: 1000, _ => { });
+        await AssertAllDataAsync(recovered, Path.GetFileName(Assert.Single(Directory.GetDirectories(recovered))));
+    }
+
+    private async Task ExtractAsync(string release)
+    {
+        await using var archive = new GZipStream(File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Upgrades", $"release-{release}.tar.gz")), CompressionMode.Decompress);
+        await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
+    }
+
+    private static async Task AssertAllDataAsync(string directory, string label = "1")
+    {
         for (var start = 0; start < 2; start++)
         {
-            await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = folder, MemtableBytes = 65_536 });
+            await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = directory, Label = label, MemtableBytes = 65_536 });
             await node.WaitUntilReadyAsync();
             Assert.Equal("an otter", await ValueAsync(node, "name"));
             Assert.Equal("first", await ValueAsync(node, "once"));
