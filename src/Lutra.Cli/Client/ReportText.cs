@@ -35,8 +35,14 @@ internal static class ReportText
     {
         foreach (var line in Pair(finding.Level.ToString().ToLowerInvariant(), $"{finding.Text} {finding.Advice}", LevelWidth, width))
             yield return line;
-        if (finding.Command is { } command)
-            yield return $"{new string(' ', LevelWidth + 2)}$ {command}";
+        if (finding.Command is not { } command)
+            yield break;
+
+        // Continuation lines keep a long command valid in a shell.
+        var indent = new string(' ', LevelWidth + 2);
+        string[] parts = [.. TextLayout.Wrap(command, width - indent.Length - "$  \\".Length)];
+        for (var at = 0; at < parts.Length; at++)
+            yield return $"{indent}{(at == 0 ? '$' : ' ')} {parts[at]}{(at < parts.Length - 1 ? " \\" : "")}";
     }
 
     public static IEnumerable<string> Lines(this IReadOnlyList<ClusterFact> facts, int width) =>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Help;
 using Lutra.Cli.Output;
 using Lutra.Client;
 
@@ -35,12 +36,12 @@ internal sealed class StatusCommand : ClientCommand
         if (writer.IsJson)
             ResultWriter.Json(new JsonArray([.. rows.Select(Json)]));
         else
-            writer.Rows(
+            writer.CompactRows(
                 ["address", "node", "role", "term", "leader", "applied", "revision", "health"],
                 rows.Select(row => row.Status is not { } status
                     ? new[] { row.Address, "", "", "", "", "", "", row.Fault!.Message }
                     : [row.Address, status.Label, status.Role.ToString(), $"{status.Term}", status.LeaderLabel ?? "none", $"{status.AppliedIndex}", $"{status.Revision}", status.Health]));
-        foreach (var line in rows.SelectMany(row => row.Status?.Waiting ?? []).Distinct())
+        foreach (var line in rows.SelectMany(row => row.Status?.Waiting ?? []).Distinct().SelectMany(text => TextLayout.Wrap(text, writer.Width)))
             ErrorOutput.Hint(line);
         if (fault is null && reporting is not null && await reporting is { } report)
             WriteReport(report, writer);
@@ -63,7 +64,9 @@ internal sealed class StatusCommand : ClientCommand
     // Scripts read the rows, so in a pipe nothing else goes to standard output.
     private static void WriteReport(JsonElement report, ResultWriter writer)
     {
-        var width = writer.IsTable && !Console.IsOutputRedirected ? Math.Max(Console.WindowWidth, 40) : int.MaxValue;
+        if (writer.IsTable)
+            Console.Out.WriteLine();
+        var width = writer.Width;
         foreach (var line in ReportText.FindingsOf(report).SelectMany(finding => finding.Lines(width)).Concat(ReportText.FactsOf(report).Lines(width)))
         {
             if (writer.IsTable)

@@ -13,7 +13,7 @@ internal static class MemberOutput
             return;
         }
 
-        writer.Rows(
+        writer.CompactRows(
             ["id", "member id", "role", "peer address", "client address"],
             list.Members.Select(member => new[] { NameOf(member), member.Id, RoleOf(member), member.PeerAddress, member.ClientAddress }));
     }

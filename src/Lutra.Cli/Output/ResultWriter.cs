@@ -22,6 +22,9 @@ internal sealed class ResultWriter(OutputFormat asked)
 
     public bool IsTable => asked == OutputFormat.Table || (asked == OutputFormat.Auto && !Console.IsOutputRedirected);
 
+    /// <summary>The columns available to a line of output.</summary>
+    public int Width => !IsTable ? int.MaxValue : Console.IsOutputRedirected || Console.WindowWidth <= 0 ? 80 : Math.Max(Console.WindowWidth, 40);
+
     public static void Json(JsonNode node) => Console.Out.WriteLine(node.ToJsonString(Console.IsOutputRedirected ? null : Indented));
 
     /// <summary>Writes a value unchanged. Adds a line end on a terminal, or if the format was chosen explicitly.</summary>
@@ -84,6 +87,13 @@ internal sealed class ResultWriter(OutputFormat asked)
         foreach (var row in rows)
             table.AddRow(row.Select(cell => new Markup(Markup.Escape(cell))).ToArray());
         Out.Write(table);
+    }
+
+    /// <summary>Like <see cref="Rows"/>, for cells that must not be split, such as addresses.</summary>
+    public void CompactRows(IReadOnlyList<string> columns, IEnumerable<IReadOnlyList<string>> rows)
+    {
+        foreach (var line in IsTable ? CompactTable.Lines(columns, [.. rows], Width) : rows.Select(row => string.Join('\t', row)))
+            Console.Out.WriteLine(line);
     }
 
     private static void Bytes(JsonObject json, string name, ReadOnlyMemory<byte> bytes)
