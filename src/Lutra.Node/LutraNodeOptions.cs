@@ -1,3 +1,4 @@
+using Lutra.Node;
 using Lutra.Node.Hosting;
 using Lutra.Tls;
 
@@ -108,6 +109,9 @@ public sealed record LutraNodeOptions
 
     internal NodeTuning Tuning { get; init; } = new();
 
+    /// <summary>What messages call these options.</summary>
+    internal OptionNames Names { get; init; } = OptionNames.Embedded;
+
     public string EffectivePeerAddress => PeerAddress ?? Address;
 
     public int ElectionTicks => ElectionTimeoutMillis / HeartbeatIntervalMillis;
@@ -143,7 +147,7 @@ public sealed record LutraNodeOptions
         Check(QuotaBytes >= 0, "--quota", QuotaBytes, "must not be negative");
         Check(ClusterName.Length is > 0 and <= 64, "--cluster", ClusterName, "must have from 1 to 64 characters");
         Check(Directory.Length > 0, "--dir", Directory, "must name a directory");
-        return errors;
+        return errors.ConvertAll(Names.Translate);
 
         void Check(bool holds, string option, object value, string rule)
         {

@@ -48,7 +48,8 @@ public sealed class LutraServer : IAsyncDisposable
     /// </summary>
     public static async Task<LutraServer> StartAsync(ILutraClient node, LutraServerOptions options, CancellationToken cancellationToken = default)
     {
-        var addresses = ServerAddresses.Of(options);
+        var names = (node as LutraNode)?.Options.Names ?? Node.OptionNames.Embedded;
+        var addresses = ServerAddresses.Of(options, names);
         var address = addresses.First;
 
         // By default the host would read settings files from the current folder and watch it, which is often the data folder.
@@ -119,7 +120,7 @@ public sealed class LutraServer : IAsyncDisposable
         catch (Exception failure)
         {
             await application.DisposeAsync();
-            if (ListenException.Explain(address, failure) is { } explained)
+            if (ListenException.Explain(address, failure, names) is { } explained)
                 throw explained;
             throw;
         }

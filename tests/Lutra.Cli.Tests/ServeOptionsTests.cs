@@ -139,7 +139,7 @@ public sealed class ServeOptionsTests
     {
         FileOf(string.Concat(Enumerable.Repeat("x\n", 100_000)));
         Assert.Equal(21, errors.Count);
-        Assert.Contains("was not checked", errors[^1], StringComparison.Ordinal);
+        Assert.Contains("was not read", errors[^1], StringComparison.Ordinal);
     }
 
     [Theory]

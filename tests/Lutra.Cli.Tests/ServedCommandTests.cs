@@ -1,3 +1,5 @@
+using Lutra.Cli.Etcd;
+using Lutra.Cli.Output;
 using Lutra.Cli.Tests.BadInput;
 
 namespace Lutra.Cli.Tests;
@@ -63,6 +65,42 @@ public sealed class ServedCommandTests : IAsyncLifetime
         await RunAsync(0, "snapshot", "save", file, "--force");
         File.Delete(file);
         Assert.Contains("Last completed on", await RunAsync(0, "status"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Status_fits_80_columns()
+    {
+        var lines = (await RunAsync(0, "status", "-o", "table")).Split(Environment.NewLine);
+        Assert.Contains(lines, line => line.StartsWith($"{node.Address}  ", StringComparison.Ordinal));
+        Assert.All(lines, line => Assert.InRange(line.Length, 0, Math.Max(80, new ResultWriter(OutputFormat.Table).Width)));
+    }
+
+    [Fact]
+    public async Task A_restored_snapshot_starts_with_an_unchanged_etcd_command_line()
+    {
+        var directory = Directory.CreateTempSubdirectory("lutra-restored-").FullName;
+        try
+        {
+            var (file, data) = (Path.Combine(directory, "backup"), Path.Combine(directory, "data"));
+            await RunAsync(0, "put", "name", "otter");
+            await RunAsync(0, "snapshot", "save", file);
+            Assert.Equal(0, (await CommandRun.OfAsync(["snapshot", "restore", file, "--id=a", $"--dir={data}"])).Exit);
+            var parsed = EtcdCommand.Parse(["--name=a", $"--data-dir={data}"], new Dictionary<string, string>(), []);
+            var options = parsed.Node with { ListenForPeers = false };
+            var stop = TestContext.Current.CancellationToken;
+
+            var refused = await Assert.ThrowsAsync<LutraException>(
+                () => LutraNode.StartAsync(options with { ClusterName = "other" }, cancellationToken: stop));
+            Assert.EndsWith("--initial-cluster-token=1, or use a different --data-dir.", refused.Message, StringComparison.Ordinal);
+
+            await using var restored = await LutraNode.StartAsync(options, cancellationToken: stop);
+            await restored.WaitUntilReadyAsync(stop);
+            Assert.Equal("otter", (await restored.GetAsync("name", cancellationToken: stop))?.Text());
+        }
+        finally
+        {
+            Directory.Delete(directory, recursive: true);
+        }
     }
 
     private async Task<string> RunAsync(int exit, params string[] line)

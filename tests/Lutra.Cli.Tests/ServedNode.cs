@@ -1,3 +1,4 @@
+using Lutra.Acceptance.Processes;
 using Lutra.Server;
 
 namespace Lutra.Cli.Tests;
@@ -17,8 +18,11 @@ internal sealed class ServedNode : IAsyncDisposable
     public static async Task<ServedNode> StartAsync()
     {
         var folder = Directory.CreateTempSubdirectory("lutra-served-").FullName;
-        var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = folder, ListenForPeers = false, BcryptCost = 4 });
-        var server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = "127.0.0.1:0", EtcdNode = () => node });
+
+        // The advertised address must be the real one, because commands such as status connect to it.
+        var address = $"127.0.0.1:{LoopbackPorts.Next()}";
+        var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = folder, Address = address, BcryptCost = 4 });
+        var server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = address, EtcdNode = () => node });
         await node.WaitUntilReadyAsync();
         return new ServedNode(folder, node, server);
     }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Lutra.Cli.Output;
 using Lutra.Cli.Serve;
 using Lutra.Cli.Settings;
+using Lutra.Node;
 
 namespace Lutra.Cli.Etcd;
 
@@ -68,7 +69,7 @@ internal static class EtcdCommand
         settings.Options.TryAdd("dir", new Setting($"{label}.etcd", "--data-dir"));
         ContinueStoredNode(settings, label);
         new EtcdAddresses(settings, label).Resolve();
-        return ServeOptions.From(new SettingSource(settings.Options, errors), errors) with { Notes = settings.Notes };
+        return ServeOptions.From(new SettingSource(settings.Options, errors), errors, OptionNames.Etcd) with { Notes = settings.Notes };
     }
 
     /// <summary>
@@ -91,7 +92,7 @@ internal static class EtcdCommand
             settings.Set("id", new Setting(stored.Label, folder.Origin));
         }
 
-        if (stored is { HasCluster: true, ClusterName: { } name } && name != cluster.Text)
+        if ((stored.HasCluster || stored.IsRestored) && stored.ClusterName is { } name && name != cluster.Text)
             settings.Set("cluster", new Setting(name, folder.Origin));
     }
 

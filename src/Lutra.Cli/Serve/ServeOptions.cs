@@ -1,4 +1,5 @@
 using Lutra.Cli.Settings;
+using Lutra.Node;
 using Lutra.Server.Auth;
 
 namespace Lutra.Cli.Serve;
@@ -63,7 +64,9 @@ internal sealed record ServeOptions(
         .Concat(Aliases.SelectMany(option => option.Value.Select(alias => (Name: alias.TrimStart('-'), Option: option.Key))))
         .DistinctBy(each => each.Name).ToDictionary(each => each.Name, each => each.Option, StringComparer.Ordinal);
 
-    public static ServeOptions From(SettingSource source, List<string> errors)
+    public static ServeOptions From(SettingSource source, List<string> errors) => From(source, errors, OptionNames.Serve);
+
+    public static ServeOptions From(SettingSource source, List<string> errors, OptionNames names)
     {
         var defaults = new LutraNodeOptions();
         var label = source.Find("id");
@@ -77,6 +80,7 @@ internal sealed record ServeOptions(
         var node = new LutraNodeOptions
         {
             Label = label?.Text ?? defaults.Label,
+            Names = names,
             LabelGiven = label is not null,
             ClusterName = source.Text("cluster", defaults.ClusterName),
             Directory = folder,

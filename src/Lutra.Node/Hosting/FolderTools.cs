@@ -84,7 +84,10 @@ public static class FolderTools
             var files = new OsFiles(folder);
             using var held = files.Lock(IdentityFile.LockPath);
             var identity = IdentityFile.Read(files);
-            return new StoredNode(label, identity.ClusterName, identity.Formation is Begun, IsInUse: false);
+            return new StoredNode(label, identity.ClusterName, identity.Formation is Begun, IsInUse: false)
+            {
+                IsRestored = identity.BaseState != default,
+            };
         }
         catch (FolderInUseException)
         {

@@ -45,13 +45,13 @@ internal sealed class IdentityFile : IDisposable
     /// <exception cref="FolderInUseException">Another process uses this folder.</exception>
     /// <exception cref="DamagedFileException">Both copies are damaged, or the identity is missing although there is data.</exception>
     /// <exception cref="LutraException">The folder belongs to another node id or cluster name, or to a newer version.</exception>
-    public static IdentityFile Open(IFiles files, Label label, string clusterName, Random random)
+    public static IdentityFile Open(IFiles files, Label label, string clusterName, Random random, OptionNames? names = null)
     {
         var opened = new IdentityFile(files, files.Lock(LockPath));
         try
         {
             if (files.Exists(Path))
-                opened.Load(label, clusterName);
+                opened.Load(label, clusterName, names ?? OptionNames.Serve);
             else
                 opened.CreateNew(label, clusterName, random);
             return opened;
@@ -171,10 +171,10 @@ internal sealed class IdentityFile : IDisposable
         return secondIsNewer;
     }
 
-    private void Load(Label label, string clusterName)
+    private void Load(Label label, string clusterName, OptionNames names)
     {
         var secondIsNewer = ReadCopies(writable: true);
-        RequireOwner(label, clusterName);
+        RequireOwner(label, clusterName, names);
         // The process that created the file may have died before the directory was synced.
         files.SyncDirectory("");
 
@@ -227,11 +227,19 @@ internal sealed class IdentityFile : IDisposable
         }
     }
 
-    private void RequireOwner(Label label, string clusterName)
+    private void RequireOwner(Label label, string clusterName, OptionNames names)
     {
         if (Current.Label != label)
-            throw new LutraException(LutraError.InvalidArgument, $"The data directory {files.Location} belongs to node {Current.Label}, but --id is {label}. Start with --id={Current.Label}, or use a different --dir.");
+        {
+            throw new LutraException(LutraError.InvalidArgument, names.Translate(
+                $"The data directory {files.Location} belongs to node {Current.Label}, but --id is {label}. "
+                + $"Start with --id={Current.Label}, or use a different --dir."));
+        }
         if (Current.ClusterName != clusterName)
-            throw new LutraException(LutraError.InvalidArgument, $"The data directory {files.Location} belongs to the cluster named '{Current.ClusterName}', but --cluster is {clusterName}. Start with --cluster={Current.ClusterName}, or use a different --dir.");
+        {
+            throw new LutraException(LutraError.InvalidArgument, names.Translate(
+                $"The data directory {files.Location} belongs to the cluster named '{Current.ClusterName}', but --cluster is {clusterName}. "
+                + $"Start with --cluster={Current.ClusterName}, or use a different --dir."));
+        }
     }
 }

@@ -64,10 +64,10 @@ internal sealed class FormationDriver : IDisposable
     public ClusterFound? Begun => formation.Outcome as ClusterFound;
 
     /// <summary>What this node is waiting for, in words.</summary>
-    public ImmutableArray<string> Waiting => formation.Waiting;
+    public ImmutableArray<string> Waiting => ImmutableArray.CreateRange(formation.Waiting, options.Names.Translate);
 
     /// <summary>Why requests cannot be served yet.</summary>
-    public string NotReady => $"This node does not belong to a cluster yet. {string.Join(" ", formation.Waiting)} Nothing was changed.";
+    public string NotReady => $"This node does not belong to a cluster yet. {string.Join(" ", Waiting)} Nothing was changed.";
 
     public Hello Hello => new(
         PeerProtocol.Min, PeerProtocol.Max, options.ClusterName, Members.Cluster, Identity.Node, null, Identity.Label.Text, options.LabelGiven,
@@ -82,7 +82,7 @@ internal sealed class FormationDriver : IDisposable
     /// <param name="post">Posts completed disk writes to the loop.</param>
     public static FormationDriver Open(NodeContext context, LutraNodeOptions options, ulong run, Action<LoopInput> post)
     {
-        var identity = IdentityFile.Open(context.Files, Label.Parse(options.Label), options.ClusterName, context.Random);
+        var identity = IdentityFile.Open(context.Files, Label.Parse(options.Label), options.ClusterName, context.Random, options.Names);
         try
         {
             return new FormationDriver(context, options, identity, run, post);
@@ -232,7 +232,7 @@ internal sealed class FormationDriver : IDisposable
     private void ReportOutcome()
     {
         if (formation.Outcome is CannotJoin stop)
-            context.Failed(new LutraException(LutraError.Stopped, stop.Message));
+            context.Failed(new LutraException(LutraError.Stopped, options.Names.Translate(stop.Message)));
     }
 
     /// <summary>Logs what the node waits for once it has not changed for a second, because it changes quickly while nodes start.</summary>
@@ -249,6 +249,6 @@ internal sealed class FormationDriver : IDisposable
             return;
         loggedWaiting = waiting;
         foreach (var line in waiting)
-            context.Tell(new NodeEvent(NodeEventLevel.Information, line));
+            context.Tell(new NodeEvent(NodeEventLevel.Information, options.Names.Translate(line)));
     }
 }

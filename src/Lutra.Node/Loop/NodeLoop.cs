@@ -359,7 +359,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
             return;
         CoveragePoints.RemovedNodeStops.Hit();
         drained = () => { };
-        context.Failed(new LutraException(LutraError.Stopped, removed.Message));
+        context.Failed(new LutraException(LutraError.Stopped, options.Names.Translate(removed.Message)));
     }
 
     private void RestartIfYielded()

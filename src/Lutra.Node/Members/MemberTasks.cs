@@ -35,7 +35,7 @@ internal sealed class MemberTasks(RaftNode raft, PeerConnections peers, MemberCh
                 continue;
             if (visitor.LabelGiven && member.Label.Length > 0 && member.Label != visitor.Label)
             {
-                Tell(member, $"The address {member.PeerAddress} is reserved for member {member.Label}, but the node there has the id {Formation.PrintableText.Of(visitor.Label)}. Start it with --id={member.Label}, or remove the member and add it again.");
+                Tell(member, $"The address {member.PeerAddress} is reserved for member {member.Label}, but the node there has the id {Formation.PrintableText.Of(visitor.Label)}. Start it with the id {member.Label}, or remove the member and add it again.");
                 continue;
             }
 

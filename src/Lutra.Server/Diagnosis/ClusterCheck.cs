@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lutra.Node;
 
 namespace Lutra.Server.Diagnosis;
 
@@ -21,18 +22,20 @@ internal sealed class ClusterCheck
     private readonly List<Finding> found = [];
     private readonly ReportedMember own;
     private readonly IReadOnlyList<ReportedMember> members;
+    private readonly OptionNames names;
 
-    private ClusterCheck(ReportedMember own, IReadOnlyList<ReportedMember> members)
+    private ClusterCheck(ReportedMember own, IReadOnlyList<ReportedMember> members, OptionNames names)
     {
         this.own = own;
         this.members = members;
+        this.names = names;
     }
 
     /// <param name="own">The node that was asked.</param>
     /// <returns>The worst first.</returns>
-    public static IReadOnlyList<Finding> Run(ReportedMember own, IReadOnlyList<ReportedMember> members)
+    public static IReadOnlyList<Finding> Run(ReportedMember own, IReadOnlyList<ReportedMember> members, OptionNames names)
     {
-        var check = new ClusterCheck(own, members);
+        var check = new ClusterCheck(own, members, names);
         check.CheckLeader();
         check.CheckMembers();
         foreach (var member in members.Where(member => member.Report is not null))
@@ -56,7 +59,7 @@ internal sealed class ClusterCheck
 
     /// <param name="over">See <see cref="Finding.Over"/>.</param>
     private void Add(FindingLevel level, string text, string advice, string? command = null, string? over = null) =>
-        found.Add(new Finding(level, text, advice, command) { Over = over });
+        found.Add(new Finding(level, text, names.Translate(advice), command) { Over = over });
 
     private void CheckLeader()
     {
@@ -84,9 +87,11 @@ internal sealed class ClusterCheck
             if (!member.Member.HasStarted)
             {
                 var peers = string.Join(',', members.Where(one => one.Member.HasStarted).Select(one => one.Member.PeerAddress));
+                var (id, address) = (member.Member.Label.Length > 0 ? member.Member.Label : "ID", member.Member.PeerAddress);
+                var command = names == OptionNames.Serve ? $"lutra serve --id={id} --addr={address} --join --peers={peers}" : null;
                 Add(
-                    FindingLevel.Warning, $"Node {member.Name} was added, but has never started.", "Start it:",
-                    $"lutra serve --id={(member.Member.Label.Length > 0 ? member.Member.Label : "ID")} --addr={member.Member.PeerAddress} --join --peers={peers}",
+                    FindingLevel.Warning, $"Node {member.Name} was added, but has never started.",
+                    command is null ? $"Start it at {address} with --id={id} and --join, and list all members in --peers." : "Start it:", command,
                     over: $"Node {member.Name} has started.");
             }
             else if (member.IsSilent)
@@ -148,7 +153,7 @@ internal sealed class ClusterCheck
             return;
         Add(
             FindingLevel.Warning, $"Old versions of keys take {Figures.Size(history)} of the {Figures.Size(store)} on node {member.Name}.",
-            "They stay until they are compacted. Start the nodes with --auto-compaction-retention=1h, or compact now:", "lutra compact --keep 1000",
+            "They stay until they are compacted. Compact automatically with --auto-compaction-retention, or compact now:", "lutra compact --keep 1000",
             $"Old versions of keys no longer take most of the store on node {member.Name}.");
     }
 

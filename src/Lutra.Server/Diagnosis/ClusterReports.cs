@@ -34,6 +34,8 @@ internal sealed class ClusterReports : IAsyncDisposable
     /// <summary>These routes serve this version's own programs and may change, so openapi.json leaves them out.</summary>
     public IReadOnlyList<RestPath> Paths { get; }
 
+    private Node.OptionNames Names => node()?.Options.Names ?? Node.OptionNames.Embedded;
+
     public async ValueTask DisposeAsync()
     {
         await check.DisposeAsync();
@@ -56,8 +58,9 @@ internal sealed class ClusterReports : IAsyncDisposable
         json.WriteString("cluster_name", own.ClusterName);
         json.WritePropertyName("node");
         asked.Report!.Value.WriteTo(json);
-        WriteSummary(json, ClusterSummary.Of(asked, all, shares));
-        WriteFindings(json, ClusterCheck.Run(asked, all));
+        var findings = ClusterCheck.Run(asked, all, Names);
+        WriteSummary(json, ClusterSummary.Of(asked, all, shares).WithProblem(findings));
+        WriteFindings(json, findings);
         json.WriteStartArray("members");
         foreach (var member in all)
             Write(json, member);
@@ -74,7 +77,7 @@ internal sealed class ClusterReports : IAsyncDisposable
         json.WriteStartObject();
         json.WriteNumber("members", all.Length);
         json.WriteNumber("answering", all.Count(member => !member.IsSilent && member.Member.HasStarted));
-        WriteFindings(json, ClusterCheck.Run(asked, all));
+        WriteFindings(json, ClusterCheck.Run(asked, all, Names));
         json.WriteEndObject();
     }
 

@@ -9,16 +9,25 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
     // One minute.
     private const int RecentSamples = 12;
 
+    // Without a leader, the headline already names the worst problem.
+    private bool HasLeader { get; init; }
+
     /// <param name="own">The node that was asked.</param>
     public static ClusterSummary Of(ReportedMember own, IReadOnlyList<ReportedMember> members, IReadOnlyList<PrefixShare> prefixes)
     {
         ReportedMember[] reports = [.. members.Where(member => member.Report is not null)];
         return own.Text("leader") is { } leader
-            ? new ClusterSummary($"Node {leader} is the leader", DetailOf(members), [.. FactsOf(own, reports, prefixes)])
+            ? new ClusterSummary($"Node {leader} is the leader", DetailOf(members), [.. FactsOf(own, reports, prefixes)]) { HasLeader = true }
             : new ClusterSummary(
                 own.Text("role") == "waiting" ? "Waiting for other nodes" : "There is no leader", "Writes are refused. Local reads may return stale data.",
                 [.. FactsOf(own, reports, prefixes)]);
     }
+
+    /// <summary>Puts the worst problem, if there is one, in the headline.</summary>
+    /// <param name="findings">The worst first.</param>
+    public ClusterSummary WithProblem(IReadOnlyList<Finding> findings) => HasLeader && findings is [{ Level: FindingLevel.Problem } worst, ..]
+        ? this with { Headline = worst.Text.TrimEnd('.'), Detail = $"{Headline}. {Detail}" }
+        : this;
 
     private static string DetailOf(IReadOnlyList<ReportedMember> members)
     {

@@ -66,7 +66,7 @@ internal sealed class SelfCheck : IAsyncDisposable
                 return;
             var own = ReportedMember.Own(status, local.Standing, members, JsonElement.Parse(await history.ReportAsync(status, stopping.Token)));
             ReportedMember[] all = [.. members.Select(member => member.Id == own.Member.Id ? own : ReportedMember.SeenBy(own, member, "It was not queried."))];
-            findings.Update(ClusterCheck.Run(own, all));
+            findings.Update(ClusterCheck.Run(own, all, local.Options.Names));
             if (status.LeaderLabel is null || (summarized is { } last && time.GetElapsedTime(last) < SummaryInterval))
                 return;
             summarized = time.GetTimestamp();

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Lutra.Node;
 using Microsoft.AspNetCore.Connections;
 
 namespace Lutra.Server.Port;
@@ -11,22 +12,23 @@ public sealed class ListenException : IOException
     {
     }
 
-    internal static ListenException NotLoopback(ListenAddress address) => new(
+    internal static ListenException NotLoopback(ListenAddress address, OptionNames names) => new(
         $"{address} is reachable from other machines without TLS, so anyone there could read and write everything. Listen on localhost, or "
-        + "set --insecure-listen (LUTRA_INSECURE_LISTEN=true) if the network is trusted.",
+        + names.Translate("set --insecure-listen if the network is trusted."),
         null);
 
     /// <returns>Null for a failure without an explanation.</returns>
-    internal static ListenException? Explain(ListenAddress address, Exception failure)
+    internal static ListenException? Explain(ListenAddress address, Exception failure, OptionNames names)
     {
+        var option = names == OptionNames.Serve ? "--addr or --listen" : names.Translate("--listen");
         for (var cause = failure; cause is not null; cause = cause.InnerException)
         {
             if (cause is AddressInUseException or SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse })
-                return new($"{address} is in use by another process. Stop it, or choose another address with --addr.", failure);
+                return new($"{address} is in use by another process. Stop it, or choose another address with {option}.", failure);
             if (cause is SocketException { SocketErrorCode: SocketError.AccessDenied })
-                return new($"Listening on {address} is not permitted: ports below 1024 need a privilege. Choose another with --addr.", failure);
+                return new($"Listening on {address} is not permitted: ports below 1024 need a privilege. Choose another with {option}.", failure);
             if (cause is SocketException { SocketErrorCode: SocketError.AddressNotAvailable })
-                return new($"{address} is not an address of this machine. Choose one with --addr; 0.0.0.0 means all interfaces.", failure);
+                return new($"{address} is not an address of this machine. Choose one with {option}; 0.0.0.0 means all interfaces.", failure);
         }
 
         return null;

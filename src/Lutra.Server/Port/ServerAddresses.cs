@@ -13,12 +13,12 @@ internal sealed record ServerAddresses(IReadOnlyList<ListenAddress> Clients, IRe
     /// Throws <see cref="FormatException"/> for an invalid address, and <see cref="ListenException"/> for a cleartext address that other
     /// machines could reach.
     /// </summary>
-    public static ServerAddresses Of(LutraServerOptions options)
+    public static ServerAddresses Of(LutraServerOptions options, Node.OptionNames names)
     {
         var addresses = new ServerAddresses(
             [ListenAddress.Parse(options.Address), .. options.MoreAddresses.Select(ListenAddress.Parse)], [.. options.MetricsAddresses.Select(ListenAddress.Parse)]);
         var open = addresses.Clients.FirstOrDefault(address => !address.IsLoopback);
-        return open is not null && !options.InsecureListen && options.Tls is null ? throw ListenException.NotLoopback(open) : addresses;
+        return open is not null && !options.InsecureListen && options.Tls is null ? throw ListenException.NotLoopback(open, names) : addresses;
     }
 
     /// <summary>Whether the address with <paramref name="localPort"/> serves <paramref name="path"/>.</summary>

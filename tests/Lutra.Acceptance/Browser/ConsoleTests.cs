@@ -66,16 +66,17 @@ public sealed class ConsoleTests
         await using var console = await ConsolePage.OpenAsync(cluster.Urls[leader], "cluster");
         await Expect(console.Text($"Node {leader + 1} is the leader")).ToBeVisibleAsync();
         cluster.Process(victim).Kill();
-        await Expect(console.Text($"Node {victim + 1} does not answer.")).ToBeVisibleAsync();
+        await Expect(console.Text($"Node {victim + 1} is unreachable.")).ToBeVisibleAsync();
+        await Expect(console.Page.Locator(".headline.problem h1")).ToHaveTextAsync($"Node {victim + 1} is unreachable");
         cluster.Start(victim);
-        await Expect(console.Text($"Node {victim + 1} does not answer.")).ToBeHiddenAsync();
+        await Expect(console.Text($"Node {victim + 1} is unreachable.")).ToBeHiddenAsync();
 
         // The node that serves the page hangs too.
         cluster.Process(leader).Pause();
-        await Expect(console.Text("This node does not answer")).ToBeVisibleAsync();
+        await Expect(console.Text("This node is unreachable")).ToBeVisibleAsync();
         await Expect(console.Page.GetByRole(Microsoft.Playwright.AriaRole.Link, new() { Name = $"Node {victim + 1}" })).ToBeVisibleAsync();
         cluster.Process(leader).Continue();
-        await Expect(console.Text("This node does not answer")).ToBeHiddenAsync();
+        await Expect(console.Text("This node is unreachable")).ToBeHiddenAsync();
         console.HasNoComplaints();
     }
 

@@ -76,7 +76,7 @@ public sealed class BootstrapTests
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(5));
         Assert.Empty(Begun(cluster));
         var (first, fourth) = (cluster.Nodes[0], cluster.Nodes[3]);
-        RequireTold(first, "Ignoring node 4 at n4:2379: it lists this node, but is not in this node's --peers.");
+        RequireTold(first, "Ignoring node 4 at n4:2379: it lists this node, but is not in this node's Peers.");
         RequireTold(first, "Waiting for n3:2379: it has not responded");
         RequireTold(fourth, "Waiting for n3:2379: it has not responded");
 
@@ -98,7 +98,7 @@ public sealed class BootstrapTests
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(20));
         Assert.Empty(Begun(cluster));
         RequireTold(cluster.Nodes[3], "Waiting for 1 at n1:2379, which itself waits for n3:2379.");
-        RequireTold(cluster.Nodes[0], "Ignoring node 4 at n4:2379: it lists this node, but is not in this node's --peers.");
+        RequireTold(cluster.Nodes[0], "Ignoring node 4 at n4:2379: it lists this node, but is not in this node's Peers.");
     }
 
     private static void LoseAtEveryEvent(int victim, bool wipe)

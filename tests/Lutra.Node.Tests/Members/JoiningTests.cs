@@ -79,7 +79,7 @@ public sealed class JoiningTests
         var cluster = MemberWorld.Cluster(5, voters: 3, standby: 1, options => options with { Join = false });
         cluster.Nodes[3].Start();
         Assert.True(cluster.Scheduler.RunUntil(() => !cluster.Nodes[3].IsUp, Long));
-        Assert.Contains("start it with --join", cluster.Nodes[3].Failure!.Message, StringComparison.Ordinal);
+        Assert.Contains("start it with Join=true", cluster.Nodes[3].Failure!.Message, StringComparison.Ordinal);
         Assert.Equal("1 2 3", cluster.Members());
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Lutra.Node;
 using Lutra.Server.Diagnosis;
 
 namespace Lutra.Server.Tests.Diagnosis;
@@ -20,7 +21,7 @@ public sealed class ClusterCheckTests
     [InlineData("\"hangs\":true", "Node 2 is stalled.")]
     [InlineData("\"certificate_end\":1000000100000", "The certificate of node 2 expires on 2001-09-09.")]
     [InlineData("\"certificate_end\":900000000000", "The certificate of node 2 expired on 1998-07-09.")]
-    [InlineData("\"leader\":null", "Node 2 knows no leader.")]
+    [InlineData("\"leader\":null", "Node 2 has no leader.")]
     [InlineData("\"version\":\"0.1.0\"", "The nodes run different versions: 0.1.0, 0.2.0.")]
     [InlineData("\"now\":1000000010000", "The clocks of the nodes are 10 seconds apart.")]
     [InlineData("\"samples\":{\"sync_slowest\":[200,200,200,200,200,200]}", "The disk of node 2 is slow, which can delay writes.")]
@@ -68,12 +69,43 @@ public sealed class ClusterCheckTests
         Assert.Contains(Check($"{Healthy},\"last_snapshot\":1"), finding => finding.Text == "No backup has been taken in the last week.");
     }
 
-    /// <param name="reports">The members' reports as JSON without braces; null: no answer.</param>
+    [Fact]
+    public void The_headline_names_a_problem_before_the_leader()
+    {
+        Assert.Equal("Node 1 is the leader", Summary(Healthy, $"{Healthy},\"version\":\"0.1.0\"", Healthy).Headline);
+        Assert.Equal("The disk of node 2 is full", Summary(Healthy, $"{Healthy},\"out_of_space\":true", Healthy).Headline);
+        Assert.Equal("There is no leader", Summary($"{Healthy},\"leader\":null", null, null).Headline);
+        var degraded = Summary(Healthy, Healthy, null);
+        Assert.Equal("Node 3 is unreachable", degraded.Headline);
+        Assert.StartsWith("Node 1 is the leader. 2 of 3 voters", degraded.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Advice_uses_the_option_names_of_the_node()
+    {
+        var members = Members($"{Healthy},\"quota\":100,\"store_bytes\":100");
+        Assert.EndsWith("raise --quota.", Advice(OptionNames.Serve), StringComparison.Ordinal);
+        Assert.EndsWith("raise --quota-backend-bytes.", Advice(OptionNames.Etcd), StringComparison.Ordinal);
+        Assert.EndsWith("raise QuotaBytes.", Advice(OptionNames.Embedded), StringComparison.Ordinal);
+
+        string Advice(OptionNames names) => ClusterCheck.Run(members[0], members, names)[0].Advice;
+    }
+
+    private static ClusterSummary Summary(params string?[] reports)
+    {
+        var members = Members(reports);
+        return ClusterSummary.Of(members[0], members, []).WithProblem(Check(reports));
+    }
+
     private static IReadOnlyList<Finding> Check(params string?[] reports)
     {
-        ReportedMember[] members = [.. reports.Select((report, at) => new ReportedMember(
+        var members = Members(reports);
+        return ClusterCheck.Run(members[0], members, OptionNames.Serve);
+    }
+
+    /// <param name="reports">The members' reports as JSON without braces; null: no answer.</param>
+    private static ReportedMember[] Members(params string?[] reports) =>
+        [.. reports.Select((report, at) => new ReportedMember(
             new ClusterMember($"{at + 1:x16}", $"{at + 1}", $"localhost:{at}", $"localhost:{at}", IsLearner: false, HasStarted: true, IsLeader: at == 0),
             report is null ? null : JsonElement.Parse($"{{{report}}}"), report is null ? "silent" : null, IsSilent: report is null))];
-        return ClusterCheck.Run(members[0], members);
-    }
 }

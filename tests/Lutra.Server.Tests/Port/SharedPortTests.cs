@@ -194,7 +194,7 @@ public sealed class SharedPortTests
         {
             var options = new LutraServerOptions { Address = $"{host}:{server.Port}" };
             var refused = await Assert.ThrowsAsync<ListenException>(() => LutraServer.StartAsync(new MemoryStore(), options));
-            Assert.Equal($"{host}:{server.Port} is in use by another process. Stop it, or choose another address with --addr.", refused.Message);
+            Assert.Equal($"{host}:{server.Port} is in use by another process. Stop it, or choose another address with LutraServerOptions.Address.", refused.Message);
         }
     }
 
@@ -214,7 +214,7 @@ public sealed class SharedPortTests
     {
         var refused = await Assert.ThrowsAsync<ListenException>(
             () => LutraServer.StartAsync(new MemoryStore(), new LutraServerOptions { Address = address }));
-        Assert.Contains("--insecure-listen", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("LutraServerOptions.InsecureListen", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

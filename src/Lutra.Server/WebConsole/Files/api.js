@@ -7,7 +7,7 @@ const listeners = [];
 /** An answer that is an error, with the text that the node gave. */
 export class Problem extends Error {
   constructor(status, body) {
-    super(body?.detail ?? body?.title ?? `The node answered with status ${status}.`);
+    super(body?.detail ?? body?.title ?? `The node returned HTTP status ${status}.`);
     this.status = status;
     this.code = body?.code;
   }
@@ -16,7 +16,7 @@ export class Problem extends Error {
 /** The node does not answer at all. */
 class Unreachable extends Error {
   constructor() {
-    super('This node does not answer.');
+    super('The request to this node failed.');
   }
 }
 

@@ -17,7 +17,7 @@ export class ClusterPage {
     this.place = place;
     this.caller = caller;
     this.ended = new AbortController();
-    update(place, h('p', { class: 'soft', 'data-key': 'asking' }, 'Asking the nodes …'));
+    update(place, h('p', { class: 'soft', 'data-key': 'asking' }, 'Loading …'));
     this.follow();
   }
 
@@ -46,7 +46,7 @@ export class ClusterPage {
     if (fault) {
       const others = (cluster?.members ?? []).filter(member => member.id !== cluster.asked && !member.is_silent);
       update(this.place,
-        h('section', { class: 'headline problem', 'data-key': 'fault' }, h('h1', {}, 'This node does not answer'), h('p', {}, fault.message, ' The page tries again by itself.')),
+        h('section', { class: 'headline problem', 'data-key': 'fault' }, h('h1', {}, 'This node is unreachable'), h('p', {}, fault.message, ' Retrying automatically.')),
         others.length > 0 && h('section', { 'data-key': 'others' }, h('h2', {}, 'Consoles of the other nodes'),
           h('ul', {}, others.map(member => h('li', {}, h('a', { href: `${location.protocol}//${member.client_address}/console/` }, `Node ${nameOf(member)}`))))));
       return;
@@ -69,7 +69,7 @@ export class ClusterPage {
     const reports = cluster.members.map(member => member.report).filter(Boolean);
     const all = name => join(reports, name, values => values.reduce((sum, value) => sum + value, 0));
     const worst = name => join(reports, name, values => Math.max(...values));
-    return h('section', { class: 'charts', 'data-key': 'charts', 'aria-label': 'The last minutes' },
+    return h('section', { class: 'charts', 'data-key': 'charts', 'aria-label': 'Recent activity' },
       chart('Writes per second', all('writes'), rate),
       chart('Reads per second', all('reads'), rate),
       chart('Write latency, p99', worst('write_slowest'), milliseconds, { low: 5 }),
@@ -132,7 +132,7 @@ export class ClusterPage {
 
 function roleOf(member) {
   if (member.is_silent)
-    return 'does not answer';
+    return 'unreachable';
   if (!member.has_started)
     return 'never started';
   const role = member.report?.role ?? (member.is_leader ? 'leader' : member.is_learner ? 'learner' : 'follower');
@@ -160,7 +160,7 @@ async function downloadBackup(button) {
     const answer = await send('GET', 'snapshot');
     const name = /filename="([^"]+)"/.exec(answer.headers.get('Content-Disposition') ?? '')?.[1] ?? 'lutra.snapshot';
     download(name, await answer.blob());
-    tell(`${name} is downloaded. "lutra snapshot inspect" checks it, "lutra snapshot restore" restores it.`);
+    tell(`${name} was downloaded. "lutra snapshot inspect" checks it, "lutra snapshot restore" restores it.`);
   });
   button.disabled = false;
 }

@@ -17,7 +17,7 @@ export async function createKey(name, value, ttl) {
     return key;
   if (lease)
     await change('DELETE', `leases/${lease}`);
-  throw new Error('This key exists already. Open it to change it.');
+  throw new Error('This key already exists. Open it to change it.');
 }
 
 /** Chooses the id itself, since those that a node chooses may be too large for a number of JavaScript. */

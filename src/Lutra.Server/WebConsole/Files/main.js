@@ -25,7 +25,7 @@ let open;
 async function start() {
   applyTheme(localStorage.getItem(themeName));
   onSignedOut(() => {
-    tell('Your session has ended. Sign in again.', 'failed');
+    tell('Your session has expired. Sign in again.', 'failed');
     enter();
   });
   addEventListener('hashchange', navigate);
@@ -80,7 +80,7 @@ function showTop() {
       h('a', { href: `#${id}`, 'aria-current': open?.id === id ? 'page' : null }, title)),
       caller.has_lab && h('a', { href: '../lab/', title: 'See how consensus works' }, 'Lab')),
     h('div', { class: 'session' },
-      caller?.node && h('span', { class: 'soft', title: 'The node that answers' }, `Node ${caller.node}`),
+      caller?.node && h('span', { class: 'soft', title: 'The connected node' }, `Node ${caller.node}`),
       isIn && caller.user && h('span', {}, caller.user),
       isIn && caller.user && h('button', { class: 'quiet', 'data-key': 'out', onclick: signOut }, 'Sign out'),
       h('button', { class: 'quiet', 'data-key': 'theme', onclick: switchTheme, 'aria-label': 'Switch between light and dark', title: 'Light or dark' }, '◐')));

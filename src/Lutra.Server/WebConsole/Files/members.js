@@ -29,7 +29,7 @@ export const replaceMember = member => ask({
   fields: [
     { name: 'address', label: 'Address of the new node', placeholder: member.peer_address, hint: 'Empty: the same, for a machine that lost its data.' },
     { name: 'name', label: 'Id of the new node', hint: 'Empty: the one that the node is started with.' },
-    { name: 'client_address', label: 'Its address for clients', placeholder: 'host:port', hint: 'Empty: the same as the first.' },
+    { name: 'client_address', label: 'Its address for clients', placeholder: 'host:port', hint: 'Empty: the same as its peer address.' },
   ],
   button: 'Replace',
   action: async values => {
@@ -46,7 +46,7 @@ export function removeMember(member, cluster) {
   return ask({
     title: `Remove node ${nameOf(member)}`,
     text: [
-      'Its node stops, and its data folder cannot be used again.',
+      'Its node stops, and its data directory cannot be used again.',
       isVoter && voters.length > 1 && left <= needed ? 'After this, writes stop if another node fails.' : '',
     ].filter(Boolean),
     fields: [{ name: 'typed', label: `To confirm, type ${nameOf(member)}`, required: true }],
