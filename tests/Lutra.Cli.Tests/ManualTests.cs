@@ -35,7 +35,7 @@ public sealed partial class ManualTests
     [Fact]
     public void Every_command_line_is_valid()
     {
-        var lines = pages.SelectMany(page => CommandExample().Matches(page.Text.Replace("\\\n", "", StringComparison.Ordinal))).Select(found => found.Groups[1].Value).ToArray();
+        var lines = pages.SelectMany(page => CommandExample().Matches(Continuation().Replace(page.Text, ""))).Select(found => found.Groups[1].Value).ToArray();
         Assert.True(lines.Length > 30, $"Only {lines.Length} examples were found.");
         foreach (var line in lines)
         {
@@ -79,7 +79,7 @@ public sealed partial class ManualTests
     private static string Anchor(string heading) =>
         string.Concat(heading.ToLowerInvariant().Where(letter => char.IsLetterOrDigit(letter) || letter is ' ' or '-' or '_')).Replace(' ', '-');
 
-    private static string Root()
+    internal static string Root()
     {
         var at = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(at, "Lutra.slnx")))
@@ -89,6 +89,9 @@ public sealed partial class ManualTests
 
     [GeneratedRegex(@"^\| (?:`-[^`]*`(?:, )?)+ \|", RegexOptions.Multiline)]
     private static partial Regex OptionRow();
+
+    [GeneratedRegex(@"\\\n +")]
+    internal static partial Regex Continuation();
 
     [GeneratedRegex("(?<=`)-[a-z-]+")]
     private static partial Regex OptionName();

@@ -8,9 +8,16 @@ using Microsoft.Extensions.Hosting;
 
 namespace Lutra.Extensions.Tests.Manual;
 
-/// <summary>The code of docs/dotnet.md, so that it compiles. <see cref="DotnetPageTests"/> compares the two.</summary>
+/// <summary>The code of the README and the guides, so that it compiles. <see cref="DotnetPageTests"/> compares the two.</summary>
 internal static class DotnetPage
 {
+    public static async Task SingleNodeAsync()
+    {
+        await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = "data" });
+        await node.WaitUntilReadyAsync();
+        await node.PutAsync("name", "otter");
+    }
+
     public static async Task NodeAsync()
     {
         await using var node = await LutraNode.StartAsync(new LutraNodeOptions

@@ -5,13 +5,14 @@ namespace Lutra.Extensions.Tests.Manual;
 public sealed partial class DotnetPageTests
 {
     [Fact]
-    public void Every_line_of_code_in_the_page_compiles()
+    public void Every_line_of_code_in_the_manual_compiles()
     {
         var root = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(root, "Lutra.slnx")))
             root = Path.GetDirectoryName(root)!;
         var compiled = File.ReadLines(Path.Combine(root, "tests", "Lutra.Extensions.Tests", "Manual", "DotnetPage.cs")).Select(line => line.Trim()).ToHashSet();
-        var shown = CodeBlock().Matches(File.ReadAllText(Path.Combine(root, "docs", "dotnet.md"))).SelectMany(block => block.Groups[1].Value.Split('\n')).ToArray();
+        var shown = Directory.EnumerateFiles(Path.Combine(root, "docs"), "*.md").Append(Path.Combine(root, "README.md"))
+            .SelectMany(page => CodeBlock().Matches(File.ReadAllText(page))).SelectMany(block => block.Groups[1].Value.Split('\n')).ToArray();
         Assert.True(shown.Length > 40, $"Only {shown.Length} lines of code were found.");
         Assert.DoesNotContain(shown.Select(line => line.Trim()), line => line != "using Lutra;" && !compiled.Contains(line));
     }

@@ -1,0 +1,112 @@
+using System.Net.Http.Headers;
+using System.Text;
+using System.Text.RegularExpressions;
+using Lutra.Cli.Client;
+using Lutra.Cli.Serve;
+using Lutra.Cli.Settings;
+using Lutra.Cli.Tests.BadInput;
+using Lutra.Server.Port;
+
+namespace Lutra.Cli.Tests;
+
+/// <summary>
+/// Runs the <c>lutra</c> and <c>curl</c> examples of a page in order, in an empty directory and against a new node. The options of
+/// <c>lutra serve</c> are validated without starting it. Examples that need other servers are only parsed, by <see cref="ManualTests"/>.
+/// </summary>
+[Collection(nameof(CommandSweepTests))]
+public sealed partial class ManualExampleTests : IAsyncLifetime
+{
+    private readonly string previousDirectory = Environment.CurrentDirectory;
+    private readonly string directory = Directory.CreateTempSubdirectory("lutra-examples-").FullName;
+    private ServedNode node = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        node = await ServedNode.StartAsync();
+        Environment.CurrentDirectory = directory;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Environment.CurrentDirectory = previousDirectory;
+        await node.DisposeAsync();
+        Directory.Delete(directory, recursive: true);
+    }
+
+    [Theory]
+    [InlineData("README.md")]
+    [InlineData("docs/auth.md")]
+    [InlineData("docs/backup.md")]
+    [InlineData("docs/cluster.md")]
+    [InlineData("docs/etcd.md")]
+    [InlineData("docs/guarantees.md")]
+    [InlineData("docs/production.md")]
+    [InlineData("docs/rest.md")]
+    [InlineData("docs/tls.md")]
+    public async Task The_examples_work(string page)
+    {
+        var text = await File.ReadAllTextAsync(Path.Combine(ManualTests.Root(), page), TestContext.Current.CancellationToken);
+        text = ManualTests.Continuation().Replace(text, "");
+        Match[] examples = [.. Example().Matches(text).Where(found => !NeedsOtherServers().IsMatch(found.Value))];
+        Assert.True(examples.Length >= 2, $"Only {examples.Length} examples were found.");
+        foreach (var example in examples)
+        {
+            var line = PasswordPrompt().Replace(example.Groups["command"].Value.Split("  ")[0], "$0:secret");
+            string[] words = [.. WordSplitter.Split(line)];
+            if (words[0] == "curl")
+                await CurlAsync(words, example.Groups["response"].Value);
+            else if (words[1] == "serve")
+                ValidateServe(line);
+            else
+                await LutraAsync([.. words[1..], .. example.Groups["user"].Captures.Select(user => $"--user={user.Value}")]);
+        }
+    }
+
+    private static void ValidateServe(string line)
+    {
+        var flags = Flag().Matches(line).ToDictionary(flag => flag.Groups[1].Value, flag => flag.Groups[2].Success ? flag.Groups[2].Value : "true");
+        var errors = new List<string>();
+        var file = flags.Remove("config", out var path) ? SettingsFile.Read(path, ServeOptions.Names, errors) : null;
+        var options = ServeOptions.From(new SettingSource(flags, _ => null, file, errors), errors);
+        Assert.True(errors.Count == 0, $"{line}: {string.Join(' ', errors)}");
+        Assert.True(ListenAddress.Parse(options.ListenAddress).IsLoopback || options.Tls.Server is not null || options.InsecureListen, line);
+    }
+
+    private async Task LutraAsync(string[] words)
+    {
+        if (CommandLine.Root().Parse(words).CommandResult.Command is ClientCommand)
+            words = [.. words.TakeWhile(word => word != "--endpoints"), "--endpoints", node.Address, "--timeout", "60"];
+        var run = await CommandRun.OfAsync(words);
+        Assert.True(run.Exit == 0, $"lutra {string.Join(' ', words)}: {run}");
+    }
+
+    private async Task CurlAsync(string[] words, string expected)
+    {
+        var url = words.Single(word => word.StartsWith("localhost:", StringComparison.Ordinal));
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{node.Address}") };
+        using var request = new HttpRequestMessage(
+            new HttpMethod(After("-X") ?? (After("-d") is null ? "GET" : "POST")), url[url.IndexOf('/', StringComparison.Ordinal)..]);
+        if (After("-d") is { } body)
+            request.Content = new StringContent(body, new MediaTypeHeaderValue("application/x-www-form-urlencoded"));
+        if (After("-u") is { } user)
+            request.Headers.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(user)));
+        using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        Assert.True(response.IsSuccessStatusCode, $"{string.Join(' ', words)}: {response.StatusCode}");
+        if (expected.Length > 0)
+            Assert.Equal(expected, (await response.Content.ReadAsStringAsync()).TrimEnd());
+
+        string? After(string flag) => words.SkipWhile(word => word != flag).ElementAtOrDefault(1);
+    }
+
+    [GeneratedRegex(@"^(?: {4}|\$ )(?:LUTRA_USER=(?<user>\S+) )?(?:\./)?(?<command>(?:lutra|curl) .+)(?:\n(?<response>\{.+))?", RegexOptions.Multiline)]
+    private static partial Regex Example();
+
+    [GeneratedRegex("lutra (dev|etcd|member (add|remove|replace))|/members |https://")]
+    private static partial Regex NeedsOtherServers();
+
+    [GeneratedRegex(@"(?:user add|--user) \w+$")]
+    private static partial Regex PasswordPrompt();
+
+    [GeneratedRegex(@"--([a-z-]+)(?:[= ](?!--)(\S+))?")]
+    private static partial Regex Flag();
+}
