@@ -13,7 +13,7 @@ public sealed class NodeLogTests
         var other = (leader + 1) % 3;
         var witness = cluster.Process((leader + 2) % 3);
         cluster.Process(leader).Pause();
-        var (hangs, returns) = ($"Node {leader + 1} does not answer.", $"Node {leader + 1} is reachable again.");
+        var (hangs, returns) = ($"Node {leader + 1} is unreachable.", $"Node {leader + 1} is reachable again.");
         await witness.UntilAsync(() => witness.Output.Contains(hangs, StringComparison.Ordinal));
         Assert.Contains($"Node {leader + 1} is no longer the leader", witness.Output, StringComparison.Ordinal);
 

@@ -83,7 +83,7 @@ public sealed class BootstrapTests
         cluster.Nodes[2].Start();
         Assert.True(cluster.Scheduler.RunUntil(() => fourth.Failure is not null && cluster.Leader is not null, Long), Told(cluster));
         Assert.Contains("This node (4 at n4:2379) is not a member", fourth.Failure!.Message, StringComparison.Ordinal);
-        Assert.Contains("of 1 at n1:2379, 2 at n2:2379, 3 at n3:2379", fourth.Failure.Message, StringComparison.Ordinal);
+        Assert.Contains("the members 1 at n1:2379, 2 at n2:2379, 3 at n3:2379", fourth.Failure.Message, StringComparison.Ordinal);
         Assert.Equal(3, cluster.Leader!.Loop!.Replica!.Raft.Configuration.Voters.Count);
         Assert.Single(Begun(cluster).Distinct());
     }
@@ -141,7 +141,7 @@ public sealed class BootstrapTests
         var others = cluster.Nodes.Where(each => each != node).ToArray();
         Assert.True(RunWatched(cluster, () => others.All(HasBegun) && LeaderOf(cluster.Nodes) && (HasBegun(node) || node.Failure is not null)), $"{where}: {Told(cluster)}");
         if (node.Failure is { } failure)
-            Assert.Contains($"id {node.Label} is bound to another data directory", failure.Message, StringComparison.Ordinal);
+            Assert.Contains($"Id {node.Label} is bound to another data directory", failure.Message, StringComparison.Ordinal);
         Assert.All(others, other => Assert.Null(other.Failure));
         cluster.MustPut(others[0], "name", "otter");
         Assert.Equal("otter", cluster.Get(others[1], "name"));

@@ -194,7 +194,7 @@ public sealed class TableRepairTests
     private static void AssertHeals(SimulatedCluster cluster, SimulatedNode node)
     {
         Assert.True(
-            cluster.Scheduler.RunUntil(() => node.Loop is { Repair: null, Replica: not null } && node.LogLines.Any(line => line.Text.Contains("anew", StringComparison.Ordinal)), Long),
+            cluster.Scheduler.RunUntil(() => node.Loop is { Repair: null, Replica: not null } && node.LogLines.Any(line => line.Text.Contains("a new copy from another member", StringComparison.Ordinal)), Long),
             $"It does not heal: {node.Failure}");
         Assert.True(cluster.ElectLeader(Long));
         cluster.MustPut(cluster.Leader!, "after", "healing");

@@ -122,7 +122,7 @@ public sealed class FormationCodecTests
             { "it has 0 members", 1, 1, 1, [] },
             { "its proposer is not a member", 1, 3, 1, [one, two] },
             { "it has a duplicate label", 1, 1, 1, [one, two with { Label = "1" }] },
-            { "a member is no voter", 1, 1, 1, [one, two with { Role = MemberRole.Learner }] },
+            { "a member is not a voter", 1, 1, 1, [one, two with { Role = MemberRole.Learner }] },
             { "a member is not a voter or has no node ID", 1, 1, 1, [one, two with { Node = null }] },
             { "a member has an invalid label", 1, 1, 1, [one, two with { Label = ".." }] },
             { "a member has no address", 1, 1, 1, [one, two with { PeerAddress = "x" }] },

@@ -78,7 +78,7 @@ public sealed class PeerListTests
     [Theory]
     [InlineData("node2", "1,3", "requires this node's id to be an integer")]
     [InlineData("2", "2=localhost:8001,1=localhost:8002", "both must be in one entry")]
-    [InlineData("2", "1=localhost:8002,3=localhost:8003", "has this node's address, but --id is 2; give --id=1")]
+    [InlineData("2", "1=localhost:8002,3=localhost:8003", "has this node's address, but --id is 2; use --id=1")]
     public void A_list_that_contradicts_the_node_is_refused(string label, string list, string reason)
     {
         var errors = new List<string>();

@@ -230,7 +230,7 @@ public sealed class RuleTests
         three.Gets(1, new ClusterAnnouncement(Subject.DraftOf(1, 1, 1, 2, 3)));
         three.TicksFor(ClusterJoining.PatienceMs + ClusterFormation.RepeatMs);
         var message = Assert.IsType<CannotJoin>(three.Formation.Outcome).Message;
-        Assert.Contains("id 3 is bound to another data directory (node 3)", message, StringComparison.Ordinal);
+        Assert.Contains("Id 3 is bound to another data directory (node 3)", message, StringComparison.Ordinal);
         Assert.Contains("lutra member replace 3", message, StringComparison.Ordinal);
         Assert.Null(three.Writing);
     }

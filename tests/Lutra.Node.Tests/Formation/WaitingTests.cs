@@ -44,7 +44,7 @@ public sealed class WaitingTests
         world.RunFairly();
         Assert.All([world.Nodes[0], world.Nodes[1], world.Nodes[3]], node =>
             Assert.Equal(3, Assert.IsType<ClusterFound>(node.Process!.Outcome).Initial.Voters.Count));
-        Assert.Contains("this node (4 at localhost:3004) is not among them", Assert.IsType<CannotJoin>(world.Nodes[2].Process!.Outcome).Message, StringComparison.Ordinal);
+        Assert.Contains("This node (4 at localhost:3004) is not a member", Assert.IsType<CannotJoin>(world.Nodes[2].Process!.Outcome).Message, StringComparison.Ordinal);
     }
 
     [Fact]

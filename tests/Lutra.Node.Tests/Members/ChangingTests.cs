@@ -235,7 +235,7 @@ public sealed class ChangingTests
         Refused(new RemoveMember("otter"), LutraError.MemberNotFound, "the members are 1, 2, 3");
         Refused(new PromoteMember("otter"), LutraError.MemberNotFound, "Member 'otter' does not exist");
         Refused(new MoveLeader("otter"), LutraError.MemberNotFound, "Member 'otter' does not exist");
-        Refused(new ReplaceMember("1"), LutraError.ChangeRefused, "Member 1 is up");
+        Refused(new ReplaceMember("1"), LutraError.ChangeRefused, "Member 1 is still running");
         Assert.False(cluster.MustChange(leader, new MoveMember(others[0].Label, "n4:2379")).Changed);
         Refused(new MoveMember("1", "n2:2379"), LutraError.MemberExists, "belongs to member 2");
         Refused(new MoveMember("1", "n4"), LutraError.InvalidArgument, "the port is missing");

@@ -48,7 +48,7 @@ public sealed class HandshakeTests
         two.SetTargets(PeerWorld.To(1));
         world.RunFor(2);
         Assert.Equal(0, one.Count("heard"));
-        Assert.Contains(two.Events, line => line.Contains($"speaks the peer protocol 1 to 2, not {min} to {max}", StringComparison.Ordinal));
+        Assert.Contains(two.Events, line => line.Contains($"supports peer protocol versions 1 to 2, not {min} to {max}", StringComparison.Ordinal));
     }
 
     [Fact]
