@@ -14,6 +14,7 @@ namespace Lutra.Keyspace;
 public sealed class KeyspaceStore : IDisposable
 {
     private readonly TableStore tables;
+    private readonly HeldHistory held;
     private readonly KeyCounter counter;
     private readonly CommandApplier applier;
     private readonly Func<TableView> pinNewest;
@@ -29,9 +30,10 @@ public sealed class KeyspaceStore : IDisposable
     // Every publish replaces the whole object, so readers always see a consistent state.
     private PublishedState published;
 
-    private KeyspaceStore(TableStore tables, int bucketKeys, int recentKeys)
+    private KeyspaceStore(TableStore tables, HeldHistory held, int bucketKeys, int recentKeys)
     {
         this.tables = tables;
+        this.held = held;
         pinNewest = tables.Pin;
         counter = new KeyCounter(bucketKeys);
         applier = new CommandApplier(tables, counter, new RecentKeys(recentKeys), Measures);
@@ -49,7 +51,7 @@ public sealed class KeyspaceStore : IDisposable
         ArgumentNullException.ThrowIfNull(rule);
         ArgumentOutOfRangeException.ThrowIfLessThan(bucketKeys, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(recentKeys, 1);
-        return new KeyspaceStore(tables, bucketKeys, recentKeys);
+        return new KeyspaceStore(tables, rule.Held, bucketKeys, recentKeys);
     }
 
     /// <summary>
@@ -154,7 +156,6 @@ public sealed class KeyspaceStore : IDisposable
     public bool TryPublish()
     {
         Invariant.Holds(unfinished is null, "Only whole entries are published.");
-        var wasCompacted = state.Floor != published.State.Floor;
         if (state != stateInTables)
         {
             stateBytes.Clear();
@@ -167,7 +168,7 @@ public sealed class KeyspaceStore : IDisposable
             return false;
         counter.Publishing(applied);
         tables.Publish(applied);
-        if (wasCompacted)
+        if (held.Published(state))
             tables.Reclaim();
         Volatile.Write(ref published, new PublishedState(applied, state, configuration, applier.Auth.State, applier.Alarms.State));
         counter.Published(pinNewest, state.Revision);
@@ -196,6 +197,13 @@ public sealed class KeyspaceStore : IDisposable
 
     /// <summary>A view of the published state, unchanged until it is disposed. Thread-safe.</summary>
     public KeyspaceView Pin() => new(tables.Pin(), counter, pinNewest, Measures);
+
+    /// <summary>For reads that pause. Take it before the view on which they begin. Thread-safe.</summary>
+    internal HistoryHold Hold() => new(tables, held);
+
+    /// <summary>Whether the caller may run a range or a read-only transaction. Thread-safe.</summary>
+    internal Refusal? CheckRead(in Caller caller, Operation read) =>
+        read is RangeOperation range ? Auth.CheckRead(caller, range.Range) : AuthCheck.Check(Auth, pinNewest, caller, new WriteCommand(read));
 
     /// <summary>Reloads the cached state after another one was installed in the tables. Applier only.</summary>
     public void Reload()
@@ -231,6 +239,7 @@ public sealed class KeyspaceStore : IDisposable
         state = stateInTables = view.State;
         configuration = view.ConfigurationAt(applied.Index);
         applier.Begin(view);
+        held.Published(state);
         return new PublishedState(applied, state, configuration, applier.Auth.State, applier.Alarms.State);
     }
 

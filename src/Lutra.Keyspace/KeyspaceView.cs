@@ -46,6 +46,8 @@ public sealed class KeyspaceView : IDisposable
 
     internal StateRecord State { get; }
 
+    internal ReadState Reads => new(State, Applied, counter, pinNewest, measures);
+
     /// <summary>
     /// Reads a range. Throws <see cref="LutraException"/> if the revision is compacted or in the future, the response is too large, or the
     /// range is invalid.
@@ -57,21 +59,11 @@ public sealed class KeyspaceView : IDisposable
     {
         ArgumentNullException.ThrowIfNull(range);
         ThrowIf(Commands.OperationRules.Check(range));
-        ThrowIf(WriteCheck.CheckRevision(range.Revision.Value, State.Revision, State.Floor));
-        measures.Ranges.Add();
-        receiver?.Begin();
-        var at = range.Revision.Value == 0 ? State.Revision : range.Revision.Value;
-        if (!range.Range.IsSingleKey)
-        {
-            // Without a limit the response has every key, so there is nothing else to count.
-            var counts = range.CountOnly || range.Limit > 0 ? new RangeCounter(counter, tables, range.Range, at, State, pinNewest) : null;
-            return RangeReader.Read(tables, range, at, State.Revision, responseBytesMax, counts, receiver);
-        }
-
-        var tableKey = (byte[])[TableKeys.User, .. range.Range.From.Span];
-        KeyVersion? found = tables.TryGet(tableKey, (ulong)at, out var version, out var bytes) ? KeyVersion.Read(version, bytes) : null;
-        return RangeReader.ReadSingle(found is { IsTombstone: true } ? null : found, range, State.Revision, receiver);
+        return (RangeResult)Reads.Open(range).Read(tables, responseBytesMax, receiver);
     }
+
+    /// <inheritdoc cref="DeferredKeys.Resolve"/>
+    internal OperationResult Resolve(OperationResult result) => DeferredKeys.Resolve(result, tables);
 
     /// <summary>
     /// Reads the changes from <paramref name="from"/> on. Throws <see cref="LutraException"/> if some of them were compacted. Dispose the

@@ -4,6 +4,8 @@ using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Hosting;
+using Lutra.Node.Hosting.Clients;
+using Lutra.Node.Hosting.Results;
 
 namespace Lutra;
 
@@ -25,6 +27,7 @@ public sealed class CallerNode : ILutraClient
         this.node = node;
         this.again = again;
         Caller = caller;
+        Client = node.Clients.Embedded;
     }
 
     public Caller Caller { get; }
@@ -43,7 +46,7 @@ public sealed class CallerNode : ILutraClient
     public ILutraUsers Users => new CallerUsers(node, this);
 
     public async ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default) =>
-        (PutResult)await WriteAsync(new WriteCommand(put), options, cancellationToken);
+        (PutResult)await WriteAsync(put, options, cancellationToken);
 
     public ValueTask<PutResult> PutExpiringAsync(
         PutOperation put, TimeSpan timeToLive, WriteOptions options = default, CancellationToken cancellationToken = default) =>
@@ -51,25 +54,21 @@ public sealed class CallerNode : ILutraClient
 
     public async ValueTask<DeleteResult> DeleteAsync(
         DeleteOperation delete, WriteOptions options = default, CancellationToken cancellationToken = default) =>
-        (DeleteResult)await WriteAsync(new WriteCommand(delete), options, cancellationToken);
+        (DeleteResult)await WriteAsync(delete, options, cancellationToken);
 
     public async ValueTask<TransactionResult> TransactAsync(
         TransactionOperation transaction, WriteOptions options = default, CancellationToken cancellationToken = default) =>
-        (TransactionResult)await WriteAsync(new WriteCommand(transaction), options, cancellationToken);
+        (TransactionResult)await WriteAsync(transaction, options, cancellationToken);
 
     public async ValueTask<CompactResult> CompactAsync(Revision revision, CancellationToken cancellationToken = default) =>
-        (CompactResult)await WriteAsync(new CompactCommand(revision), default, cancellationToken);
+        (CompactResult)await RepeatAsync(caller => node.WriteAsync(new CompactCommand(revision), default, caller, cancellationToken));
 
     public ValueTask<RangeResult> RangeAsync(RangeOperation range, ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        again is null
-            ? node.RangeAsync(range, options, Caller, cancellationToken)
-            : RepeatAsync(caller => node.RangeAsync(range, options, caller, cancellationToken));
+        RepeatAsync(caller => node.RangeAsync(new(range, Client, options), caller, receiver: null, cancellationToken));
 
     /// <summary>Gives the keys to <paramref name="receiver"/>; the result has none. If this throws, what the receiver got is void.</summary>
     public ValueTask<RangeResult> ReadKeysAsync(RangeOperation range, ReadOptions options, IKeyReceiver receiver, CancellationToken cancellationToken) =>
-        again is null
-            ? node.RangeAsync(range, options, Caller, cancellationToken, receiver)
-            : RepeatAsync(caller => node.RangeAsync(range, options, caller, cancellationToken, receiver));
+        RepeatAsync(caller => node.RangeAsync(new(range, Client, options), caller, receiver, cancellationToken));
 
     public ValueTask<GrantLeaseResult> GrantLeaseAsync(long ttlSeconds, long lease = 0, CancellationToken cancellationToken = default) =>
         RepeatAsync(caller => node.GrantLeaseAsync(ttlSeconds, lease, caller, cancellationToken));
@@ -209,9 +208,20 @@ public sealed class CallerNode : ILutraClient
             throw new LutraException(refusal.Error, refusal.Message);
     }
 
-    private ValueTask<OperationResult> WriteAsync(Command command, WriteOptions options, CancellationToken cancellationToken) => again is null
-        ? node.WriteAsync(command, options, Caller, cancellationToken)
-        : RepeatAsync(caller => node.WriteAsync(command, options, caller, cancellationToken));
+    /// <summary>The account that its calls are charged to.</summary>
+    internal ClientAccount Client { get; private init; }
+
+    /// <summary>The same caller on a connection.</summary>
+    internal CallerNode On(ClientAccount client) => new(node, Caller, again) { Client = client };
+
+    /// <summary>Executes an operation and leaves its keys to be read in slices. Dispose the result.</summary>
+    internal ValueTask<ResultReader> RunAsync(Operation operation, ReadOptions read, WriteOptions write, CancellationToken cancellationToken) => again is null
+        ? node.RunAsync(new(operation, Client, read, write), Caller, cancellationToken)
+        : RepeatAsync(caller => node.RunAsync(new(operation, Client, read, write), caller, cancellationToken));
+
+    private ValueTask<OperationResult> WriteAsync(Operation operation, WriteOptions options, CancellationToken cancellationToken) => again is null
+        ? node.WriteAsync(new(operation, Client, Write: options), Caller, cancellationToken)
+        : RepeatAsync(caller => node.WriteAsync(new(operation, Client, Write: options), caller, cancellationToken));
 
     // The write was refused because users changed in the meantime, so it was not done and is safe to retry. This node may not have applied
     // that change yet.

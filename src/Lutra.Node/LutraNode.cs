@@ -5,10 +5,11 @@ using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Node;
 using Lutra.Node.Hosting;
+using Lutra.Node.Hosting.Clients;
+using Lutra.Node.Hosting.Results;
 using Lutra.Node.Loop;
 using Lutra.Node.Members;
 using Lutra.Node.Repair;
-using Lutra.Node.Requests;
 using Lutra.Tls;
 
 namespace Lutra;
@@ -30,6 +31,7 @@ public sealed class LutraNode : ILutraClient
     private LutraNode(LutraNodeOptions options, Action<NodeEvent>? tell)
     {
         Options = MemoryBudget.Of(options).Fit(options);
+        Clients = new ClientAccounts(Options);
         this.tell = tell;
         outside = new CallerNode(this, Caller.Nobody, null);
         Stopped = FollowAsync();
@@ -136,7 +138,7 @@ public sealed class LutraNode : ILutraClient
         (CompactResult)await WriteAsync(new CompactCommand(revision), default, Caller.Inside, cancellationToken);
 
     public ValueTask<RangeResult> RangeAsync(RangeOperation range, ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        RangeAsync(range, options, Caller.Inside, cancellationToken);
+        RangeAsync(new(range, Clients.Embedded, options), Caller.Inside, receiver: null, cancellationToken);
 
     public ValueTask<GrantLeaseResult> GrantLeaseAsync(long ttlSeconds, long lease = 0, CancellationToken cancellationToken = default) =>
         Host.Leases.GrantAsync(ttlSeconds, lease, Caller.Inside, cancellationToken);
@@ -317,6 +319,8 @@ public sealed class LutraNode : ILutraClient
     /// <summary>The same without waiting.</summary>
     public string? UserOfToken(string token) => Host.Users.UserOfToken(token);
 
+    internal ClientAccounts Clients { get; }
+
     internal UserHandler UserHandler => Host.Users;
 
     internal AlarmHandler AlarmHandler => Host.Alarms;
@@ -336,26 +340,23 @@ public sealed class LutraNode : ILutraClient
 
     private async ValueTask<PutResult> PutWithLeaseAsync(
         ILutraClient store, PutOperation put, TimeSpan timeToLive, WriteOptions options, Caller caller, CancellationToken cancellationToken) =>
-        await Host.Leases.TryPutAsync(put, ExpiringPut.SecondsOf(put, timeToLive), options, caller, cancellationToken)
+        (put.ReturnPrevious ? null : await Host.Leases.TryPutAsync(put, ExpiringPut.SecondsOf(put, timeToLive), options, caller, cancellationToken))
             ?? await ExpiringPut.RunAsync(store, put, timeToLive, options, cancellationToken);
 
-    internal ValueTask<RangeResult> RangeAsync(
-        RangeOperation range, ReadOptions options, Caller caller, CancellationToken cancellationToken, IKeyReceiver? receiver = null) =>
-        Diagnostics.IsEnabled
-            ? Diagnostics.RunAsync(nameof(RangeAsync), _ => ReadAsync(range, options, caller, receiver, cancellationToken))
-            : ReadAsync(range, options, caller, receiver, cancellationToken);
+    /// <inheritdoc cref="OperationRunner.RunAsync"/>
+    internal ValueTask<ResultReader> RunAsync(in OperationRequest request, in Caller caller, CancellationToken cancellationToken) =>
+        Diagnostics.IsEnabled ? MeasuredRunAsync(request, caller, cancellationToken) : OperationRunner.RunAsync(Host, request, caller, cancellationToken);
 
-    private async ValueTask<RangeResult> ReadAsync(
-        RangeOperation range, ReadOptions options, Caller caller, IKeyReceiver? receiver, CancellationToken cancellationToken)
+    internal async ValueTask<RangeResult> RangeAsync(OperationRequest request, Caller caller, IKeyReceiver? receiver, CancellationToken cancellationToken)
     {
-        if (OperationRules.Check(range) is { } refused)
-            throw new LutraException(refused.Error, refused.Message);
-        if (options.Consistency == Consistency.Linearizable)
-            await Wait(Host.Reads.UpToDate(), cancellationToken);
-        return Host.Damage.Read(
-            (Host.Keyspace, range, caller, Host.Options.Tuning.ResponseBytesMax, receiver),
-            static read => ReadAdmission.Range(read.Keyspace, read.range, read.caller, read.ResponseBytesMax, read.receiver));
+        using var reader = await RunAsync(request, caller, cancellationToken).ConfigureAwait(false);
+        return (RangeResult)await reader.CollectAsync(Options.Tuning.ResponseBytesMax, receiver, cancellationToken).ConfigureAwait(false);
     }
+
+    internal ValueTask<OperationResult> WriteAsync(in OperationRequest request, in Caller caller, CancellationToken cancellationToken) =>
+        OperationRunner.ReturnsKeys(request.Operation)
+            ? CollectAsync(request, caller, cancellationToken)
+            : WriteAsync(new WriteCommand(request.Operation), request.Write, caller, cancellationToken);
 
     internal ValueTask<GrantLeaseResult> GrantLeaseAsync(long ttlSeconds, long lease, in Caller caller, CancellationToken cancellationToken) =>
         Host.Leases.GrantAsync(ttlSeconds, lease, caller, cancellationToken);
@@ -369,20 +370,33 @@ public sealed class LutraNode : ILutraClient
         return Host.Damage.Read((view, lease), static asked => asked.view.KeysOfLease(asked.lease));
     }
 
+    private async ValueTask<OperationResult> CollectAsync(OperationRequest request, Caller caller, CancellationToken cancellationToken)
+    {
+        using var reader = await RunAsync(request, caller, cancellationToken).ConfigureAwait(false);
+        return await reader.CollectAsync(reader.HasWritten ? long.MaxValue : KeyspaceLimits.ResponseBytesMax, receiver: null, cancellationToken).ConfigureAwait(false);
+    }
+
+    private ValueTask<ResultReader> MeasuredRunAsync(OperationRequest request, Caller caller, CancellationToken cancellationToken) =>
+        Diagnostics.RunAsync(NameOf(request.Operation), target =>
+        {
+            target.Leader = request.Operation is RangeOperation ? null : LeaderLabel;
+            return OperationRunner.RunAsync(Host, request, caller, cancellationToken);
+        });
+
     private ValueTask<OperationResult> MeasuredWriteAsync(Command command, WriteOptions options, Caller caller, CancellationToken cancellationToken) =>
-        Diagnostics.RunAsync(
-            command switch
-            {
-                WriteCommand { Operation: PutOperation } => nameof(PutAsync),
-                WriteCommand { Operation: DeleteOperation } => nameof(DeleteAsync),
-                WriteCommand => nameof(TransactAsync),
-                _ => command.GetType().Name,
-            },
-            target =>
-            {
-                target.Leader = LeaderLabel;
-                return Wait(Host.Writes.Write(command, options, caller), cancellationToken);
-            });
+        Diagnostics.RunAsync(command is WriteCommand write ? NameOf(write.Operation) : command.GetType().Name, target =>
+        {
+            target.Leader = LeaderLabel;
+            return Wait(Host.Writes.Write(command, options, caller), cancellationToken);
+        });
+
+    private static string NameOf(Operation operation) => operation switch
+    {
+        RangeOperation => nameof(RangeAsync),
+        PutOperation => nameof(PutAsync),
+        DeleteOperation => nameof(DeleteAsync),
+        _ => nameof(TransactAsync),
+    };
 
     private string? LeaderLabel => Standing is { Role: NodeRole.Leader } ? Options.Label : LeaderElsewhere?.Label;
 
@@ -403,12 +417,12 @@ public sealed class LutraNode : ILutraClient
     }
 
     private ValueTask<OperationResult> WriteAsync(Operation operation, WriteOptions options, CancellationToken cancellationToken) =>
-        WriteAsync(new WriteCommand(operation), options, Caller.Inside, cancellationToken);
+        WriteAsync(new(operation, Clients.Embedded, Write: options), Caller.Inside, cancellationToken);
 
     // Cancelling only stops the waiting: the request may still be done.
-    private static ValueTask<T> Wait<T>(ValueTask<T> task, CancellationToken cancellationToken) =>
+    internal static ValueTask<T> Wait<T>(ValueTask<T> task, CancellationToken cancellationToken) =>
         cancellationToken.CanBeCanceled && !task.IsCompleted ? new(task.AsTask().WaitAsync(cancellationToken)) : task;
 
-    private static ValueTask Wait(ValueTask task, CancellationToken cancellationToken) =>
+    internal static ValueTask Wait(ValueTask task, CancellationToken cancellationToken) =>
         cancellationToken.CanBeCanceled && !task.IsCompleted ? new(task.AsTask().WaitAsync(cancellationToken)) : task;
 }

@@ -78,7 +78,7 @@ public sealed class LutraServer : IAsyncDisposable
         {
             var logger = kestrel.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server");
             var tls = options.Tls is { } given ? new ServerTls(given, options.Rest.Time, line => logger.TlsStatus(line)) : null;
-            KestrelSetup.Apply(kestrel, addresses, options, connectionsMax, http2Limits, connection => http2!.ServeAsync(connection), tls, logger);
+            KestrelSetup.Apply(kestrel, addresses, options, new ConnectionAccounts(own), connectionsMax, http2Limits, connection => http2!.ServeAsync(connection), tls, logger);
         });
 
         var application = builder.Build();

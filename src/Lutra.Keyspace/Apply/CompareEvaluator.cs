@@ -14,7 +14,7 @@ internal static class CompareEvaluator
         for (; walk.MoveNext(); isEmpty = false)
         {
             keys.ReportProgress();
-            if (!HoldsFor(compare, walk.Version.Live, walk.Version.Value))
+            if (!HoldsFor(compare, walk.Version.Live, walk.Version.Value.Span))
                 return false;
         }
 
@@ -25,22 +25,22 @@ internal static class CompareEvaluator
     {
         var key = compare.Range.From.Span;
         if (compare.Target == CompareTarget.Value)
-            return keys.TryFind(key, keys.Revision, out var found) && HoldsFor(compare, found.Live, found.Value);
+            return keys.TryFind(key, keys.Revision, out var found) && HoldsFor(compare, found.Live, found.Value.Span);
         var live = keys.FindNewest(key);
         return live.Exists ? HoldsFor(compare, live, default) : HoldsForAbsent(compare);
     }
 
-    private static bool HoldsFor(Compare compare, in LiveKey live, ReadOnlyMemory<byte> value) => Stands(compare.Result, compare.Target switch
+    public static bool HoldsFor(Compare compare, in LiveKey live, ReadOnlySpan<byte> value) => Stands(compare.Result, compare.Target switch
     {
         CompareTarget.Version => live.Version.CompareTo(compare.Number),
         CompareTarget.CreateRevision => live.CreateRevision.CompareTo(compare.Number),
         CompareTarget.ModRevision => live.ModRevision.CompareTo(compare.Number),
         CompareTarget.Lease => live.Lease.CompareTo(compare.Number),
-        _ => value.Span.SequenceCompareTo(compare.Value.Span),
+        _ => value.SequenceCompareTo(compare.Value.Span),
     });
 
     // The numbers of a missing key are 0. It has no value, so every compare of its value is false, even "not equal".
-    private static bool HoldsForAbsent(Compare compare) =>
+    public static bool HoldsForAbsent(Compare compare) =>
         compare.Target != CompareTarget.Value && Stands(compare.Result, 0L.CompareTo(compare.Number));
 
     private static bool Stands(CompareResult result, int order) => result switch

@@ -122,15 +122,9 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
         if (!buildsResult)
             return null;
         var revision = range.Revision.Value == 0 ? keys.Revision : range.Revision.Value;
-        if (range.Range.IsSingleKey)
-        {
-            KeyVersion? found = keys.TryFind(range.Range.From.Span, revision, out var version) ? version : null;
-            return RangeReader.ReadSingle(found, range, keys.Revision);
-        }
-
         using var view = keys.Pin();
         // The size was checked before.
-        return RangeReader.Read(view, range, revision, keys.Revision, responseBytesMax: long.MaxValue, counter: null);
+        return (RangeResult)DeferredKeys.OfRange(keys.Revision, new RangeCursor(range, new ReadPoint(revision))).Read(view);
     }
 
     private bool TryRunTransaction(TransactionOperation transaction, int depth, out OperationResult? result)

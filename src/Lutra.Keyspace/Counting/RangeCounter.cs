@@ -1,50 +1,48 @@
+using Lutra.Raft;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace;
 
-/// <summary>Counts the keys of one range that are not part of its response. Reads many keys only if no other count is known.</summary>
+/// <summary>Spares a cursor reading the keys that are not part of its response, if their number is known.</summary>
+/// <param name="applied">The position of <paramref name="state"/>.</param>
 /// <param name="at">The revision to count at.</param>
-/// <param name="state">The state of <paramref name="view"/>.</param>
 /// <param name="pinNewest">Pins the newest view, to build counts that are missing.</param>
-internal sealed class RangeCounter(KeyCounter counter, TableView view, KeyRange range, long at, StateRecord state, Func<TableView> pinNewest)
+internal sealed class RangeCounter(KeyCounter counter, LogPosition applied, KeyRange range, long at, StateRecord state, Func<TableView> pinNewest)
 {
-    private readonly ReadOnlyMemory<byte> end = range.End!.Value;
-    private KeyCounts? newest = at == state.Revision ? counter.At(view.Applied) : null;
+    private readonly byte[] end = range.End!.Value.ToArray();
+    private readonly bool startsAtFirstKey = range.From.Span is [] or [0];
+    private KeyCounts? newest = at == state.Revision ? counter.At(applied) : null;
     private long? total;
+
+    // The first key after the response, and the number of keys before it.
+    private (byte[] From, long Before)? rest;
 
     /// <summary>The number of keys that were read only to count them.</summary>
     public long Walked { get; private set; }
 
     /// <param name="first">The first live key of the range.</param>
-    public void Begin(ReadOnlySpan<byte> first)
-    {
-        var isWholeStore = end.IsEmpty && range.From.Span is [] or [0];
-        total = isWholeStore && at == state.Revision ? state.Keys : newest is null ? counter.Known.Find(at, first, end.Span) : null;
-    }
+    public void Begin(ReadOnlySpan<byte> first) =>
+        total = startsAtFirstKey && end.Length == 0 && at == state.Revision ? state.Keys : newest is null ? counter.Known.Find(at, first, end) : null;
 
-    /// <summary>The number of keys from the cursor's key to the end of the range.</summary>
-    /// <param name="before">The number of keys before it.</param>
-    public long CountFrom(LiveKeyCursor walk, long before)
+    /// <summary>Called for each key after the response until it returns the number of keys in the range.</summary>
+    /// <param name="before">The number of keys before this one.</param>
+    public long? Total(TableView view, ReadOnlySpan<byte> key, long before)
     {
-        var from = walk.Key.ToArray();
-        var count = total - before ?? newest?.Between(view, at, from, end) ?? CountByReading(walk, from);
-        if (count >= counter.FarKeys)
-            counter.Known.Add(at, from, end, count);
-        return count;
-    }
-
-    private long CountByReading(LiveKeyCursor walk, byte[] from)
-    {
-        for (Walked = 1; walk.MoveNextKey(); Walked++)
+        rest ??= (key.ToArray(), before);
+        if (total is null && newest is null && ++Walked == counter.FarKeys && at == state.Revision)
         {
-            if (Walked != counter.FarKeys || at != state.Revision)
-                continue;
             counter.Build(pinNewest);
-            newest = counter.At(view.Applied);
-            if (newest is not null)
-                return newest.Between(view, at, from, end);
+            newest = counter.At(applied);
         }
 
-        return Walked;
+        return total ?? before + newest?.Between(view, at, key.ToArray(), end);
+    }
+
+    /// <summary>Remembers a large count for the next page.</summary>
+    public void End(long count)
+    {
+        if (rest is var (from, before) && count - before >= counter.FarKeys)
+            counter.Known.Add(at, from, end, count - before);
+        rest = null;
     }
 }

@@ -7,7 +7,8 @@ namespace Lutra.Keyspace;
 /// version is alive. Of a client's key
 /// every version above the compacted revision is alive, and the newest one at or below it, unless that is a tombstone that hides nothing.
 /// </summary>
-internal sealed class KeyspaceMergePass(bool includesOldest) : IMergePass
+/// <param name="floorMax">Applies instead of a higher compacted revision in the state record.</param>
+internal sealed class KeyspaceMergePass(bool includesOldest, long floorMax = long.MaxValue) : IMergePass
 {
     private StateRecord state = StateRecord.Initial;
     private byte[] lastKey = new byte[256];
@@ -68,7 +69,7 @@ internal sealed class KeyspaceMergePass(bool includesOldest) : IMergePass
     private bool KeepSmall(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         if (key.SequenceEqual(TableKeys.State))
-            state = StateRecord.Read(value.ToArray());
+            state = StateRecord.Read(value.ToArray()).WithFloorAtMost(floorMax);
         return true;
     }
 

@@ -9,12 +9,14 @@ namespace Lutra.Keyspace;
 /// </summary>
 public sealed class KeyspaceMergeRule : IMergeRule
 {
-    public IMergePass Begin(bool includesOldest) => new KeyspaceMergePass(includesOldest);
+    internal HeldHistory Held { get; } = new();
+
+    public IMergePass Begin(bool includesOldest) => new KeyspaceMergePass(includesOldest, Held.FloorMax);
 
     public bool IsReadable(TableView view, ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
     {
         ArgumentNullException.ThrowIfNull(view);
-        var state = KeyspaceView.StateOf(view);
+        var state = KeyspaceView.StateOf(view).WithFloorAtMost(Held.FloorMax);
         return key[0] switch
         {
             TableKeys.User => (long)version > state.Floor

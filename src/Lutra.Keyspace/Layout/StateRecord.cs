@@ -20,6 +20,8 @@ internal readonly record struct StateRecord(
 
     private const byte Layout = 1;
 
+    public StateRecord WithFloorAtMost(long floor) => this with { Floor = Math.Min(Floor, floor) };
+
     public void Write(ByteWriter target)
     {
         target.Byte(Layout);

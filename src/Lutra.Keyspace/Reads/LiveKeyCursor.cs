@@ -7,19 +7,32 @@ namespace Lutra.Keyspace;
 /// </summary>
 internal sealed class LiveKeyCursor
 {
+    public const int BytesPerCost = 256;
+
     private readonly KeyCursor cursor;
     private readonly byte[] from;
     private readonly ReadOnlyMemory<byte>? end;
-    private readonly ulong revision;
+    private readonly ReadPoint at;
     private bool hasBegun;
 
     public LiveKeyCursor(TableView view, KeyRange range, long revision)
+        : this(view, range, new ReadPoint(revision))
+    {
+    }
+
+    public LiveKeyCursor(TableView view, KeyRange range, ReadPoint at)
     {
         cursor = view.OpenKeys();
         from = [TableKeys.User, .. range.From.Span];
         end = range.End;
-        this.revision = (ulong)revision;
+        this.at = at;
     }
+
+    /// <summary>The work that is left before it pauses. Each key costs 1, live or not, and so do <see cref="BytesPerCost"/> bytes of a value.</summary>
+    public long Budget { get; set; } = long.MaxValue;
+
+    /// <summary>Whether the last move ended for lack of budget. <see cref="Key"/> is then where another cursor continues.</summary>
+    public bool IsPaused { get; private set; }
 
     /// <summary>Valid until the next move.</summary>
     public ReadOnlySpan<byte> Key => cursor.Key[1..];
@@ -47,16 +60,25 @@ internal sealed class LiveKeyCursor
         hasBegun = true;
         for (; isValid && IsInRange(cursor.Key); isValid = cursor.Next())
         {
-            if (!withVersion && cursor.UnreadBytes(revision) > KeyVersion.TombstoneBytesMax)
+            IsPaused = Budget-- <= 0;
+            if (IsPaused)
+                return false;
+            if (!withVersion && at.IsWholeRevision && cursor.UnreadBytes((ulong)at.Revision) > KeyVersion.TombstoneBytesMax)
                 return true;
-            if (!cursor.TryGet(revision, out var version, out var value))
-                continue;
-            Version = KeyVersion.Read(version, value);
-            if (!Version.IsTombstone)
+            if (TryRead(at.Revision) && (!at.Hides(Version) || TryRead(at.Revision - 1)) && !Version.IsTombstone)
                 return true;
         }
 
         return false;
+    }
+
+    private bool TryRead(long revision)
+    {
+        if (!cursor.TryGet((ulong)revision, out var version, out var value))
+            return false;
+        Version = KeyVersion.Read(version, value);
+        Budget -= value.Length / BytesPerCost;
+        return true;
     }
 
     private bool IsInRange(ReadOnlySpan<byte> tableKey)

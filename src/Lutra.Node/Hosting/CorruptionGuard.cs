@@ -24,6 +24,10 @@ internal sealed class CorruptionGuard(Func<DamagedFileException, bool> repair, A
             throw new LutraException(
                 LutraError.Unavailable, $"This node's copy of the data is corrupt and is being replaced; use another node. ({damage.Message})", damage);
         }
+        catch (ObjectDisposedException closed)
+        {
+            throw new LutraException(LutraError.Stopped, "The node has stopped.", closed);
+        }
         catch (DiskException fault)
         {
             fail(fault);

@@ -27,7 +27,17 @@ internal readonly record struct MemoryBudget(long LimitBytes)
     /// <summary>For what waits to be committed, and again for what waits to be applied.</summary>
     public long QueueBytes => DividedBytes / 10;
 
+    /// <summary>The most that one call sorts or collects.</summary>
     public long ResponseBytes => DividedBytes / 20;
+
+    /// <summary>The same for all calls.</summary>
+    public long WorkBytes => DividedBytes / 16;
+
+    /// <summary>For encoded responses and events.</summary>
+    public long SendBytes => DividedBytes / 10;
+
+    /// <summary>For open streams and watches, with their headers and small messages.</summary>
+    public long StreamBytes => DividedBytes / 5;
 
     /// <summary>The given limit, or a share of the memory that the runtime finds.</summary>
     public static MemoryBudget Of(LutraNodeOptions options) =>

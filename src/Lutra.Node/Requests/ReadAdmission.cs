@@ -30,15 +30,13 @@ internal sealed class ReadAdmission(NodeLoop loop, LutraNodeOptions options)
     /// <summary>Called once after each <see cref="Enter"/>, when the read has ended.</summary>
     public void Leave() => admission.Leave(ReadSizeBytes);
 
-    /// <summary>Reads with the caller's permissions, checked before and after: they may be revoked in between.</summary>
-    /// <exception cref="LutraException">The caller may not read the range, or the range cannot be read.</exception>
-    public static RangeResult Range(
-        KeyspaceStore keyspace, RangeOperation range, in Caller caller, long responseBytesMax, IKeyReceiver? receiver = null)
+    /// <summary>Fixes the state that a read sees. Permissions are checked before and after, because they may be revoked in between.</summary>
+    /// <exception cref="LutraException">The caller may not read this.</exception>
+    public static ReadState Begin(KeyspaceStore keyspace, Operation read, in Caller caller)
     {
-        CallerNode.ThrowIf(keyspace.Auth.CheckRead(caller, range.Range));
+        CallerNode.ThrowIf(keyspace.CheckRead(caller, read));
         using var view = keyspace.Pin();
-        var found = view.Range(range, responseBytesMax, receiver);
         CallerNode.ThrowIf(keyspace.Auth.CheckUser(caller));
-        return found;
+        return view.Reads;
     }
 }

@@ -16,10 +16,25 @@ public static class BytesJson
     /// <summary>Writes one member under the name that fits its bytes.</summary>
     public static void Write(Utf8JsonWriter writer, JsonEncodedText textName, JsonEncodedText base64Name, ReadOnlySpan<byte> bytes)
     {
-        if (Utf8.IsValid(bytes))
-            writer.WriteString(textName, bytes);
-        else
-            writer.WriteBase64String(base64Name, bytes);
+        var isText = Utf8.IsValid(bytes);
+        writer.WritePropertyName(isText ? textName : base64Name);
+        WriteValue(writer, bytes, isText);
+    }
+
+    /// <summary>Writes in segments, because the writer asks for a contiguous buffer of several times their size.</summary>
+    internal static void WriteValue(Utf8JsonWriter writer, ReadOnlySpan<byte> bytes, bool isText)
+    {
+        const int SegmentBytes = 3 * 1024;
+        do
+        {
+            var segment = bytes[..Math.Min(bytes.Length, SegmentBytes)];
+            bytes = bytes[segment.Length..];
+            if (isText)
+                writer.WriteStringValueSegment(segment, bytes.IsEmpty);
+            else
+                writer.WriteBase64StringSegment(segment, bytes.IsEmpty);
+        }
+        while (!bytes.IsEmpty);
     }
 
     /// <summary>Reads the current string as UTF-8. Throws <see cref="JsonException"/> if it is not a string or not valid Unicode.</summary>

@@ -21,11 +21,14 @@ public readonly record struct KeyValueBody(
     private static readonly JsonEncodedText LeaseName = JsonEncodedText.Encode("lease");
     private static readonly JsonEncodedText ExistsName = JsonEncodedText.Encode("exists");
 
-    public void Write(Utf8JsonWriter writer)
+    public void Write(Utf8JsonWriter writer) => Write(writer, Key.Span, Value.Span);
+
+    /// <summary>Writes it with a key and a value that are in borrowed memory.</summary>
+    internal void Write(Utf8JsonWriter writer, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         writer.WriteStartObject();
-        BytesJson.Write(writer, KeyName, KeyBase64Name, Key.Span);
-        BytesJson.Write(writer, ValueName, ValueBase64Name, Value.Span);
+        BytesJson.Write(writer, KeyName, KeyBase64Name, key);
+        BytesJson.Write(writer, ValueName, ValueBase64Name, value);
         writer.WriteNumber(RevisionName, Revision);
         writer.WriteNumber(CreateRevisionName, CreateRevision);
         writer.WriteNumber(VersionName, Version);

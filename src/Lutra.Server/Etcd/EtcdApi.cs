@@ -32,7 +32,7 @@ internal sealed class EtcdApi
         UrlScheme = hasTls ? "https" : "http";
         this.node = node;
         Authenticator = authenticator;
-        Memory = new RequestMemory(() => node()?.Options, options.Time);
+        Accounts = new ConnectionAccounts(node);
         Options = options;
         Stopping = stopping;
         Methods = AllMethods().ToFrozenDictionary(method => method.Path, StringComparer.Ordinal);
@@ -50,8 +50,7 @@ internal sealed class EtcdApi
     /// <summary>The URL scheme of members' addresses.</summary>
     public string UrlScheme { get; }
 
-    /// <summary>The memory for large requests, shared with the REST API.</summary>
-    public RequestMemory Memory { get; }
+    public ConnectionAccounts Accounts { get; }
 
     /// <summary>Cancelled when the host begins to stop; it ends long-running calls.</summary>
     public CancellationToken Stopping { get; }
@@ -67,7 +66,7 @@ internal sealed class EtcdApi
     public LutraNode? Node => node();
 
     /// <summary>The longest that a request waits, apart from long-running ones.</summary>
-    public TimeSpan RequestTimeout => Memory.RequestTimeout;
+    public TimeSpan RequestTimeout => TimeSpan.FromMilliseconds(Accounts.All.Options.RequestTimeoutMillis);
 
     /// <summary>Returns <c>package.Service</c> of a method path.</summary>
     public static string ServiceOf(string path) => path[1..path.LastIndexOf('/')];

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Lutra.Keyspace.Auth;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Protocol;
 using Lutra.Server.Auth;
 using Lutra.Server.Etcd.Errors;
@@ -13,7 +14,7 @@ namespace Lutra.Server.Etcd;
 /// <param name="cancellation">Cancelled at the client's deadline; for long-running calls also when the client disconnects.</param>
 /// <param name="certificate">The user in the caller's certificate, or null.</param>
 internal sealed class EtcdCall(
-    EtcdApi api, LutraNode node, Func<string, string?> metadata, string? certificate, MessageWriter reply, CancellationToken cancellation)
+    EtcdApi api, LutraNode node, ClientAccount client, Func<string, string?> metadata, string? certificate, MessageWriter reply, CancellationToken cancellation)
 {
     private static readonly string IdempotencyKeyMetadata = LutraHeaders.IdempotencyKey.ToLowerInvariant();
 
@@ -25,7 +26,16 @@ internal sealed class EtcdCall(
     /// </summary>
     public CallerNode Node { get; private set; } = node.As(Caller.Nobody);
 
+    /// <summary>The account of the caller's connection.</summary>
+    public ClientAccount Client => client;
+
     public MessageWriter Reply { get; } = reply;
+
+    /// <summary>Holds the message of a method that takes only one.</summary>
+    public MessageReader? Request { get; init; }
+
+    /// <summary>Cancelled when the client disconnects or cancels, for short calls too.</summary>
+    public CancellationToken Aborted { get; init; }
 
     public CancellationToken Cancellation { get; } = cancellation;
 
@@ -91,7 +101,7 @@ internal sealed class EtcdCall(
 
     private void CheckAccess(EtcdMethod method, CallerNode caller)
     {
-        Node = caller;
+        Node = caller.On(client);
         if (!node.Auth.IsEnabled)
             return;
         if (method.Access == RequiredAccess.Root)
@@ -100,10 +110,17 @@ internal sealed class EtcdCall(
             caller.CheckUser();
     }
 
-    public void Send(IMessage message)
+    /// <summary>Frees the memory of a request that has been executed, because its response may wait for the client.</summary>
+    public void ReleaseRequest() => Request?.Release();
+
+    /// <summary>Writes a message. A large one first waits for memory, and then for the client.</summary>
+    public async ValueTask SendAsync(IMessage message)
     {
-        var target = Reply.Begin(message.CalculateSize());
-        message.WriteTo(target);
+        var sizeBytes = message.CalculateSize();
+        using var memory = await client.ReserveResponseAsync((long)sizeBytes * Reply.Expansion, Aborted);
+        message.WriteTo(Reply.Begin(sizeBytes));
+        if (memory is not null)
+            await Reply.FlushAsync(memory, Aborted);
     }
 
     private static string Checked(string key) => key.Length > 0 && System.Text.Encoding.UTF8.GetByteCount(key) <= WriteOptions.IdempotencyKeyBytesMax

@@ -1,3 +1,4 @@
+using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Etcd.Errors;
 using Lutra.Server.Etcd.Grpc;
 
@@ -9,7 +10,7 @@ namespace Lutra.Server.Etcd;
 /// <param name="deadline">Null: none.</param>
 /// <param name="aborted">Cancelled when the client disconnects.</param>
 internal sealed class EtcdInvocation(
-    EtcdApi api, Func<string, string?> metadata, string? certificate, MessageWriter reply, CancellationTokenSource? deadline, CancellationToken aborted)
+    EtcdApi api, ClientAccount client, Func<string, string?> metadata, string? certificate, MessageWriter reply, CancellationTokenSource? deadline, CancellationToken aborted)
 {
     /// <param name="requests">Holds the message already if the method takes only one.</param>
     public async Task RunAsync(EtcdMethod method, MessageReader requests)
@@ -18,7 +19,7 @@ internal sealed class EtcdInvocation(
         try
         {
             var node = api.Node ?? throw EtcdErrors.NoLeader;
-            var call = new EtcdCall(api, node, metadata, certificate, reply, EndOf(method, out linked));
+            var call = new EtcdCall(api, node, client, metadata, certificate, reply, EndOf(method, out linked)) { Request = requests, Aborted = aborted };
             await call.CheckNodeAsync(method);
             await call.AuthorizeAsync(method);
             switch (method)
@@ -47,7 +48,7 @@ internal sealed class EtcdInvocation(
         }
     }
 
-    // Short calls do not watch for a disconnecting client, which would cost more than finishing them.
+    // Short calls do not watch for a disconnecting client, which would cost more than waiting for the cluster.
     private CancellationToken EndOf(EtcdMethod method, out CancellationTokenSource? linked)
     {
         linked = null;

@@ -9,7 +9,7 @@ internal static class ProtoMethod
 {
     public static SingleRequestMethod Unary<TRequest>(
         string path, RequiredAccess access, MessageParser<TRequest> parser, Func<EtcdCall, TRequest, ValueTask<IMessage>> handle)
-        where TRequest : IMessage<TRequest> => new(path, async (call, request) => call.Send(await handle(call, Parse(parser, request)))) { Access = access };
+        where TRequest : IMessage<TRequest> => new(path, async (call, request) => await call.SendAsync(await handle(call, Parse(parser, request)))) { Access = access };
 
     public static SingleRequestMethod ServerStreaming<TRequest>(string path, RequiredAccess access, MessageParser<TRequest> parser, Func<EtcdCall, TRequest, Task> handle)
         where TRequest : IMessage<TRequest> => new(path, async (call, request) => await handle(call, Parse(parser, request))) { Access = access, IsLongRunning = true };

@@ -47,7 +47,7 @@ internal static class KestrelSetup
     };
 
     public static void Apply(
-        KestrelServerOptions kestrel, ServerAddresses addresses, LutraServerOptions options, int connectionsMax, ConnectionLimits http2, ConnectionDelegate serveHttp2, ServerTls? tls, ILogger logger)
+        KestrelServerOptions kestrel, ServerAddresses addresses, LutraServerOptions options, ConnectionAccounts accounts, int connectionsMax, ConnectionLimits http2, ConnectionDelegate serveHttp2, ServerTls? tls, ILogger logger)
     {
         kestrel.AddServerHeader = false;
 
@@ -73,7 +73,7 @@ internal static class KestrelSetup
         void Serve(ListenOptions listen)
         {
             listen.Protocols = tls is null ? HttpProtocols.Http1 : HttpProtocols.Http1AndHttp2;
-            ((IConnectionBuilder)listen).Use(splitter.Use);
+            ((IConnectionBuilder)listen).Use(accounts.Use).Use(splitter.Use);
             if (tls is null)
                 return;
             listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = tls.OnConnection, HandshakeTimeout = options.ClassifyTimeout });

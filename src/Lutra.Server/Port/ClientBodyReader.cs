@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Hosting;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -10,42 +11,34 @@ namespace Lutra.Server.Port;
 /// Kestrel throws a plain <see cref="IOException"/> from any call, possibly before it cancels the request. Memory for a large body is
 /// reserved before more than its beginning is read.
 /// </summary>
-internal sealed class ClientBodyReader : PipeReader
+internal sealed class ClientBodyReader : PipeReader, IDisposable
 {
     private readonly PipeReader body;
     private readonly HttpContext? http;
-    private readonly RequestMemory? memory;
+    private readonly ClientAccount? client;
     private readonly long sizeBytesMax;
-    private MemoryShare? share;
+    private Reservation? reserved;
     private long keptBytes;
 
     /// <summary>Reads without reserving memory.</summary>
     public ClientBodyReader(PipeReader body) => this.body = body;
 
     /// <param name="sizeBytesMax">Reserved for a large body that does not announce its size.</param>
-    public ClientBodyReader(HttpContext http, RequestMemory memory, long sizeBytesMax)
+    public ClientBodyReader(HttpContext http, ClientAccount client, long sizeBytesMax)
         : this(http.Request.BodyReader)
     {
-        (this.http, this.memory, this.sizeBytesMax) = (http, memory, sizeBytesMax);
+        (this.http, this.client, this.sizeBytesMax) = (http, client, sizeBytesMax);
         keptBytes = http.Request.ContentLength ?? 0;
+        http.Response.RegisterForDispose(this);
     }
 
-    private bool NeedsMemory => keptBytes > RequestMemory.SmallBytes && share is null && memory is not null;
-
-    /// <summary>Reserves memory for a part of the body that will be read as a whole.</summary>
-    public async ValueTask ReserveAsync(long sizeBytes, CancellationToken cancellationToken)
-    {
-        if (share is not null || memory is null || await memory.ReserveAsync(sizeBytes, http!.Abort, cancellationToken) is not { } reserved)
-            return;
-        share = reserved;
-        http.Response.RegisterForDispose(reserved);
-    }
+    private bool NeedsMemory => keptBytes > ClientAccount.SmallBytes && reserved is null && client is not null;
 
     /// <summary>Called when a part of the body is no longer in use; otherwise its memory is released with the response.</summary>
     public void Release()
     {
-        share?.Dispose();
-        share = null;
+        reserved?.Dispose();
+        reserved = null;
     }
 
     public override bool TryRead(out ReadResult result)
@@ -69,7 +62,7 @@ internal sealed class ClientBodyReader : PipeReader
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
         if (NeedsMemory)
-            await ReserveAsync(http!.Request.ContentLength ?? sizeBytesMax, cancellationToken);
+            await ReserveAsync(client!, http!, cancellationToken);
         try
         {
             var result = await body.ReadAsync(cancellationToken);
@@ -87,7 +80,11 @@ internal sealed class ClientBodyReader : PipeReader
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
         if (consumed.Equals(examined))
+        {
             keptBytes = 0;
+            reserved?.EndTransfer();
+        }
+
         try
         {
             body.AdvanceTo(consumed, examined);
@@ -101,6 +98,24 @@ internal sealed class ClientBodyReader : PipeReader
     public override void CancelPendingRead() => body.CancelPendingRead();
 
     public override void Complete(Exception? exception = null) => body.Complete(exception);
+
+    public void Dispose() => Release();
+
+    private async ValueTask ReserveAsync(ClientAccount account, HttpContext request, CancellationToken cancellationToken)
+    {
+        // The beginning of the body arrives while it waits.
+        if (!account.TryCharge(KestrelSetup.UnreadBytesMax))
+            throw ClientAccount.Overloaded();
+        try
+        {
+            reserved = await account.ReserveRequestAsync(Math.Min(request.Request.ContentLength ?? sizeBytesMax, sizeBytesMax), cancellationToken);
+            reserved.BeginTransfer(request.Abort);
+        }
+        finally
+        {
+            account.Release(KestrelSetup.UnreadBytesMax);
+        }
+    }
 
     private static bool IsPlain(IOException failure) => failure is not (ConnectionResetException or BadHttpRequestException);
 

@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Auth;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Protocol;
 using Lutra.Server.Auth;
 using Lutra.Server.Diagnostics;
@@ -37,7 +38,7 @@ internal sealed class RestApi
         Options = options;
         Logger = logger;
         Stopping = stopping;
-        Memory = etcd?.Memory ?? new RequestMemory(() => localNode()?.Options, options.Time);
+        Accounts = etcd?.Accounts ?? new ConnectionAccounts(localNode);
         Etcd = etcd;
         Peers = new PeerStreamHandler(options.PeerDoor, logger, stopping);
         Health = new HealthChecks(node, options);
@@ -59,8 +60,7 @@ internal sealed class RestApi
 
     public EncodedBatchCache Batches { get; } = new(EncodedBytesMax);
 
-    /// <summary>The memory for large requests, shared with etcd's API.</summary>
-    public RequestMemory Memory { get; }
+    public ConnectionAccounts Accounts { get; }
 
     /// <summary>Cancelled when the host begins to stop; it ends long-running requests.</summary>
     public CancellationToken Stopping { get; }
@@ -95,7 +95,7 @@ internal sealed class RestApi
             answer = Task.FromException(failure);
         }
 
-        if (!answer.IsCompletedSuccessfully)
+        if (!answer.IsCompletedSuccessfully || UnflushedBytes(http) > ClientAccount.SmallBytes)
             return FinishAsync(http, answer);
         HttpMetrics.Answered(http.Response.StatusCode);
         return answer;
@@ -144,6 +144,7 @@ internal sealed class RestApi
         try
         {
             await answer;
+            await FlushChargedAsync(http);
         }
         catch (RefusedException refused)
         {
@@ -157,7 +158,7 @@ internal sealed class RestApi
         {
             Refuse(http, FromHost(refused));
         }
-        catch (Exception broken) when (broken is ConnectionResetException || http.RequestAborted.IsCancellationRequested)
+        catch (Exception broken) when (broken is ConnectionResetException or OperationCanceledException || http.RequestAborted.IsCancellationRequested)
         {
             // The client disconnected.
             http.Abort();
@@ -171,6 +172,26 @@ internal sealed class RestApi
         }
 
         HttpMetrics.Answered(http.Response.StatusCode);
+    }
+
+    private static long UnflushedBytes(HttpContext http) => http.Response.BodyWriter is { CanGetUnflushedBytes: true } body ? body.UnflushedBytes : 0;
+
+    // A large response that was written in one piece is charged until the client has read it.
+    private async ValueTask FlushChargedAsync(HttpContext http)
+    {
+        var sizeBytes = UnflushedBytes(http);
+        if (sizeBytes <= ClientAccount.SmallBytes)
+            return;
+        var client = Accounts.Of(http);
+        client.Charge(sizeBytes);
+        try
+        {
+            await http.Response.BodyWriter.FlushAsync(http.RequestAborted);
+        }
+        finally
+        {
+            client.Release(sizeBytes);
+        }
     }
 
     // Lower limits of the host, and incomplete bodies. The text is Kestrel's.

@@ -1,7 +1,10 @@
 using System.Globalization;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Protocol;
+using Lutra.Server.Port;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
+using Lutra.Server.Results;
 using Microsoft.AspNetCore.Http;
 
 namespace Lutra.Server.Rest;
@@ -18,7 +21,13 @@ internal sealed class RestCall(HttpContext http, RestApi api, PathValues path, R
 
     public PathValues Path { get; } = path;
 
-    public ILutraClient Node { get; } = node;
+    public ILutraClient Node { get; } = node is CallerNode local ? local.On(api.Accounts.Of(http)) : node;
+
+    /// <summary>The account of the caller's connection.</summary>
+    public ClientAccount Client => Api.Accounts.Of(Http);
+
+    /// <summary>Holds the memory of the request's body, if it was read.</summary>
+    public ClientBodyReader? Body { get; set; }
 
     /// <summary>Cancelled when the client disconnects.</summary>
     public CancellationToken Aborted => Http.RequestAborted;
@@ -82,6 +91,18 @@ internal sealed class RestCall(HttpContext http, RestApi api, PathValues path, R
             throw new RefusedException(Problem.TooLarge("The key", sizeBytes, LutraLimits.KeySizeBytesMax, "bytes", null));
     }
 
+    /// <summary>Executes a range or a transaction and sets the revision of the response. Dispose the result.</summary>
+    public async ValueTask<ResultSender> RunAsync(Operation operation, ResultFormat format, ReadOptions read = default, WriteOptions write = default)
+    {
+        // A store in another process returns its keys as a whole.
+        var reader = Node is CallerNode local ? await local.RunAsync(operation, read, write, Aborted) : null;
+        var result = reader?.Result ?? (operation is RangeOperation range
+            ? await Node.RangeAsync(range, read, Aborted)
+            : await Node.TransactAsync((TransactionOperation)operation, write, Aborted));
+        Body?.Release();
+        SetRevision(result.Revision);
+        return new ResultSender(result, reader, format, Client, Aborted);
+    }
 
     public void Reply<T>(T value, System.Text.Json.Serialization.Metadata.JsonTypeInfo<T> shape)
     {

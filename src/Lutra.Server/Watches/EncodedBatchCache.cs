@@ -11,6 +11,9 @@ internal sealed class EncodedBatchCache(int rememberedBytesMax)
 
     private readonly Entry?[] entries = new Entry?[Remembered];
 
+    public static long SizeOf(WatchBatch batch) =>
+        batch.Events.Sum(static change => (long)change.Current.Key.Length + change.Current.Value.Length + (change.Previous?.Value.Length ?? 0));
+
     public bool TryFind(WatchBatch batch, out ReadOnlyMemory<byte> bytes)
     {
         var entry = Volatile.Read(ref entries[PlaceOf(batch)]);

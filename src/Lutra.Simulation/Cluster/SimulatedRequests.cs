@@ -123,7 +123,12 @@ internal sealed class SimulatedRequests(
             try
             {
                 var guard = new CorruptionGuard(loop.TryRepair, failure => throw failure);
-                var found = guard.Read((loop.Replica!.Keyspace, range, caller), static read => ReadAdmission.Range(read.Keyspace, read.range, read.caller, KeyspaceLimits.ResponseBytesMax));
+                var found = guard.Read((loop.Replica!.Keyspace, range, caller), static read =>
+                {
+                    var keys = ReadAdmission.Begin(read.Keyspace, read.range, read.caller).Open(read.range);
+                    using var view = read.Keyspace.Pin();
+                    return view.Resolve(keys);
+                });
                 response = new Response(found, null, null);
             }
             catch (LutraException refused)

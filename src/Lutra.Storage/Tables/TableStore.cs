@@ -100,6 +100,9 @@ public sealed class TableStore : IDisposable
     /// <summary>A log entry that has more to put should call <see cref="EndSlice"/> first. Applier only.</summary>
     public bool IsSliceFull => sliceBytes > options.SpillBytes / 8;
 
+    /// <inheritdoc cref="CurrentTableVersion.InstallationSteps"/>
+    public int InstallationSteps => current.InstallationSteps;
+
     /// <summary>Thread-safe.</summary>
     public TableSizes Sizes
     {

@@ -6,6 +6,7 @@ using Lutra.Server.Auth;
 using Lutra.Server.Etcd;
 using Lutra.Server.Etcd.Gateway;
 using Lutra.Server.Etcd.Grpc;
+using Lutra.Server.Port;
 
 namespace Lutra.Fuzz.Targets;
 
@@ -74,7 +75,7 @@ internal sealed class GatewayTarget : FuzzTarget
         if (body < 0 || !route.Method.IsClientStreaming)
             return;
         var reader = Bed(() => PipeReader.Create(new MemoryStream(input, body + 2, input.Length - body - 2), new StreamPipeReaderOptions(bufferSize: 1024, minimumReadSize: 1)));
-        var requests = new GatewayMessageReader(reader, route.Method.InputType, MessageBytesMax);
+        var requests = new GatewayMessageReader(new ClientBodyReader(reader), route.Method.InputType, MessageBytesMax);
         // The memory of one input is free when the next one is read.
         for (var count = 0; count < MessagesMax && Next(requests.ReadAsync(CancellationToken.None)); count++)
         {
@@ -83,7 +84,9 @@ internal sealed class GatewayTarget : FuzzTarget
                 {
                     var read = route.Method.InputType.Parser.ParseFrom(requests.Message.Span);
                     var json = new ArrayBufferWriter<byte>();
-                    GatewayJson.Write(route.Method.InputType, requests.Message.Span, json);
+                    var transcoder = new JsonTranscoder(json);
+                    transcoder.Begin(route.Method.InputType, requests.Message.Length);
+                    transcoder.Write(requests.Message.Span);
                     var again = GatewayJson.Parse(route.Method.InputType, Encoding.UTF8.GetString(json.WrittenSpan));
                     return read.Equals(route.Method.InputType.Parser.ParseFrom(again));
                 }),

@@ -129,7 +129,7 @@ public sealed class GatewayTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         var body = Encoding.UTF8.GetBytes("""  {"ID":"5","more":[{"a":"}"},[1,2],"\"{"]} {"ID":"6"} {"ID":7}""");
         var requests = new Server.Etcd.Gateway.GatewayMessageReader(
-            System.IO.Pipelines.PipeReader.Create(new MemoryStream(body), new System.IO.Pipelines.StreamPipeReaderOptions(bufferSize: 1, minimumReadSize: 1)),
+            new(System.IO.Pipelines.PipeReader.Create(new MemoryStream(body), new System.IO.Pipelines.StreamPipeReaderOptions(bufferSize: 1, minimumReadSize: 1))),
             Pb.LeaseKeepAliveRequest.Descriptor, sizeBytesMax: 1000);
         foreach (var lease in (long[])[5, 6, 7])
         {

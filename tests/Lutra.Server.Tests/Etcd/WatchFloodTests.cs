@@ -16,7 +16,7 @@ public sealed class WatchFloodTests(EtcdNode node) : IClassFixture<EtcdNode>
         using var door = new Authenticator(new AuthOptions());
         var api = new EtcdApi(() => node.Node, door, new EtcdFaceOptions(), hasTls: false, CancellationToken.None);
         var answers = new Answers();
-        using var stream = new WatchStream(new EtcdCall(api, node.Node, static _ => null, null, answers, TestContext.Current.CancellationToken));
+        using var stream = new WatchStream(new EtcdCall(api, node.Node, node.Node.Clients.Embedded, static _ => null, null, answers, TestContext.Current.CancellationToken));
         await Assert.ThrowsAsync<EndOfStreamException>(() => stream.RunAsync(new Flood(50_000)));
         Assert.Equal(50_000, answers.Count);
         Assert.InRange(answers.MostAtOnce, 1, WatchRequestQueue.ReadAheadMax);

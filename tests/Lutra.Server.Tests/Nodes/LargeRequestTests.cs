@@ -24,6 +24,29 @@ public sealed class LargeRequestTests : IDisposable
         await served.Node.WaitUntilReadyAsync();
         var port = served.Server.Address.Port;
 
+        using var other = await served.Node.Clients.Embedded.ReserveRequestAsync(Large, CancellationToken.None);
+        using var etcd = new GrpcClient(served.Address);
+        var put = new Pb.PutRequest { Key = ByteString.CopyFromUtf8("refused"), Value = ByteString.CopyFrom(new byte[Large]) };
+        var overGrpc = etcd.TryAsync("/etcdserverpb.KV/Put", put);
+        var refused = await RawHttp.SendAsync(port, "PUT", "/key/refused", Raw, new byte[Large]);
+        Assert.Equal((503, "overloaded"), (refused.Status, refused.Json.GetProperty("code").GetString()));
+        Assert.Equal("etcdserver: too many requests", (await overGrpc).Message);
+        Assert.Equal(200, (await RawHttp.SendAsync(port, "PUT", "/key/small", Raw, new byte[100])).Status);
+
+        other.Dispose();
+        Assert.Equal(200, (await RawHttp.SendAsync(port, "PUT", "/key/refused", Raw, new byte[Large])).Status);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_stalled_upload_is_dropped_only_if_another_needs_its_memory(bool anotherWaits)
+    {
+        await using var served = await ServedNode.ListenAsync();
+        await served.StartAsync(folder, requestBytesMax: 5 * Large);
+        await served.Node.WaitUntilReadyAsync();
+        var port = served.Server.Address.Port;
+
         // The node asks for the body once it has reserved memory for it.
         using var socket = await RawHttp.DialAsync(port);
         await using var slow = new NetworkStream(socket);
@@ -33,18 +56,12 @@ public sealed class LargeRequestTests : IDisposable
 
         // Kestrel hangs up on clients that send next to nothing.
         await slow.WriteAsync(new byte[Large / 2]);
-
-        using var etcd = new GrpcClient(served.Address);
-        var put = new Pb.PutRequest { Key = ByteString.CopyFromUtf8("refused"), Value = ByteString.CopyFrom(new byte[Large]) };
-        var overGrpc = etcd.TryAsync("/etcdserverpb.KV/Put", put);
-        var refused = await RawHttp.SendAsync(port, "PUT", "/key/refused", Raw, new byte[Large]);
-        Assert.Equal((503, "overloaded"), (refused.Status, refused.Json.GetProperty("code").GetString()));
-        Assert.Equal("etcdserver: too many requests", (await overGrpc).Message);
-        Assert.Equal(200, (await RawHttp.SendAsync(port, "PUT", "/key/small", Raw, new byte[100])).Status);
-
+        Assert.Equal(200, (await RawHttp.SendAsync(port, "PUT", "/key/other", Raw, new byte[anotherWaits ? Large : 100])).Status);
+        Assert.Equal(anotherWaits ? 1 : 0, served.Node.Clients.Dropped.Value);
+        if (anotherWaits)
+            return;
         await slow.WriteAsync(new byte[Large / 2]);
         Assert.Contains("200 OK", await lines.ReadToEndAsync(), StringComparison.Ordinal);
-        Assert.Equal(200, (await RawHttp.SendAsync(port, "PUT", "/key/refused", Raw, new byte[Large])).Status);
     }
 
     [Fact]
@@ -58,7 +75,6 @@ public sealed class LargeRequestTests : IDisposable
             "/etcdserverpb.KV/Put", new Pb.PutRequest { Key = ByteString.CopyFromUtf8($"{number}"), Value = ByteString.CopyFrom(new byte[Large]) }));
         Assert.All(await Task.WhenAll(puts), put => Assert.Equal((0, ""), (put.Status, put.Message)));
 
-        // Those that wait for memory drop what they read, and read again.
         var reads = Enumerable.Range(0, 10).Select(number => etcd.CallAsync<Pb.RangeResponse>(
             "/etcdserverpb.KV/Range", new Pb.RangeRequest { Key = ByteString.CopyFromUtf8($"{number}") }));
         Assert.All(await Task.WhenAll(reads), read => Assert.Equal(Large, Assert.Single(read.Kvs).Value.Length));

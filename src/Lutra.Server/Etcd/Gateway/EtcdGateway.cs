@@ -75,7 +75,7 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
         {
             http.Abort();
         }
-        catch (Exception broken) when (broken is ConnectionResetException or BadHttpRequestException)
+        catch (Exception broken) when (broken is ConnectionResetException or OperationCanceledException or BadHttpRequestException)
         {
             http.Abort();
         }
@@ -94,14 +94,14 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
             rate.MinDataRate = null;
         using var deadline = DeadlineOf(http);
         var sizeBytesMax = JsonPerMessageBytes * api.Options.MessageSizeBytesMax;
-        var requests = new GatewayMessageReader(new ClientBodyReader(http, api.Memory, sizeBytesMax), route.Method.InputType, sizeBytesMax);
+        var client = api.Accounts.Of(http);
+        var requests = new GatewayMessageReader(new ClientBodyReader(http, client, sizeBytesMax), route.Method.InputType, sizeBytesMax);
         if (method is SingleRequestMethod)
             await requests.ReadOnlyMessageAsync(http.RequestAborted);
         http.Response.ContentType = "application/json";
         http.Response.Headers["Grpc-Metadata-Content-Type"] = "application/grpc";
-        var reply = new GatewayMessageWriter(http.Response, route.Method.OutputType, route.IsStream);
-        await new EtcdInvocation(api, name => Metadata(http.Request, name), certificate: null, reply, deadline, http.RequestAborted).RunAsync(method, requests);
-        reply.WriteOut();
+        using var reply = new GatewayMessageWriter(http.Response, route.Method.OutputType, route.IsStream);
+        await new EtcdInvocation(api, client, name => Metadata(http.Request, name), certificate: null, reply, deadline, http.RequestAborted).RunAsync(method, requests);
     }
 
     // The gateway ignores client certificates. Like etcd, refuse one that names a user instead of treating its owner as anonymous.

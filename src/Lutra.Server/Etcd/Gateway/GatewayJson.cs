@@ -1,21 +1,15 @@
-using System.Buffers;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Lutra.Server.Etcd.Grpc;
 
 namespace Lutra.Server.Etcd.Gateway;
 
-/// <summary>
-/// Converts protobuf to etcd's JSON: field names as in the .proto files, 64-bit numbers as strings, bytes as base64, defaults left out.
-/// (Patroni takes a TTL that is present for a live lease.) Input may use either spelling of a name, and unknown names are ignored.
-/// </summary>
+/// <summary>Converts etcd's JSON to protobuf. It may use either spelling of a name, and unknown names are ignored.</summary>
 internal static class GatewayJson
 {
     // A nested transaction takes two levels, and the parser's default limit is 100.
     private const int DepthMax = 300;
     private const int ReasonMax = 300;
-
-    private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
     private static readonly JsonParser Parser = new(new JsonParser.Settings(DepthMax).WithIgnoreUnknownFields(true));
 
@@ -48,11 +42,4 @@ internal static class GatewayJson
 
     // The reason may quote the request.
     private static string Shown(string reason) => reason.Length <= ReasonMax ? reason : $"{reason[..ReasonMax]}...";
-
-    /// <summary>Converts an encoded message to compact JSON like etcd's, which scripts match as text.</summary>
-    public static void Write(MessageDescriptor shape, ReadOnlySpan<byte> message, IBufferWriter<byte> target)
-    {
-        using var json = new DenseJsonWriter(target);
-        Formatter.Format(shape.Parser.ParseFrom(message), json);
-    }
 }

@@ -4,12 +4,13 @@ using System.Text;
 using System.Text.Json;
 using Google.Protobuf.Reflection;
 using Lutra.Server.Etcd.Grpc;
+using Lutra.Server.Port;
 
 namespace Lutra.Server.Etcd.Gateway;
 
 /// <summary>Reads consecutive JSON objects from a request's body.</summary>
 /// <param name="sizeBytesMax">The size limit of one object, checked while it is read.</param>
-internal sealed class GatewayMessageReader(PipeReader body, MessageDescriptor shape, int sizeBytesMax) : MessageReader
+internal sealed class GatewayMessageReader(ClientBodyReader body, MessageDescriptor shape, int sizeBytesMax) : MessageReader
 {
     // The position up to which the next object was parsed, so that one in many pieces is not parsed from the start for each of them.
     private JsonReaderState seen;
@@ -17,6 +18,7 @@ internal sealed class GatewayMessageReader(PipeReader body, MessageDescriptor sh
 
     public override async ValueTask<bool> ReadAsync(CancellationToken cancellationToken)
     {
+        Release();
         while (true)
         {
             var read = await body.ReadAsync(cancellationToken);
@@ -54,6 +56,12 @@ internal sealed class GatewayMessageReader(PipeReader body, MessageDescriptor sh
             body.AdvanceTo(read.Buffer.Start, read.Buffer.End);
             Check(sizeBytes);
         }
+    }
+
+    public override void Release()
+    {
+        base.Release();
+        body.Release();
     }
 
     private void Check(long sizeBytes)

@@ -5,43 +5,49 @@ using Microsoft.AspNetCore.Http;
 
 namespace Lutra.Server.Etcd.Gateway;
 
-/// <summary>
-/// Writes a method's messages as JSON. A stream has one line per message, flushed at once; otherwise the one message is the whole body.
-/// </summary>
-internal sealed class GatewayMessageWriter(HttpResponse response, MessageDescriptor shape, bool isStream) : MessageWriter
+/// <summary>Writes a method's messages as JSON. A stream has one line per message; otherwise the one message is the whole body.</summary>
+internal sealed class GatewayMessageWriter(HttpResponse response, MessageDescriptor shape, bool isStream) : MessageWriter, IDisposable
 {
-    private readonly ArrayBufferWriter<byte> message = new();
-    private bool hasMessage;
+    private JsonTranscoder? message;
+    private bool isLineOpen;
+
+    public override int Expansion => 2;
 
     public override IBufferWriter<byte> Begin(int sizeBytes)
     {
-        WriteOut();
-        hasMessage = true;
+        EndLine();
+        isLineOpen = isStream;
+        if (isStream)
+            response.BodyWriter.Write("{\"result\":"u8);
+        message ??= new JsonTranscoder(response.BodyWriter);
+        message.Begin(shape, sizeBytes);
         return message;
     }
 
     public override async ValueTask<bool> FlushAsync(CancellationToken cancellationToken)
     {
         // Before the first message an error can still set the HTTP status.
-        if (!hasMessage && !response.HasStarted)
+        if (message is null)
             return true;
-        WriteOut();
+        EndLine();
         return !(await response.BodyWriter.FlushAsync(cancellationToken)).IsCompleted;
     }
 
     public override void Abort() => response.HttpContext.Abort();
 
-    /// <summary>Writes the last message; call it when the method has ended.</summary>
-    public void WriteOut()
+    /// <summary>Ends the last message. If it is incomplete, only a broken connection can tell the client.</summary>
+    public void Dispose()
     {
-        if (!hasMessage)
+        if (message is { IsWithinMessage: true })
+            Abort();
+        EndLine();
+    }
+
+    private void EndLine()
+    {
+        if (!isLineOpen || message!.IsWithinMessage)
             return;
-        hasMessage = false;
-        if (isStream)
-            response.BodyWriter.Write("{\"result\":"u8);
-        GatewayJson.Write(shape, message.WrittenSpan, response.BodyWriter);
-        if (isStream)
-            response.BodyWriter.Write("}\n"u8);
-        message.ResetWrittenCount();
+        isLineOpen = false;
+        response.BodyWriter.Write("}\n"u8);
     }
 }

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Lutra.Server.Hosting;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Http2;
 
 namespace Lutra.Server.Etcd.Grpc;
@@ -12,7 +12,7 @@ namespace Lutra.Server.Etcd.Grpc;
 /// <param name="messageSizeBytesMax">The size limit before and after decompression, checked before memory is allocated.</param>
 /// <param name="memory">The memory for large messages; null: unlimited.</param>
 internal sealed class GrpcMessageReader(
-    RequestBody body, IMessageSource source, GrpcEncoding encoding, int messageSizeBytesMax, GrpcMethodCounters? counters, RequestMemory? memory) : MessageReader, IDisposable
+    RequestBody body, IMessageSource source, GrpcEncoding encoding, int messageSizeBytesMax, GrpcMethodCounters? counters, ClientAccount? memory) : MessageReader, IDisposable
 {
     private const int PrefixBytes = 5;
 
@@ -25,7 +25,7 @@ internal sealed class GrpcMessageReader(
 
     // How many of the next bytes do not count as read, because the client was allowed to send them beyond its window.
     private int expectedBytes;
-    private MemoryShare? share;
+    private Reservation? share;
 
     public override async ValueTask<bool> ReadAsync(CancellationToken cancellationToken)
     {
@@ -79,12 +79,13 @@ internal sealed class GrpcMessageReader(
         await body.WaitAsync(cancellationToken);
     }
 
-    private async ValueTask ReserveAsync(RequestMemory from, int length, int sizeBytes, CancellationToken cancellationToken)
+    private async ValueTask ReserveAsync(ClientAccount from, int length, int sizeBytes, CancellationToken cancellationToken)
     {
-        if (sizeBytes <= RequestMemory.SmallBytes)
+        if (sizeBytes <= ClientAccount.SmallBytes)
             return;
         source.Uncount();
-        share = await from.ReserveAsync(sizeBytes, source.Reset, cancellationToken);
+        share = await from.ReserveRequestAsync(sizeBytes, cancellationToken);
+        share.BeginTransfer(source.Reset);
         source.Expect(length);
         expectedBytes = length;
     }
@@ -104,6 +105,7 @@ internal sealed class GrpcMessageReader(
         if (!TryReadPrefix(out var length, out var isCompressed) || received.Length < PrefixBytes + length)
             return false;
         takenBytes = PrefixBytes + length;
+        share?.EndTransfer();
         counters?.Received(length);
         Message = received.UnreadMemory.Slice(PrefixBytes, length);
         if (!isCompressed)
@@ -132,7 +134,7 @@ internal sealed class GrpcMessageReader(
         return true;
     }
 
-    private void Release()
+    public override void Release()
     {
         Message = default;
         decompressed?.Clear();

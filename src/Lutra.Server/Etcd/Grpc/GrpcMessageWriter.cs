@@ -16,8 +16,6 @@ internal sealed class GrpcMessageWriter(GrpcStream stream, HeaderField[] headers
 
     public HeaderField[] Headers { get; set; } = headers;
 
-    public override bool CanFlushWithinMessage => true;
-
     public override IBufferWriter<byte> Begin(int sizeBytes)
     {
         counters?.Sent(sizeBytes);

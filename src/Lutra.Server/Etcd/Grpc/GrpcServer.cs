@@ -99,10 +99,10 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
     {
         var encoding = EncodingOf(call, reply);
         using var deadline = DeadlineOf(call, method);
-        using var requests = new GrpcMessageReader(call.Body, call, encoding, api.Options.MessageSizeBytesMax, counters, api.Memory);
+        using var requests = new GrpcMessageReader(call.Body, call, encoding, api.Options.MessageSizeBytesMax, counters, call.Client);
         if (method is SingleRequestMethod)
             await ReadOnlyMessageAsync(requests, deadline);
-        await new EtcdInvocation(api, call.Find, call.User, reply, deadline, method.IsShort ? CancellationToken.None : call.Cancellation).RunAsync(method, requests);
+        await new EtcdInvocation(api, call.Client, call.Find, call.User, reply, deadline, call.Cancellation).RunAsync(method, requests);
     }
 
     private static async ValueTask ReadOnlyMessageAsync(GrpcMessageReader requests, CancellationTokenSource? deadline)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Http2;
 using Lutra.Server.Http2.Hpack;
 
@@ -35,6 +36,8 @@ internal sealed class GrpcStream : Http2Stream, IThreadPoolWorkItem, IMessageSou
     }
 
     public string? User { get; }
+
+    public ClientAccount Client => Connection.Transport.Features.Get<ClientAccount>()!;
 
     public RequestBody Body { get; } = new();
 

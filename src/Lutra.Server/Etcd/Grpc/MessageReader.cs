@@ -8,4 +8,7 @@ internal abstract class MessageReader
 
     /// <summary>Waits for the next message. Returns false when the client has completed its side.</summary>
     public abstract ValueTask<bool> ReadAsync(CancellationToken cancellationToken);
+
+    /// <summary>Frees the memory of the last message.</summary>
+    public virtual void Release() => Message = default;
 }

@@ -36,7 +36,7 @@ internal static class HealthService
             if (now == told)
                 continue;
             told = now;
-            call.Send(new Pb.HealthCheckResponse { Status = now });
+            await call.SendAsync(new Pb.HealthCheckResponse { Status = now });
             if (!await call.Reply.FlushAsync(stop.Token))
                 return;
         }

@@ -2,7 +2,7 @@ using Lutra.Server.Etcd.Wire;
 
 namespace Lutra.Server.Etcd.Kv;
 
-/// <summary>Reads <c>DeleteRangeRequest</c> and writes <c>DeleteRangeResponse</c>.</summary>
+/// <summary>Reads <c>DeleteRangeRequest</c>.</summary>
 internal static class DeleteProto
 {
     public static DeleteOperation Read(ReadOnlyMemory<byte> message)
@@ -22,21 +22,5 @@ internal static class DeleteProto
         }
 
         return new DeleteOperation(KeyRangeProto.Of(key, end), previous);
-    }
-
-    public static int SizeBytes(in ReplyHeader header, DeleteResult result)
-    {
-        var bytes = header.SizeBytes + ProtoSize.Number(result.Deleted);
-        foreach (var keyValue in result.Previous)
-            bytes = checked(bytes + ProtoSize.Message(KeyValueProto.SizeBytes(keyValue)));
-        return bytes;
-    }
-
-    public static void Write(ref ProtoWriter target, in ReplyHeader header, DeleteResult result)
-    {
-        header.Write(ref target);
-        target.Number(2, result.Deleted);
-        foreach (var keyValue in result.Previous)
-            KeyValueProto.Write(ref target, 3, keyValue);
     }
 }

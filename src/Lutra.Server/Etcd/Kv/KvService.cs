@@ -1,8 +1,9 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Server.Auth;
 using Lutra.Server.Etcd.Errors;
+using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
-using Lutra.Server.Hosting;
+using Lutra.Server.Results;
 
 namespace Lutra.Server.Etcd.Kv;
 
@@ -17,7 +18,7 @@ internal static class KvService
     public static IEnumerable<EtcdMethod> Methods =>
     [
         new SingleRequestMethod(Service + "Range", RangeAsync) { Access = RequiredAccess.Keys, AllowedOnLearner = true },
-        new SingleRequestMethod(Service + "RangeStream", static (call, request) => new(new RangeStream(call).RunAsync(request))) { Access = RequiredAccess.Keys, IsLongRunning = true },
+        new SingleRequestMethod(Service + "RangeStream", StreamRangeAsync) { Access = RequiredAccess.Keys, IsLongRunning = true },
         new SingleRequestMethod(Service + "Put", PutAsync) { Access = RequiredAccess.Keys, Writes = true, BeginsAtOnce = true },
         new SingleRequestMethod(Service + "DeleteRange", DeleteAsync) { Access = RequiredAccess.Keys, Writes = true, BeginsAtOnce = true },
         new SingleRequestMethod(Service + "Txn", TransactAsync) { Access = RequiredAccess.Keys, Writes = true, BeginsAtOnce = true },
@@ -30,86 +31,19 @@ internal static class KvService
         KvValidation.Check(range);
         if (!isSerializable && call.Standing.Role == NodeRole.Learner)
             throw call.NotSupportedForLearner;
-        var options = new ReadOptions(isSerializable ? Consistency.Local : Consistency.Linearizable);
-        return range.Range.IsSingleKey ? SendCopiesAsync(call, range, options) : SendEncodedAsync(call, range, options);
+        return RunAsync(call, range, OptionsFor(isSerializable));
     }
 
-    private static async ValueTask SendEncodedAsync(EtcdCall call, RangeOperation range, ReadOptions options)
+    private static async ValueTask StreamRangeAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
-        using var keys = new EncodedKeys();
-        try
-        {
-            var result = await call.Node.ReadKeysAsync(range, options, keys, call.Cancellation);
-            var reserving = call.Api.Memory.ReserveAsync(keys.SizeBytes, call.Reply.Abort, call.Cancellation);
-            var mustWait = !reserving.IsCompleted;
-            if (mustWait)
-                keys.Clear();
-            using var share = await reserving;
-            if (mustWait)
-                result = await call.Node.ReadKeysAsync(range, options, keys, call.Cancellation);
-            Send(call, keys, result);
-            if (share is not null)
-                await call.Reply.FlushAsync(call.Cancellation);
-            return;
-        }
-        catch (LutraException tooLarge) when (tooLarge.Error == LutraError.TooLarge)
-        {
-            keys.Clear();
-        }
-
-        await SendCopiesAsync(call, range, options);
-    }
-
-    /// <summary>Sends a single key, or more than <see cref="EncodedKeys"/> takes.</summary>
-    private static async ValueTask SendCopiesAsync(EtcdCall call, RangeOperation range, ReadOptions options)
-    {
-        RangeResult found;
-        try
-        {
-            found = await call.Node.RangeAsync(range, options, call.Cancellation);
-        }
-        catch (LutraException tooLarge) when (tooLarge.Error == LutraError.TooLarge && LargeRange.CanSend(call, range))
-        {
-            await LargeRange.SendAsync(call, range, options, tooLarge);
-            return;
-        }
-
-        if (!RequestMemory.IsLarge(found))
-        {
-            Send(call, found);
-            return;
-        }
-
-        (found, var share) = await KeepAsync(call, ref found, range, options);
-        using (share)
-        {
-            Send(call, found);
-            await call.Reply.FlushAsync(call.Cancellation);
-        }
-    }
-
-    // On its own, so that small answers do not pay for the closure.
-    private static ValueTask<(RangeResult Found, MemoryShare? Share)> KeepAsync(EtcdCall call, ref RangeResult found, RangeOperation range, ReadOptions options) =>
-        call.Api.Memory.KeepAsync(ref found, () => call.Node.RangeAsync(range, options, call.Cancellation), call.Reply.Abort, call.Cancellation);
-
-    private static void Send(EtcdCall call, RangeResult result)
-    {
-        var header = call.HeaderAt(result.Revision);
-        var target = new ProtoWriter(call.Reply.Begin(RangeProto.SizeBytes(header, result)));
-        RangeProto.Write(ref target, header, result);
-        target.End();
-    }
-
-    private static void Send(EtcdCall call, EncodedKeys keys, RangeResult result)
-    {
-        var header = call.HeaderAt(result.Revision);
-        var reply = call.Reply.Begin(checked(RangeProto.SizeBytes(header, result) + keys.SizeBytes));
-        var target = new ProtoWriter(reply);
-        header.Write(ref target);
-        target.End();
-        keys.MoveTo(reply);
-        RangeProto.WriteFields(ref target, result);
-        target.End();
+        var range = RangeProto.Read(request, out var isSerializable);
+        KvValidation.Check(range);
+        if (range.Sort != SortTarget.Key || range.Descending)
+            throw new GrpcException(GrpcStatusCode.Unimplemented, "etcdserver: RangeStream supports only ascending key order");
+        using var reader = await call.Node.RunAsync(range, OptionsFor(isSerializable), default, call.Cancellation);
+        call.ReleaseRequest();
+        using var sender = new ResultSender(reader, new RangeStreamFormat(call.Reply, call.HeaderAt(reader.Result.Revision)), call.Client, call.Cancellation);
+        await sender.SendAsync();
     }
 
     private static async ValueTask PutAsync(EtcdCall call, ReadOnlyMemory<byte> request)
@@ -119,26 +53,21 @@ internal static class KvService
 
         // etcd limits the whole request. Lutra's client expects the limit of a value, as over REST; the key has its own.
         CheckSize(call, call.IsLutraClient ? put.Value.Length : request.Length);
-        var result = await call.Node.PutAsync(put, call.WriteOptions, call.Cancellation);
-        var header = call.HeaderAt(result.Revision);
-        var target = new ProtoWriter(call.Reply.Begin(PutProto.SizeBytes(header, result)));
-        PutProto.Write(ref target, header, result);
-        target.End();
+        if (put.ReturnPrevious)
+            await RunAsync(call, put);
+        else
+            SendHeader(call, await call.Node.PutAsync(put, call.WriteOptions, call.Cancellation));
     }
 
-    private static async ValueTask DeleteAsync(EtcdCall call, ReadOnlyMemory<byte> request)
+    private static ValueTask DeleteAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
         var delete = DeleteProto.Read(request);
         KvValidation.Check(delete);
         CheckSize(call, request.Length);
-        var result = await call.Node.DeleteAsync(delete, call.WriteOptions, call.Cancellation);
-        var header = call.HeaderAt(result.Revision);
-        var target = new ProtoWriter(call.Reply.Begin(DeleteProto.SizeBytes(header, result)));
-        DeleteProto.Write(ref target, header, result);
-        target.End();
+        return RunAsync(call, delete);
     }
 
-    private static async ValueTask TransactAsync(EtcdCall call, ReadOnlyMemory<byte> request)
+    private static ValueTask TransactAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
         var transaction = TxnProto.Read(request);
         KvValidation.Check(transaction, call.Api.Options.TransactionOperationsMax);
@@ -147,21 +76,30 @@ internal static class KvService
         if (request.Length > call.Api.Options.RequestSizeBytesMax && OperationRules.Check(transaction) is { Error: LutraError.InvalidArgument })
             throw EtcdErrors.DuplicateKey;
         CheckSize(call, request.Length);
-        var result = await call.Node.TransactAsync(transaction, call.WriteOptions, call.Cancellation);
-        var header = call.HeaderAt(result.Revision);
-        var target = new ProtoWriter(call.Reply.Begin(TxnProto.SizeBytes(header.SizeBytes, result)));
-        TxnProto.Write(ref target, header, result);
-        target.End();
+        return RunAsync(call, transaction);
     }
 
-    private static async ValueTask CompactAsync(EtcdCall call, ReadOnlyMemory<byte> request)
+    private static async ValueTask CompactAsync(EtcdCall call, ReadOnlyMemory<byte> request) =>
+        SendHeader(call, await call.Node.CompactAsync(CompactProto.Read(request), call.Cancellation));
+
+    private static async ValueTask RunAsync(EtcdCall call, Operation operation, ReadOptions read = default)
     {
-        var result = await call.Node.CompactAsync(CompactProto.Read(request), call.Cancellation);
+        using var reader = await call.Node.RunAsync(operation, read, operation is RangeOperation ? default : call.WriteOptions, call.Cancellation);
+        call.ReleaseRequest();
+        using var sender = new ResultSender(reader, new KvResponseFormat(call.Reply, call.HeaderAt(reader.Result.Revision)), call.Client, call.Aborted);
+        await sender.MeasureAsync();
+        await sender.SendAsync();
+    }
+
+    private static void SendHeader(EtcdCall call, OperationResult result)
+    {
         var header = call.HeaderAt(result.Revision);
         var target = new ProtoWriter(call.Reply.Begin(header.SizeBytes));
         header.Write(ref target);
         target.End();
     }
+
+    private static ReadOptions OptionsFor(bool isSerializable) => new(isSerializable ? Consistency.Local : Consistency.Linearizable);
 
     private static void CheckSize(EtcdCall call, int sizeBytes)
     {

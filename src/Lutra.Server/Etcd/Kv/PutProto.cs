@@ -2,7 +2,7 @@ using Lutra.Server.Etcd.Wire;
 
 namespace Lutra.Server.Etcd.Kv;
 
-/// <summary>Reads <c>PutRequest</c> and writes <c>PutResponse</c>.</summary>
+/// <summary>Reads <c>PutRequest</c>.</summary>
 internal static class PutProto
 {
     public static PutOperation Read(ReadOnlyMemory<byte> message)
@@ -26,15 +26,5 @@ internal static class PutProto
         }
 
         return new PutOperation(key, value, lease, previous, ignoreValue, ignoreLease);
-    }
-
-    public static int SizeBytes(in ReplyHeader header, PutResult result) =>
-        header.SizeBytes + (result.Previous is { } previous ? ProtoSize.Message(KeyValueProto.SizeBytes(previous)) : 0);
-
-    public static void Write(ref ProtoWriter target, in ReplyHeader header, PutResult result)
-    {
-        header.Write(ref target);
-        if (result.Previous is { } previous)
-            KeyValueProto.Write(ref target, 2, previous);
     }
 }

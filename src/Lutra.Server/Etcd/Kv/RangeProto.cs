@@ -1,14 +1,12 @@
-using Lutra.Keyspace;
+using System.Buffers;
 using Lutra.Server.Etcd.Wire;
 
 namespace Lutra.Server.Etcd.Kv;
 
-/// <summary>Reads <c>RangeRequest</c> and writes <c>RangeResponse</c>.</summary>
+/// <summary>Reads <c>RangeRequest</c>, and writes the fields that follow the keys of <c>RangeResponse</c>.</summary>
 internal static class RangeProto
 {
     private const int DescendingOrder = 2;
-
-    private const int KeysField = 2;
 
     /// <summary>Does not validate; see <see cref="KvValidation"/>. A negative revision means the newest.</summary>
     public static RangeOperation Read(ReadOnlyMemory<byte> message, out bool isSerializable) => Read(message, 0, out isSerializable);
@@ -52,30 +50,14 @@ internal static class RangeProto
             Floor(minMod, maxMod), new Revision(Math.Max(maxMod, 0)), Floor(minCreate, maxCreate), new Revision(Math.Max(maxCreate, 0)));
     }
 
-    public static int SizeBytes(in ReplyHeader header, RangeResult result)
-    {
-        var bytes = header.SizeBytes + ProtoSize.Flag(result.More) + ProtoSize.Number(result.Count);
-        foreach (var keyValue in result.KeyValues)
-            bytes = checked(bytes + ProtoSize.Message(KeyValueProto.SizeBytes(keyValue)));
-        return bytes;
-    }
+    public static int TotalsSizeBytes(RangeResult result) => ProtoSize.Flag(result.More) + ProtoSize.Number(result.Count);
 
-    /// <summary>Writes one key of the response.</summary>
-    public static void WriteKey(ref ProtoWriter target, in FoundKey found) => KeyValueProto.Write(ref target, KeysField, found);
-
-    public static void Write(ref ProtoWriter target, in ReplyHeader header, RangeResult result)
+    public static void WriteTotals(IBufferWriter<byte> message, RangeResult result)
     {
-        header.Write(ref target);
-        WriteFields(ref target, result);
-    }
-
-    /// <summary>Writes everything but the header.</summary>
-    public static void WriteFields(ref ProtoWriter target, RangeResult result)
-    {
-        foreach (var keyValue in result.KeyValues)
-            KeyValueProto.Write(ref target, KeysField, keyValue);
+        var target = new ProtoWriter(message);
         target.Flag(3, result.More);
         target.Number(4, result.Count);
+        target.End();
     }
 
     // etcd ignores a negative lower bound, and a negative upper bound excludes everything.

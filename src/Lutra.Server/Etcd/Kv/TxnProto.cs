@@ -3,7 +3,7 @@ using Lutra.Server.Etcd.Wire;
 
 namespace Lutra.Server.Etcd.Kv;
 
-/// <summary>Reads <c>TxnRequest</c> and writes <c>TxnResponse</c>.</summary>
+/// <summary>Reads <c>TxnRequest</c>.</summary>
 internal static class TxnProto
 {
     /// <summary>
@@ -55,56 +55,5 @@ internal static class TxnProto
         }
 
         return operation!;
-    }
-
-    public static int SizeBytes(int headerSizeBytes, TransactionResult result)
-    {
-        var bytes = headerSizeBytes + ProtoSize.Flag(result.Succeeded);
-        foreach (var one in result.Results)
-            bytes = checked(bytes + ProtoSize.Message(ProtoSize.Message(ResponseSizeBytes(one))));
-        return bytes;
-    }
-
-    public static void Write(ref ProtoWriter target, in ReplyHeader header, TransactionResult result)
-    {
-        header.Write(ref target);
-        target.Flag(2, result.Succeeded);
-        foreach (var one in result.Results)
-            WriteResponse(ref target, one);
-    }
-
-    // The header of a nested transaction is present but empty.
-    private static int ResponseSizeBytes(OperationResult result) => result switch
-    {
-        RangeResult range => RangeProto.SizeBytes(ReplyHeader.Inner(range.Revision), range),
-        PutResult put => PutProto.SizeBytes(ReplyHeader.Inner(put.Revision), put),
-        DeleteResult delete => DeleteProto.SizeBytes(ReplyHeader.Inner(delete.Revision), delete),
-        TransactionResult nested => SizeBytes(default(ReplyHeader).SizeBytes, nested),
-        _ => throw new System.Diagnostics.UnreachableException($"No reply for {result}"),
-    };
-
-    private static void WriteResponse(ref ProtoWriter target, OperationResult result)
-    {
-        var bytes = ResponseSizeBytes(result);
-        target.Message(3, ProtoSize.Message(bytes));
-        switch (result)
-        {
-            case RangeResult range:
-                target.Message(1, bytes);
-                RangeProto.Write(ref target, ReplyHeader.Inner(range.Revision), range);
-                break;
-            case PutResult put:
-                target.Message(2, bytes);
-                PutProto.Write(ref target, ReplyHeader.Inner(put.Revision), put);
-                break;
-            case DeleteResult delete:
-                target.Message(3, bytes);
-                DeleteProto.Write(ref target, ReplyHeader.Inner(delete.Revision), delete);
-                break;
-            case TransactionResult nested:
-                target.Message(4, bytes);
-                Write(ref target, default, nested);
-                break;
-        }
     }
 }

@@ -74,7 +74,7 @@ internal sealed class ElectionObserver(EtcdCall call, ReadOnlyMemory<byte> name)
 
     private async ValueTask<bool> SendAsync(KeyValue leader, Revision at, CancellationToken stop)
     {
-        call.Send(new Pb.LeaderResponse { Header = call.HeaderAt(at).ToMessage(), Kv = KeyValueProto.ToMessage(leader) });
+        await call.SendAsync(new Pb.LeaderResponse { Header = call.HeaderAt(at).ToMessage(), Kv = KeyValueProto.ToMessage(leader) });
         return await call.Reply.FlushAsync(stop);
     }
 }

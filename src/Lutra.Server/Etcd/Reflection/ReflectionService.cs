@@ -47,7 +47,7 @@ internal static class ReflectionService
             var request = ProtoMethod.Parse(Pb.ServerReflectionRequest.Parser, requests.Message);
             var reply = Answer(call.Api, request);
             (reply.ValidHost, reply.OriginalRequest) = (request.Host, request);
-            call.Send(reply);
+            await call.SendAsync(reply);
             if (!await call.Reply.FlushAsync(stop.Token))
                 return;
         }

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
-using Lutra.Server.Hosting;
 using Lutra.Server.Watches;
 
 namespace Lutra.Server.Etcd.Watches;
@@ -128,7 +127,7 @@ internal sealed class WatchSender(
             watch.Dispose();
     }
 
-    private long SizeOf(WatchBatch batch) => batches.TryFind(batch, out var events) ? events.Length : RequestMemory.SizeOf(batch);
+    private long SizeOf(WatchBatch batch) => batches.TryFind(batch, out var events) ? events.Length : EncodedBatchCache.SizeOf(batch);
 
     private void Enqueue(StreamWatch watch, WatchBatch batch)
     {

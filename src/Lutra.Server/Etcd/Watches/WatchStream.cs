@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Lutra.Server.Etcd.Errors;
-using Lutra.Server.Hosting;
+using Lutra.Server.Watches;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Watches;
@@ -162,7 +162,7 @@ internal sealed class WatchStream : IDisposable
                 continue;
             worked |= sender.SendEvents(watch, hasMemory: false);
             if (watch.Large is { } large)
-                await SendLargeAsync(watch, RequestMemory.SizeOf(large), stop);
+                await SendLargeAsync(watch, EncodedBatchCache.SizeOf(large), stop);
             if (sender.UnflushedBytes >= WatchSender.FlushBytes && !await FlushAsync(stop))
                 throw new OperationCanceledException(stop);
         }
@@ -174,7 +174,8 @@ internal sealed class WatchStream : IDisposable
     {
         if (!await FlushAsync(stop))
             throw new OperationCanceledException(stop);
-        using var share = await call.Api.Memory.ReserveAsync(sizeBytes, call.Reply.Abort, stop, isPatient: true);
+        using var share = await call.Client.ReserveResponseAsync(sizeBytes * call.Reply.Expansion, stop);
+        share?.BeginTransfer(call.Reply.Abort);
         sender.SendEvents(watch);
         if (!await FlushAsync(stop))
             throw new OperationCanceledException(stop);

@@ -30,7 +30,7 @@ internal static class KeyValueProto
         Lease = keyValue.Lease,
     };
 
-    private static int SizeBytes(in FoundKey found) =>
+    public static int SizeBytes(in FoundKey found) =>
         ProtoSize.Bytes(found.Key) + ProtoSize.Number(found.CreateRevision) + ProtoSize.Number(found.ModRevision)
         + ProtoSize.Number(found.Version) + ProtoSize.Bytes(found.Value) + ProtoSize.Number(found.Lease);
 }

@@ -66,7 +66,8 @@ internal ref struct ProtoWriter(IBufferWriter<byte> target)
     /// <summary>Commits the written bytes. Must be called last.</summary>
     public void End()
     {
-        target.Advance(at);
+        if (at > 0)
+            target.Advance(at);
         span = default;
         at = 0;
     }

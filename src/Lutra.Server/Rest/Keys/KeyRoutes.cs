@@ -1,7 +1,5 @@
-using System.Buffers;
 using Lutra.Protocol;
 using Lutra.Server.Auth;
-using Lutra.Server.Hosting;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
 using Microsoft.AspNetCore.Http;
@@ -30,41 +28,24 @@ internal static class KeyRoutes
         var query = call.ParseQuery(GetParameters);
         var precondition = Precondition.Read(call.Http.Request.Headers);
         var range = new RangeOperation(KeyRange.Single(call.Key(query)), Revision: new Revision(query.Number("revision")));
-        var options = query.Consistency();
-        var found = await call.Node.RangeAsync(range, options, call.Aborted);
-        if (RequestMemory.IsLarge(found))
-        {
-            (found, var share) = await call.Api.Memory.KeepAsync(ref found, () => call.Node.RangeAsync(range, options, call.Aborted), call.Http.Abort, call.Aborted);
-            using var kept = share;
-            Answer(call, precondition, found);
-            await call.Http.Response.BodyWriter.FlushAsync(call.Aborted);
-            return;
-        }
-
-        Answer(call, precondition, found);
-    }
-
-    private static void Answer(RestCall call, Precondition precondition, RangeResult found)
-    {
-        call.SetRevision(found.Revision);
-        if (found.KeyValues.IsEmpty)
+        var response = call.Http.Response;
+        using var sender = await call.RunAsync(range, WantsBytes(call.Http.Request) ? new RawValueFormat(response) : new KeyJsonFormat(response), query.Consistency());
+        await sender.MeasureAsync();
+        if (sender.Root.Keys == 0)
         {
             ProblemWriter.Write(call.Http, Problem.KeyNotFound);
             return;
         }
 
-        call.Http.Response.Headers.Vary = "Accept";
-        var entry = found.KeyValues[0];
-        var revision = entry.ModRevision.Value;
-        call.SetEntityTag(entry.ModRevision);
+        response.Headers.Vary = "Accept";
+        var revision = sender.Root.LastModRevision;
+        call.SetEntityTag(new Revision(revision));
         if (precondition.Match is { } match && !match.Has(revision))
             ProblemWriter.Write(call.Http, Problem.CompareFailed(revision));
         else if (precondition.NoneMatch is { } none && none.Has(revision))
-            call.Http.Response.StatusCode = StatusCodes.Status304NotModified;
-        else if (WantsBytes(call.Http.Request))
-            SendBytes(call.Http.Response, entry.Value.Span);
+            response.StatusCode = StatusCodes.Status304NotModified;
         else
-            SendJson(call, entry);
+            await sender.SendAsync();
     }
 
     /// <summary>Answers with the number of deleted keys, 0 or 1. A missing key is no error.</summary>
@@ -91,26 +72,5 @@ internal static class KeyRoutes
         string? accept = request.Headers.Accept;
         return accept is not null && accept.Contains(MediaTypes.Bytes, StringComparison.OrdinalIgnoreCase)
             && !accept.Contains(MediaTypes.Json, StringComparison.OrdinalIgnoreCase);
-    }
-
-    private static void SendBytes(HttpResponse response, ReadOnlySpan<byte> value)
-    {
-        response.ContentType = MediaTypes.Bytes;
-        response.ContentLength = value.Length;
-        response.BodyWriter.Write(value);
-    }
-
-    private static void SendJson(RestCall call, KeyValue entry)
-    {
-        var buffer = call.Api.Buffers.Get();
-        try
-        {
-            entry.ToBody().Write(buffer.Writer);
-            buffer.Send(call.Http.Response, MediaTypes.Json);
-        }
-        finally
-        {
-            call.Api.Buffers.Return(buffer);
-        }
     }
 }

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using Lutra.Protocol;
 using Lutra.Server.Auth;
 using Lutra.Server.Rest.Keys;
@@ -12,7 +11,6 @@ namespace Lutra.Server.Rest.OlderClients;
 internal static class KvRoutes
 {
     private const string Ok = "ok";
-    private const int PageKeys = 1000;
 
     public static RestRoute[] All =>
     [
@@ -47,10 +45,6 @@ internal static class KvRoutes
         call.Reply(new KvReply(Ok, done.Revision.Value, done.Deleted), LutraJson.Lenient.KvReply);
     }
 
-    /// <summary>
-    /// Sends one flat object of keys and values, all of one revision, reading page by page. Binary keys and values are left out, because
-    /// such an object cannot contain them; <c>/keys</c> returns them.
-    /// </summary>
     private static async Task GetAllAsync(RestCall call)
     {
         var query = call.ParseQuery(["prefix", "after", "limit", "consistency"]);
@@ -58,32 +52,7 @@ internal static class KvRoutes
         if (query.Text("after") is { } after && Encoding.UTF8.GetBytes(after) is var last && range.From.Span.SequenceCompareTo(last) <= 0)
             range = range with { From = (byte[])[.. last, 0] };
         RestCall.CheckKeySize(range.From.Length - 1);
-        var left = query.Number("limit") is > 0 and var limit ? limit : long.MaxValue;
-        var page = await call.Node.RangeAsync(new RangeOperation(range, Math.Min(PageKeys, left)), query.Consistency(), call.Aborted);
-        var revision = page.Revision;
-        call.SetRevision(revision);
-        var response = call.Http.Response;
-        response.ContentType = MediaTypes.Json;
-        await using var writer = new Utf8JsonWriter(response.BodyWriter, LutraJson.WriterOptions);
-        writer.WriteStartObject();
-        while (true)
-        {
-            foreach (var entry in page.KeyValues)
-            {
-                if (BytesJson.IsText(entry.Key.Span) && BytesJson.IsText(entry.Value.Span))
-                    writer.WriteString(entry.Key.Span, entry.Value.Span);
-            }
-
-            left -= page.KeyValues.Length;
-            if (!page.More || left <= 0)
-                break;
-            writer.Flush();
-            await response.BodyWriter.FlushAsync(call.Aborted);
-            range = range with { From = (byte[])[.. page.KeyValues[^1].Key.Span, 0] };
-            page = await call.Node.RangeAsync(
-                new RangeOperation(range, Math.Min(PageKeys, left), revision), new ReadOptions(Consistency.Local), call.Aborted);
-        }
-
-        writer.WriteEndObject();
+        using var sender = await call.RunAsync(new RangeOperation(range, query.Number("limit")), new FlatObjectFormat(call.Http.Response), query.Consistency());
+        await sender.SendAsync();
     }
 }

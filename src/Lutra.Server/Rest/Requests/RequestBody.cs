@@ -37,7 +37,7 @@ internal static class RequestBody
         var request = call.Http.Request;
         if (request.ContentLength > sizeBytesMax)
             throw TooLarge(call, request.ContentLength.Value, sizeBytesMax);
-        var reader = new ClientBodyReader(call.Http, call.Api.Memory, sizeBytesMax);
+        var reader = call.Body = new ClientBodyReader(call.Http, call.Client, sizeBytesMax);
         while (true)
         {
             if (!reader.TryRead(out var read))

@@ -19,9 +19,9 @@ internal static class TransactionRoutes
         call.RequireNoQuery();
         var options = call.WriteOptions();
         var transaction = await JsonBody.ReadAsync(call, static (body, call) => new TransactionReader(call.Api.Options).Read(body), LutraJson.Strict.TransactionBody);
-        var result = await call.Node.TransactAsync(transaction, options, call.Aborted);
-        call.SetRevision(result.Revision);
-        call.Reply(ResultMapping.ToReply(result), LutraJson.Lenient.TransactionReply);
+        using var sender = await call.RunAsync(transaction, new ResultJsonFormat(call.Http.Response), write: options);
+        await sender.MeasureAsync();
+        await sender.SendAsync();
     }
 
     private static async Task CompactAsync(RestCall call)

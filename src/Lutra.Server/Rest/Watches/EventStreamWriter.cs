@@ -3,9 +3,9 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Lutra.Protocol;
-using Lutra.Server.Hosting;
 using Lutra.Server.Rest.Keys;
 using Lutra.Server.Rest.Replies;
+using Lutra.Server.Watches;
 
 namespace Lutra.Server.Rest.Watches;
 
@@ -27,8 +27,8 @@ internal sealed class EventStreamWriter(RestCall call)
     public async Task SendAsync(WatchBatch batch, CancellationToken cancellationToken)
     {
         var isEncoded = call.Api.Batches.TryFind(batch, out var encoded);
-        using var share = await call.Api.Memory.ReserveAsync(
-            isEncoded ? encoded.Length : RequestMemory.SizeOf(batch), call.Http.Abort, cancellationToken, isPatient: true);
+        using var share = await call.Client.ReserveResponseAsync(isEncoded ? encoded.Length : EncodedBatchCache.SizeOf(batch), cancellationToken);
+        share?.BeginTransfer(call.Http.Abort);
         if (!isEncoded)
         {
             encoded = Encode(batch);

@@ -18,6 +18,7 @@ internal sealed class CurrentTableVersion
     private bool flushIsRequested;
     private bool isInstalling;
     private bool diskIsFull;
+    private int installationSteps;
     private volatile bool hasRoom = true;
     private volatile SpilledBatch? spilled;
 
@@ -38,6 +39,9 @@ internal sealed class CurrentTableVersion
     // While the disk is full, committed entries are applied in memory for as long as possible.
     private bool MayGrow => diskIsFull && published.TableVersion.Active.EntryBytes - options.MemtableBytes < options.MoreBytesWhenFull;
 
+    /// <summary>Incremented just before and just after another state is installed.</summary>
+    public int InstallationSteps => Volatile.Read(ref installationSteps);
+
     public bool IsInstalling
     {
         get
@@ -55,6 +59,7 @@ internal sealed class CurrentTableVersion
             var latest = Latest;
             if (latest.TableVersion.TryHold())
                 return latest;
+            ObjectDisposedException.ThrowIf(ReferenceEquals(latest, Latest), typeof(TableStore));
         }
     }
 
@@ -160,7 +165,9 @@ internal sealed class CurrentTableVersion
         {
             isInstalling = false;
             var old = published.TableVersion;
+            Interlocked.Increment(ref installationSteps);
             Volatile.Write(ref published, new Published(new TableVersion(new Memtable(), [], tables, applied), 0, applied));
+            Interlocked.Increment(ref installationSteps);
             old.Release();
             flushIsRequested = false;
             var hadRoom = hasRoom;

@@ -1,0 +1,78 @@
+namespace Lutra.Keyspace;
+
+/// <summary>
+/// Keeps merges from dropping the versions that unfinished reads need after a compaction. A read that pauses therefore holds disk space, but
+/// no memtable or table. Thread-safe.
+/// </summary>
+internal sealed class HeldHistory
+{
+    /// <summary>How long a read may hold compacted versions, by the time in the log.</summary>
+    public const long HoldMillisMax = 5 * 60 * 1000;
+
+    private readonly Lock gate = new();
+    private readonly Queue<(Floor Floor, long CompactedAtMillis)> older = new();
+    private Floor current = new(long.MaxValue);
+
+    /// <summary>The highest compacted revision that a merge may act on.</summary>
+    public long FloorMax
+    {
+        get
+        {
+            lock (gate)
+                return older.TryPeek(out var oldest) ? oldest.Floor.Revision : current.Revision;
+        }
+    }
+
+    public Floor Hold()
+    {
+        lock (gate)
+        {
+            current.Readers++;
+            return current;
+        }
+    }
+
+    /// <returns>Whether merges may now drop more.</returns>
+    public bool Release(Floor floor)
+    {
+        lock (gate)
+        {
+            floor.Readers--;
+            return Trim(expiredBeforeMillis: long.MinValue);
+        }
+    }
+
+    /// <summary>Called after each state has been published.</summary>
+    /// <returns>Whether merges may now drop more.</returns>
+    public bool Published(in StateRecord state)
+    {
+        lock (gate)
+        {
+            if (state.Floor != current.Revision)
+            {
+                older.Enqueue((current, state.TimeMillis));
+                current = new Floor(state.Floor);
+            }
+
+            return Trim(state.TimeMillis - HoldMillisMax);
+        }
+    }
+
+    private bool Trim(long expiredBeforeMillis)
+    {
+        var before = older.Count;
+        while (older.TryPeek(out var oldest) && (oldest.Floor.Readers == 0 || oldest.CompactedAtMillis < expiredBeforeMillis))
+            older.Dequeue().Floor.HasExpired = true;
+        return older.Count < before;
+    }
+
+    /// <summary>A compacted revision, and the reads that began while it was the newest.</summary>
+    public sealed class Floor(long revision)
+    {
+        public long Revision => revision;
+
+        public int Readers { get; set; }
+
+        public bool HasExpired { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    }
+}

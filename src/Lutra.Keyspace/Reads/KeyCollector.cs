@@ -1,0 +1,39 @@
+using System.Collections.Immutable;
+
+namespace Lutra.Keyspace;
+
+/// <summary>Copies the keys of a result, for callers that take it as a whole.</summary>
+/// <param name="bytesMax">A larger result is refused.</param>
+/// <param name="receiver">Gets the keys instead, if given.</param>
+internal sealed class KeyCollector(long bytesMax, IKeyReceiver? receiver = null) : IKeySink
+{
+    private readonly ImmutableArray<KeyValue>.Builder keys = ImmutableArray.CreateBuilder<KeyValue>(1);
+
+    public long HeldBytes { get; private set; }
+
+    public static long SizeBytes(in FoundKey found) => (long)found.Key.Length + found.Value.Length + KeyspaceLimits.KeyValueOverheadBytes;
+
+    public static LutraException TooLarge(long responseBytesMax) => new(
+        LutraError.TooLarge, $"The response is larger than {responseBytesMax} bytes. Set a limit and read the range in pages.");
+
+    public bool TryAdd(in FoundKey found)
+    {
+        HeldBytes += SizeBytes(found);
+        if (HeldBytes > bytesMax)
+            throw TooLarge(bytesMax);
+        if (receiver is null)
+            keys.Add(new(found.Key.ToArray(), found.Value.ToArray(), new Revision(found.CreateRevision), new Revision(found.ModRevision), found.Version, found.Lease));
+        else
+            receiver.Add(found);
+        return true;
+    }
+
+    public void Discard()
+    {
+        HeldBytes = 0;
+        keys.Clear();
+        receiver?.Begin();
+    }
+
+    public ImmutableArray<KeyValue> Take() => keys.DrainToImmutable();
+}

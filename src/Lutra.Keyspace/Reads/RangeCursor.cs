@@ -1,0 +1,158 @@
+using Lutra.Storage.Tables;
+
+namespace Lutra.Keyspace;
+
+/// <summary>Reads a range at one point in history, in the same steps as etcd: count, filter by revision, sort, limit, omit values.</summary>
+internal sealed class RangeCursor : ResultCursor
+{
+    private const int LookupCost = 8;
+
+    private readonly RangeOperation range;
+    private readonly ReadPoint at;
+    private readonly RangeCounter? counter;
+    private readonly SortedKeys? sorted;
+
+    // Copies, because the request's memory is released while the cursor pauses. The first begins with the tables' prefix.
+    private readonly byte[] from;
+    private readonly ReadOnlyMemory<byte>? end;
+
+    private ReadOnlyMemory<byte> next;
+    private long seen;
+    private long returned;
+    private long? count;
+
+    /// <param name="counter">Null to count the keys one by one.</param>
+    public RangeCursor(RangeOperation range, ReadPoint at, RangeCounter? counter = null)
+    {
+        (this.range, this.at, this.counter) = (range with { Range = default }, at, counter);
+        from = [TableKeys.User, .. range.Range.From.Span];
+        next = from.AsMemory(1);
+        if (range.Range.End is not { } last)
+            return;
+        end = last.ToArray();
+        if (!range.CountOnly && (range.Sort != SortTarget.Key || range.Descending))
+            sorted = new SortedKeys(this.range);
+    }
+
+    public bool IsSingleKey => end is null;
+
+    /// <summary>The number of keys in the range, regardless of limit and filters. Known once the cursor has been done.</summary>
+    public long Count => count ?? 0;
+
+    /// <summary>Whether the limit cut off keys. Known with <see cref="Count"/>.</summary>
+    public bool More { get; private set; }
+
+    public override long PeakBytes => sorted?.PeakBytes ?? 0;
+
+    private bool IsFull => range.Limit > 0 && returned == range.Limit;
+
+    // With a filter, versions are read beyond the limit until one passes, because only that one sets More.
+    private bool OnlyCounts => range.CountOnly || (IsFull && (More || !RevisionFilter.IsSet(range)));
+
+    public override void Read(TableView view, IKeySink sink, ref long budget, long memoryBytesMax)
+    {
+        if (IsSingleKey)
+            ReadSingle(view, sink, ref budget);
+        else if (sorted is null)
+            IsDone = Scan(view, sink, ref budget, memoryBytesMax);
+        else if (sorted.IsComplete || Scan(view, sink, ref budget, memoryBytesMax))
+            ReturnSorted(sorted, view, sink, ref budget);
+    }
+
+    public override void Rewind()
+    {
+        (next, seen, returned, IsDone) = (from.AsMemory(1), 0, 0, false);
+        sorted?.Rewind();
+    }
+
+    private void ReadSingle(TableView view, IKeySink sink, ref long budget)
+    {
+        var found = Find(view, from, ref budget);
+        count = found is null ? 0 : 1;
+        IsDone = found is not { } version || range.CountOnly || !RevisionFilter.Passes(range, version)
+            || sink.TryAdd(version.ToFoundKey(next.Span, withValue: !range.KeysOnly));
+    }
+
+    /// <returns>False if it paused before the end of the range.</returns>
+    private bool Scan(TableView view, IKeySink sink, ref long budget, long memoryBytesMax)
+    {
+        var walk = new LiveKeyCursor(view, new KeyRange(next, end), at) { Budget = budget - LookupCost };
+        var isRefused = false;
+        for (; OnlyCounts ? walk.MoveNextKey() : walk.MoveNext(); seen++)
+        {
+            if (seen == 0)
+                counter?.Begin(walk.Key);
+            if (OnlyCounts)
+            {
+                More = !range.CountOnly;
+                count ??= counter?.Total(view, walk.Key, before: seen);
+                if (count is not null)
+                    break;
+            }
+            else if (!Offer(walk, sink, memoryBytesMax))
+            {
+                isRefused = true;
+                break;
+            }
+        }
+
+        budget = walk.Budget;
+        if (isRefused || walk.IsPaused)
+        {
+            next = walk.Key.ToArray();
+            return false;
+        }
+
+        count ??= seen;
+        counter?.End(count.Value);
+        return true;
+    }
+
+    private bool Offer(LiveKeyCursor walk, IKeySink sink, long memoryBytesMax)
+    {
+        var version = walk.Version;
+        if (!RevisionFilter.Passes(range, version))
+            return true;
+        if (sorted is not null)
+            sorted.Add(walk.Key, version, range.Limit > 0 ? range.Limit - returned : long.MaxValue, memoryBytesMax);
+        else if (IsFull)
+            More = true;
+        else if (sink.TryAdd(version.ToFoundKey(walk.Key, withValue: !range.KeysOnly)))
+            returned++;
+        else
+            return false;
+        return true;
+    }
+
+    private void ReturnSorted(SortedKeys keys, TableView view, IKeySink sink, ref long budget)
+    {
+        if (!keys.Sort(ref budget))
+            return;
+        for (; keys.Next is { } key; keys.Advance(), returned++)
+        {
+            if (budget-- <= 0)
+                return;
+            var value = range.KeysOnly ? default : Find(view, [TableKeys.User, .. key.Key.Span], ref budget)!.Value.Value;
+            if (!sink.TryAdd(FoundKey.Of(key) with { Value = value.Span }))
+                return;
+        }
+
+        // Keys that did not fit in memory are found by another scan.
+        More |= keys.IsCut && IsFull;
+        IsDone = !keys.IsCut || IsFull;
+        (next, seen) = (from.AsMemory(1), 0);
+        keys.BeginNextScan();
+    }
+
+    private KeyVersion? Find(TableView view, ReadOnlySpan<byte> tableKey, ref long budget)
+    {
+        var found = FindAt(view, tableKey, at.Revision);
+        if (found is { } later && at.Hides(later))
+            found = FindAt(view, tableKey, at.Revision - 1);
+        budget -= LookupCost + ((found?.Value.Length ?? 0) / LiveKeyCursor.BytesPerCost);
+        return found is { IsTombstone: false } ? found : null;
+    }
+
+    private static KeyVersion? FindAt(TableView view, ReadOnlySpan<byte> tableKey, long revision) =>
+        view.TryGet(tableKey, (ulong)revision, out var version, out var bytes) ? KeyVersion.Read(version, bytes) : null;
+}

@@ -1,0 +1,25 @@
+using Lutra.Raft;
+using Lutra.Storage.Tables;
+
+namespace Lutra.Keyspace;
+
+/// <summary>Opens ranges on the state of a view. It outlives the view.</summary>
+internal readonly struct ReadState(StateRecord state, LogPosition applied, KeyCounter counter, Func<TableView> pinNewest, KeyspaceMeasures measures)
+{
+    public long Revision => state.Revision;
+
+    public KeyspaceMeasures Measures => measures;
+
+    /// <exception cref="LutraException">The revision is compacted or in the future.</exception>
+    public DeferredKeys Open(RangeOperation range)
+    {
+        if (WriteCheck.CheckRevision(range.Revision.Value, state.Revision, state.Floor) is { } refusal)
+            throw new LutraException(refusal.Error, refusal.Message);
+        measures.Ranges.Add();
+        var at = range.Revision.Value == 0 ? state.Revision : range.Revision.Value;
+
+        // Without a limit the response has every key, so there is nothing else to count.
+        var counts = !range.Range.IsSingleKey && (range.CountOnly || range.Limit > 0) ? new RangeCounter(counter, applied, range.Range, at, state, pinNewest) : null;
+        return DeferredKeys.OfRange(state.Revision, new RangeCursor(range, new ReadPoint(at), counts));
+    }
+}

@@ -1,0 +1,35 @@
+using Lutra.Storage.Tables;
+
+namespace Lutra.Keyspace;
+
+/// <summary>Reads the keys of a result in slices. Between two slices it holds its position but no view, so it may pause for any time.</summary>
+internal abstract class ResultCursor
+{
+    public bool IsDone { get; protected set; }
+
+    /// <summary>The most memory that it has held between two slices.</summary>
+    public virtual long PeakBytes => 0;
+
+    /// <summary>Continues until it is done, the sink refuses a key, or the budget is used up.</summary>
+    /// <param name="view">Any view that still has the revision that is read.</param>
+    /// <param name="budget">Reduced by the work that was done, as in <see cref="LiveKeyCursor.Budget"/>.</param>
+    /// <param name="memoryBytesMax">The limit of <see cref="PeakBytes"/>.</param>
+    public abstract void Read(TableView view, IKeySink sink, ref long budget, long memoryBytesMax);
+
+    /// <summary>Returns to the first key and frees its memory.</summary>
+    public abstract void Rewind();
+}
+
+/// <summary>Takes the keys of a <see cref="ResultCursor"/>.</summary>
+internal interface IKeySink
+{
+    /// <summary>The memory that it holds without a reservation of its own.</summary>
+    long HeldBytes => 0;
+
+    /// <param name="found">Valid during the call.</param>
+    /// <returns>False to end the slice. The next slice offers the same key again.</returns>
+    bool TryAdd(in FoundKey found);
+
+    /// <summary>Discards the keys of the current cursor, which starts over.</summary>
+    void Discard();
+}

@@ -1,0 +1,146 @@
+using Lutra.Storage.Measures;
+
+namespace Lutra.Node.Hosting.Clients;
+
+/// <summary>What one connection makes the node hold. Thread-safe.</summary>
+internal sealed class ClientAccount : IDisposable
+{
+    /// <summary>A message up to this size is charged to its stream. A larger one needs a reservation.</summary>
+    public const int SmallBytes = 16 * 1024;
+
+    private const int TinyBytes = 1024;
+    private const int BusyTurns = 32;
+    private const int BusyBytes = 1024 * 1024;
+
+    // A request is in memory as it was received, as a command, and as a log entry.
+    private const int RequestCopies = 3;
+
+    private readonly ReservationPool.Holder requests;
+    private readonly ReservationPool.Holder work;
+    private readonly ReservationPool.Holder responses;
+    private readonly Lock closing = new();
+    private long chargedBytes;
+
+    public ClientAccount(ClientAccounts accounts, string address)
+    {
+        (Accounts, Address) = (accounts, address);
+        requests = new(accounts.Requests, this);
+        work = new(accounts.Work, this);
+        responses = new(accounts.Responses, this);
+    }
+
+    public ClientAccounts Accounts { get; }
+
+    public string Address { get; }
+
+    /// <summary>Aborts calls of this connection that are charged about this many bytes. Null if they cannot be aborted.</summary>
+    public Action<long>? Shed { get; set; }
+
+    public long ChargedBytes => Volatile.Read(ref chargedBytes);
+
+    public long HeldBytes => ChargedBytes + requests.Bytes + work.Bytes + responses.Bytes;
+
+    /// <summary>Its slices that wait or run. Changed only by the scheduler, under its lock.</summary>
+    public int Turns { get; set; }
+
+    /// <summary>Whether it has long reads under way. Its next reads then take turns from their first key on.</summary>
+    public bool IsBusy => Turns > BusyTurns || responses.Bytes > BusyBytes;
+
+    /// <summary>Counts the calls that had to wait for memory or were refused.</summary>
+    public Counter Throttled { get; } = new();
+
+    public Counter Dropped { get; } = new();
+
+    /// <summary>The largest response that needs no reservation. It is lower while many small responses wait to be sent.</summary>
+    public int UnreservedBytesMax => Accounts.ChargedBytes > Accounts.ChargeCapacityBytes / 4 ? TinyBytes : SmallBytes;
+
+    public static LutraException Overloaded() => new(
+        LutraError.Overloaded,
+        "The node has no memory left for this connection's requests. Nothing was changed. Send fewer at once, or raise the node's memory limit.");
+
+    /// <summary>
+    /// Reserves memory for a request. Even an empty one takes its share of <see cref="LutraNodeOptions.RequestsMax"/>, so that no
+    /// connection can use up that limit.
+    /// </summary>
+    /// <exception cref="LutraException">Overloaded: no memory became free within the request timeout.</exception>
+    public ValueTask<Reservation> ReserveRequestAsync(long sizeBytes, CancellationToken cancellationToken)
+    {
+        var options = Accounts.Options;
+        var bytes = Math.Max(sizeBytes * RequestCopies, Math.Min(options.RequestBytesMax / options.RequestsMax, SmallBytes));
+        var reserving = Accounts.Requests.ReserveAsync(requests, bytes, TimeSpan.FromMilliseconds(options.RequestTimeoutMillis), cancellationToken);
+        return reserving.IsCompletedSuccessfully ? reserving : RefuseOnTimeoutAsync(reserving);
+    }
+
+    public ValueTask<Reservation> ReserveWorkAsync(long sizeBytes, CancellationToken cancellationToken) =>
+        Accounts.Work.ReserveAsync(work, sizeBytes, Timeout.InfiniteTimeSpan, cancellationToken);
+
+    /// <summary>Waits as long as the caller does. Returns null for a small response. A call holds one such reservation at a time.</summary>
+    public async ValueTask<Reservation?> ReserveResponseAsync(long sizeBytes, CancellationToken cancellationToken) => sizeBytes <= UnreservedBytesMax
+        ? null
+        : await Accounts.Responses.ReserveAsync(responses, sizeBytes, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
+
+    /// <inheritdoc cref="ReservationPool.TryReserveSpare"/>
+    public Reservation? TryReserveResponse(long sizeBytes) => Accounts.Responses.TryReserveSpare(responses, sizeBytes);
+
+    /// <summary>Charges something that can still be refused, such as a new stream or watch.</summary>
+    public bool TryCharge(long bytes)
+    {
+        if (!Accounts.Admits(ChargedBytes + bytes))
+        {
+            CountThrottled();
+            Accounts.Refused.Add();
+            return false;
+        }
+
+        Charge(bytes);
+        return true;
+    }
+
+    /// <summary>Charges memory that is in use already. Above the limit, calls of the heaviest connections are aborted.</summary>
+    public void Charge(long bytes)
+    {
+        Interlocked.Add(ref chargedBytes, bytes);
+        Accounts.Charge(bytes);
+    }
+
+    public void Release(long bytes) => Charge(-bytes);
+
+    /// <inheritdoc cref="SliceScheduler.TurnAsync"/>
+    public ValueTask<SliceScheduler.Turn> TurnAsync(CancellationToken cancellationToken) => Accounts.Slices.TurnAsync(this, cancellationToken);
+
+    public void CountThrottled() => Throttled.Add();
+
+    public void CountDropped()
+    {
+        Dropped.Add();
+        Accounts.Dropped.Add();
+    }
+
+    /// <summary>Runs <see cref="Shed"/>, but never after the connection has ended.</summary>
+    public void DropCalls(long bytes)
+    {
+        CountDropped();
+        lock (closing)
+            Shed?.Invoke(bytes);
+    }
+
+    public void Dispose()
+    {
+        lock (closing)
+            Shed = null;
+        Accounts.Close(this);
+    }
+
+    private async ValueTask<Reservation> RefuseOnTimeoutAsync(ValueTask<Reservation> reserving)
+    {
+        try
+        {
+            return await reserving.ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            Accounts.Refused.Add();
+            throw Overloaded();
+        }
+    }
+}

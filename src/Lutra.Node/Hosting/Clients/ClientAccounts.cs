@@ -1,0 +1,121 @@
+using System.Collections.Concurrent;
+using Lutra.Storage.Measures;
+
+namespace Lutra.Node.Hosting.Clients;
+
+/// <summary>
+/// The memory and processor time that a node has for its clients, with an account for each connection. A call reserves from
+/// <see cref="Requests"/>, <see cref="Work"/> and <see cref="Responses"/> in this order, so calls cannot deadlock. What cannot wait,
+/// such as the headers of an open stream, is charged instead. Thread-safe.
+/// </summary>
+internal sealed class ClientAccounts
+{
+    // A connection that is charged no more than this is never refused or dropped.
+    private const int LightBytes = 48 * 1024;
+
+    // The time that dropped calls get to release their memory.
+    private static readonly TimeSpan ShedInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly ConcurrentDictionary<ClientAccount, bool> open = [];
+    private long chargedBytes;
+    private int isShedding;
+
+    /// <param name="options">Fitted to the memory limit.</param>
+    public ClientAccounts(LutraNodeOptions options, TimeProvider? time = null)
+    {
+        time ??= TimeProvider.System;
+        var budget = MemoryBudget.Of(options);
+        (Options, Time) = (options, time);
+        Requests = new ReservationPool(options.RequestBytesMax, time);
+        Work = new ReservationPool(budget.WorkBytes, time);
+        Responses = new ReservationPool(budget.SendBytes, time);
+        ChargeCapacityBytes = budget.StreamBytes;
+        Embedded = Open("in-process");
+    }
+
+    public LutraNodeOptions Options { get; }
+
+    public TimeProvider Time { get; }
+
+    /// <summary>For requests, from their arrival until they have been executed.</summary>
+    public ReservationPool Requests { get; }
+
+    /// <summary>For sorting, and for results that are collected in memory.</summary>
+    public ReservationPool Work { get; }
+
+    /// <summary>For encoded responses and events, until they have been sent.</summary>
+    public ReservationPool Responses { get; }
+
+    public SliceScheduler Slices { get; } = new(Environment.ProcessorCount);
+
+    /// <summary>The account of the program that embeds the node.</summary>
+    public ClientAccount Embedded { get; }
+
+    public ICollection<ClientAccount> All => open.Keys;
+
+    public long ChargeCapacityBytes { get; }
+
+    public long ChargedBytes => Volatile.Read(ref chargedBytes);
+
+    /// <summary>Counts the calls that were refused for lack of memory.</summary>
+    public Counter Refused { get; } = new();
+
+    /// <summary>Counts how often running calls were aborted to free memory.</summary>
+    public Counter Dropped { get; } = new();
+
+    /// <summary>Dispose the account when its connection has ended.</summary>
+    public ClientAccount Open(string address)
+    {
+        var client = new ClientAccount(this, address);
+        open[client] = true;
+        return client;
+    }
+
+    public void Close(ClientAccount client) => open.TryRemove(client, out _);
+
+    /// <summary>Whether a client may be charged this much in all. The more it has, the more must stay free for others.</summary>
+    public bool Admits(long clientBytes) => clientBytes <= LightBytes || clientBytes / 2 <= ChargeCapacityBytes - ChargedBytes;
+
+    /// <param name="bytes">Negative to release them.</param>
+    public void Charge(long bytes)
+    {
+        if (Interlocked.Add(ref chargedBytes, bytes) > ChargeCapacityBytes && bytes > 0 && Interlocked.Exchange(ref isShedding, 1) == 0)
+            _ = Task.Run(ShedAsync);
+    }
+
+    // On another thread, because whoever is charged may hold the lock of its connection.
+    private async Task ShedAsync()
+    {
+        try
+        {
+            bool hasShed;
+            do
+            {
+                hasShed = ShedHeaviest();
+                await Task.Delay(ShedInterval, Time).ConfigureAwait(false);
+            }
+            while (hasShed);
+        }
+        finally
+        {
+            Volatile.Write(ref isShedding, 0);
+        }
+    }
+
+    private bool ShedHeaviest()
+    {
+        var excess = ChargedBytes - ChargeCapacityBytes;
+        var hasShed = false;
+        foreach (var client in All.Where(static client => client is { ChargedBytes: > LightBytes, Shed: not null }).OrderByDescending(static client => client.ChargedBytes))
+        {
+            if (excess <= 0)
+                break;
+            var bytes = client.ChargedBytes / 2;
+            client.DropCalls(bytes);
+            excess -= bytes;
+            hasShed = true;
+        }
+
+        return hasShed;
+    }
+}

@@ -1,0 +1,71 @@
+using Lutra.Keyspace;
+using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Commands;
+using Lutra.Node.Hosting.Clients;
+using Lutra.Node.Requests;
+
+namespace Lutra.Node.Hosting.Results;
+
+/// <summary>A range, put, deletion or transaction, and who asks for it.</summary>
+internal readonly record struct OperationRequest(Operation Operation, ClientAccount Client, ReadOptions Read = default, WriteOptions Write = default);
+
+/// <summary>Executes the operations that return keys, up to the point where these can be read.</summary>
+internal static class OperationRunner
+{
+    public static bool ReturnsKeys(Operation operation) => operation switch
+    {
+        PutOperation put => put.ReturnPrevious,
+        DeleteOperation delete => delete.ReturnPrevious,
+        TransactionOperation transaction => transaction.Then.Any(ReturnsKeys) || transaction.Else.Any(ReturnsKeys),
+        _ => true,
+    };
+
+    /// <summary>Dispose the result.</summary>
+    public static ValueTask<ResultReader> RunAsync(NodeHost host, in OperationRequest request, in Caller caller, CancellationToken cancellationToken) =>
+        request.Write.IdempotencyKey is null && ReadOnlyTransaction.IsReadOnly(request.Operation)
+            ? ReadAsync(host, request, caller, cancellationToken)
+            : WriteAsync(host, request, caller, cancellationToken);
+
+    private static async ValueTask<ResultReader> ReadAsync(NodeHost host, OperationRequest request, Caller caller, CancellationToken cancellationToken)
+    {
+        CallerNode.ThrowIf(OperationRules.Check(request.Operation));
+        if (request.Read.Consistency == Consistency.Linearizable)
+            await LutraNode.Wait(host.Reads.UpToDate(), cancellationToken).ConfigureAwait(false);
+        var keyspace = host.Keyspace;
+        var reader = new ResultReader(keyspace.Hold(), host.Damage, request.Client);
+        try
+        {
+            var state = host.Damage.Read((keyspace, request.Operation, caller), static read => ReadAdmission.Begin(read.keyspace, read.Operation, read.caller));
+            reader.Result = request.Operation is TransactionOperation transaction
+                ? await new ReadOnlyTransaction(state, reader, cancellationToken).RunAsync(transaction).ConfigureAwait(false)
+                : state.Open((RangeOperation)request.Operation);
+            return reader;
+        }
+        catch
+        {
+            reader.Dispose();
+            throw;
+        }
+    }
+
+    private static async ValueTask<ResultReader> WriteAsync(NodeHost host, OperationRequest request, Caller caller, CancellationToken cancellationToken)
+    {
+        // There is no history to hold before there is a cluster. Like a write, a read waits for one or says why there is none.
+        if (host.Standing is null)
+            await LutraNode.Wait(host.Reads.UpToDate(), cancellationToken).ConfigureAwait(false);
+
+        // Held before the write, because the next entry may compact what it returns.
+        var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, request.Client) { HasWritten = true };
+        try
+        {
+            var writing = host.Writes.Write(new WriteCommand(request.Operation), request.Write, caller);
+            reader.Result = await LutraNode.Wait(writing, cancellationToken).ConfigureAwait(false);
+            return reader;
+        }
+        catch
+        {
+            reader.Dispose();
+            throw;
+        }
+    }
+}

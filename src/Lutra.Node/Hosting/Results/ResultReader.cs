@@ -1,0 +1,119 @@
+using System.Collections.Immutable;
+using Lutra.Keyspace;
+using Lutra.Node.Hosting.Clients;
+
+namespace Lutra.Node.Hosting.Results;
+
+/// <summary>
+/// The result of one request, whose keys (<see cref="DeferredKeys"/>) are read in slices on the account of its client. Every API reads keys
+/// this way. Not thread-safe.
+/// </summary>
+internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, ClientAccount client) : IDisposable
+{
+    // In keys. A short read needs no turn.
+    private const int FreeBudget = 256;
+    private const int SliceBudget = 4096;
+
+    // The factor by which the reservation for sorting and collecting grows.
+    private const int WorkGrowth = 16;
+
+    private long budget = client.IsBusy ? 0 : FreeBudget;
+    private long collectedBytes;
+
+    public OperationResult Result { get; set; } = null!;
+
+    /// <summary>Whether the request has changed the store, so that a failure must not look like a refusal.</summary>
+    public bool HasWritten { get; init; }
+
+    /// <summary>The memory for sorting and collecting; null while little is needed.</summary>
+    public Reservation? Work { get; private set; }
+
+    private long WorkBytesMax => client.Accounts.Options.Tuning.ResponseBytesMax;
+
+    /// <summary>Reads one slice.</summary>
+    public ValueTask ReadSliceAsync(ResultCursor cursor, IKeySink sink, CancellationToken cancellationToken)
+    {
+        if (budget <= 0)
+            return ReadInTurnAsync(cursor, sink, cancellationToken);
+        Read(cursor, sink);
+        return ValueTask.CompletedTask;
+    }
+
+    /// <summary>Reads to the end, into a sink that refuses no key.</summary>
+    public async ValueTask ReadAllAsync(ResultCursor cursor, IKeySink sink, CancellationToken cancellationToken)
+    {
+        while (!cursor.IsDone)
+        {
+            await ReadSliceAsync(cursor, sink, cancellationToken).ConfigureAwait(false);
+            var neededBytes = Math.Min(cursor.PeakBytes + (cursor.IsDone ? 0 : sink.HeldBytes), WorkBytesMax);
+            if (neededBytes <= (Work?.Bytes ?? ClientAccount.SmallBytes))
+                continue;
+
+            // A call that waits for memory must hold none.
+            Work?.Dispose();
+            var reserving = client.ReserveWorkAsync(Math.Min(neededBytes * WorkGrowth, WorkBytesMax), cancellationToken);
+            if (!reserving.IsCompleted)
+            {
+                cursor.Rewind();
+                sink.Discard();
+            }
+
+            Work = await reserving.ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns the result with copies of all its keys.</summary>
+    /// <exception cref="LutraException">Too large: they take more than <paramref name="bytesMax"/>.</exception>
+    public ValueTask<OperationResult> CollectAsync(long bytesMax, IKeyReceiver? receiver, CancellationToken cancellationToken) =>
+        CollectAsync(Result, bytesMax, receiver, cancellationToken);
+
+    public void Dispose()
+    {
+        Work?.Dispose();
+        history.Dispose();
+    }
+
+    private async ValueTask<OperationResult> CollectAsync(OperationResult result, long bytesMax, IKeyReceiver? receiver, CancellationToken cancellationToken)
+    {
+        if (result is DeferredKeys deferred)
+        {
+            var keys = deferred.Collector(bytesMax - collectedBytes, receiver);
+            await ReadAllAsync(deferred.Cursor, keys, cancellationToken).ConfigureAwait(false);
+            collectedBytes += keys.HeldBytes;
+            return deferred.With(keys.Take());
+        }
+
+        if (result is not TransactionResult transaction)
+            return result;
+        var results = ImmutableArray.CreateBuilder<OperationResult>(transaction.Results.Length);
+        foreach (var inner in transaction.Results)
+            results.Add(await CollectAsync(inner, bytesMax, receiver, cancellationToken).ConfigureAwait(false));
+        return transaction with { Results = results.MoveToImmutable() };
+    }
+
+    private async ValueTask ReadInTurnAsync(ResultCursor cursor, IKeySink sink, CancellationToken cancellationToken)
+    {
+        using var turn = await client.TurnAsync(cancellationToken).ConfigureAwait(false);
+        budget = SliceBudget;
+        Read(cursor, sink);
+        budget = 0;
+    }
+
+    private void Read(ResultCursor cursor, IKeySink sink)
+    {
+        try
+        {
+            budget = damage.Read((history, cursor, sink, budget, WorkBytesMax), static slice =>
+            {
+                using var view = slice.history.Pin();
+                slice.cursor.Read(view, slice.sink, ref slice.budget, slice.WorkBytesMax);
+                return slice.budget;
+            });
+        }
+        catch (LutraException failure) when (HasWritten)
+        {
+            throw new LutraException(
+                LutraError.OutcomeUnknown, $"The write was applied at revision {Result.Revision}, but its response could not be read ({failure.Error}).", failure);
+        }
+    }
+}

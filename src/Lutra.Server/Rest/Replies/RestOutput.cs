@@ -1,0 +1,33 @@
+using Lutra.Server.Http2;
+using Lutra.Server.Results;
+using Microsoft.AspNetCore.Http;
+
+namespace Lutra.Server.Rest.Replies;
+
+/// <summary>The body of a response. Until its first flush a failure can still change the status, and a body without one gets its length.</summary>
+internal sealed class RestOutput(HttpResponse response, string contentType) : ResponseOutput
+{
+    public SegmentedBuffer Body { get; } = new();
+
+    public override async ValueTask<bool> FlushAsync(CancellationToken cancellationToken)
+    {
+        MoveBody();
+        return !(await response.BodyWriter.FlushAsync(cancellationToken)).IsCompleted;
+    }
+
+    public override void EndResult()
+    {
+        if (!response.HasStarted)
+            response.ContentLength = Body.Length;
+        MoveBody();
+    }
+
+    public override void Abort() => response.HttpContext.Abort();
+
+    private void MoveBody()
+    {
+        if (!response.HasStarted)
+            response.ContentType = contentType;
+        Body.MoveTo(response.BodyWriter);
+    }
+}

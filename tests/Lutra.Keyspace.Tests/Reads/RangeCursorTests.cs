@@ -1,0 +1,99 @@
+namespace Lutra.Keyspace.Tests;
+
+public sealed class RangeCursorTests
+{
+    [Fact]
+    public void A_read_that_pauses_anywhere_gives_the_same_result_while_the_store_changes()
+    {
+        var random = new Random(1);
+        using var fixture = new KeyspaceFixture(KeyspaceFixture.MergesAlways);
+        for (var round = 0; round < Tier.Pick(150, 3000); round++)
+        {
+            for (var change = 0; change < 10; change++)
+                Change();
+            var range = new RangeOperation(
+                Text.Range("k1", "k9"), Limit: random.Next(2) * random.Next(40), Sort: (SortTarget)(random.Next(2) * random.Next(5)), Descending: random.Next(4) == 0,
+                KeysOnly: random.Next(4) == 0, CountOnly: random.Next(10) == 0, MinModRevision: new Revision(random.Next(2) * Math.Max(0, fixture.Store.Revision.Value - 30)));
+            var expected = fixture.Range(range);
+            using var hold = fixture.Store.Hold();
+            var keys = Open(fixture, range);
+            for (var pass = 0; pass < 2; pass++, keys.Cursor.Rewind())
+            {
+                var sink = new RefusingSink(random);
+                while (!keys.Cursor.IsDone)
+                {
+                    using var view = hold.Pin();
+                    long budget = random.Next(30);
+                    keys.Cursor.Read(view, sink, ref budget, memoryBytesMax: 1000);
+                }
+
+                var found = (RangeResult)keys.With(sink.Keys.Take());
+                Assert.Equal((Text.Of(expected.KeyValues), expected.Count, expected.More), (Text.Of(found.KeyValues), found.Count, found.More));
+                Assert.InRange(keys.Cursor.PeakBytes, 0, 1000);
+                Change();
+                fixture.Compact(fixture.Store.Revision.Value);
+                fixture.Flush();
+            }
+        }
+
+        OperationResult Change() => random.Next(3) == 0 ? fixture.Delete($"k{random.Next(60):d2}") : fixture.Put($"k{random.Next(60):d2}", $"{random.Next(9)}");
+    }
+
+    [Fact]
+    public void A_slice_ends_within_deleted_keys()
+    {
+        using var fixture = new KeyspaceFixture();
+        for (var number = 0; number < 100; number++)
+            fixture.Put($"k{number}");
+        fixture.Result<DeleteResult>(new DeleteOperation(KeyRange.All));
+        using var view = fixture.Tables.Pin();
+        var (cursor, budget) = (Open(fixture, new RangeOperation(KeyRange.All)).Cursor, 50L);
+        cursor.Read(view, new KeyCollector(long.MaxValue), ref budget, long.MaxValue);
+        Assert.False(cursor.IsDone);
+    }
+
+    [Fact]
+    public void A_hold_keeps_compacted_versions_until_it_expires()
+    {
+        using var fixture = new KeyspaceFixture(KeyspaceFixture.MergesAlways);
+        var old = (ulong)fixture.Put("k", "old").Revision.Value;
+        using var hold = fixture.Store.Hold();
+        fixture.Compact(fixture.Put("k", "new").Revision.Value);
+        fixture.Merge();
+        Assert.Contains(fixture.TableEntries(), IsOld);
+        fixture.TimeMillis += HeldHistory.HoldMillisMax + 1;
+        fixture.Put("other");
+        fixture.Merge();
+        Assert.DoesNotContain(fixture.TableEntries(), IsOld);
+        Assert.Equal(LutraError.Unavailable, Assert.Throws<LutraException>(hold.Pin).Error);
+
+        bool IsOld((byte[] Key, ulong Version) entry) => entry.Key is [TableKeys.User, (byte)'k'] && entry.Version == old;
+    }
+
+    [Fact]
+    public void A_read_fails_if_an_installed_state_lacks_its_revision()
+    {
+        using var leader = new KeyspaceFixture();
+        using var follower = new KeyspaceFixture();
+        using var hold = follower.Store.Hold();
+        leader.Compact(leader.Put("k").Revision.Value);
+        leader.Flush();
+        follower.Install(leader);
+        Assert.Equal(LutraError.Unavailable, Assert.Throws<LutraException>(hold.Pin).Error);
+    }
+
+    private static DeferredKeys Open(KeyspaceFixture fixture, RangeOperation range)
+    {
+        using var view = fixture.Store.Pin();
+        return view.Reads.Open(range);
+    }
+
+    private sealed class RefusingSink(Random random) : IKeySink
+    {
+        public KeyCollector Keys { get; } = new(long.MaxValue);
+
+        public bool TryAdd(in FoundKey found) => random.Next(4) > 0 && Keys.TryAdd(found);
+
+        public void Discard() => Keys.Discard();
+    }
+}

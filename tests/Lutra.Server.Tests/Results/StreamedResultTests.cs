@@ -1,0 +1,77 @@
+using System.Text;
+using System.Text.Json;
+using Google.Protobuf;
+using Lutra.Protocol;
+using Lutra.Server.Tests.Etcd;
+using Lutra.Server.Tests.Support;
+using Pb = Lutra.Protocol.Etcd;
+
+namespace Lutra.Server.Tests.Results;
+
+/// <summary>A result is the same whether it was buffered or, for lack of memory, streamed in chunks.</summary>
+public sealed class StreamedResultTests(EtcdNode node) : IClassFixture<EtcdNode>
+{
+    private const int Keys = 600;
+
+    [Fact]
+    public async Task Every_api_streams_what_it_would_have_buffered()
+    {
+        var name = await LoadAsync();
+        var range = new Pb.RangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Limit = Keys - 1 };
+        var sorted = new Pb.RangeRequest(range) { SortOrder = Pb.RangeRequest.Types.SortOrder.Descend };
+        var nested = new Pb.TxnRequest { Success = { new Pb.RequestOp { RequestRange = sorted } } };
+        var transaction = new Pb.TxnRequest { Success = { new Pb.RequestOp { RequestRange = range }, new Pb.RequestOp { RequestTxn = nested } } };
+        Func<Task<string>>[] reads =
+        [
+            async () => (await node.RangeAsync(range)).ToString(),
+            async () => (await node.Client.CallAsync<Pb.TxnResponse>("/etcdserverpb.KV/Txn", transaction)).ToString(),
+            () => HttpAsync("POST", "/v3/kv/txn", transaction.ToString()),
+            () => HttpAsync("GET", $"/keys?prefix={name}&limit={Keys - 1}"),
+            () => HttpAsync("GET", $"/key/{name}007"),
+            () => HttpAsync("GET", $"/kv/all?prefix={name}"),
+            () => HttpAsync("POST", "/txn", $$$"""{"then":[{"get":{"prefix":"{{{name}}}"}},{"get":{"key":"{{{name}}}007"}}]}"""),
+        ];
+        var buffered = await Task.WhenAll(reads.Select(read => read()));
+        var accounts = node.Served.Node.Clients;
+        using (await accounts.Embedded.ReserveResponseAsync(accounts.Responses.CapacityBytes / 2, default))
+            Assert.Equal(buffered, await Task.WhenAll(reads.Select(read => read())));
+
+        Assert.Equal(Pb.TxnResponse.Parser.ParseJson(buffered[1]), Pb.TxnResponse.Parser.ParseJson(buffered[2]));
+        var page = JsonSerializer.Deserialize(buffered[3], LutraJson.Lenient.PageReply)!;
+        Assert.Equal((Keys - 1, Keys, true, $"{name}598"), (page.Keys.Count, page.Count, page.More, page.Next));
+        Assert.Equal(ValueOf(7), Encoding.UTF8.GetString(page.Keys[7].Value.Span));
+        Assert.Equal(Keys, JsonDocument.Parse(buffered[5]).RootElement.GetPropertyCount());
+        Assert.Equal(Keys, JsonSerializer.Deserialize(buffered[6], LutraJson.Lenient.TransactionReply)!.Results[0].Get!.Keys.Count);
+    }
+
+    [Fact]
+    public async Task A_transaction_without_writes_does_not_enter_the_log()
+    {
+        var name = node.Name();
+        await node.PutAsync(name, "x");
+        var before = await node.Client.CallAsync<Pb.StatusResponse>("/etcdserverpb.Maintenance/Status", new Pb.StatusRequest());
+        var response = await node.Client.CallAsync<Pb.TxnResponse>("/etcdserverpb.KV/Txn", new Pb.TxnRequest
+        {
+            Compare = { new Pb.Compare { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Version = 2 } },
+            Failure = { new Pb.RequestOp { RequestRange = new() { Key = EtcdNode.Bytes(name) } } },
+        });
+        Assert.Equal((false, ByteString.CopyFromUtf8("x")), (response.Succeeded, response.Responses[0].ResponseRange.Kvs[0].Value));
+        Assert.Equal(before.RaftIndex, (await node.Client.CallAsync<Pb.StatusResponse>("/etcdserverpb.Maintenance/Status", new Pb.StatusRequest())).RaftIndex);
+    }
+
+    private static string ValueOf(int number) => string.Concat(Enumerable.Repeat("ö\"€🦦x", number == 7 ? 30_000 : 50));
+
+    private async Task<string> LoadAsync()
+    {
+        var name = node.Name();
+        await Task.WhenAll(Enumerable.Range(0, Keys).Select(number => node.Served.Node.PutAsync($"{name}{number:d3}", ValueOf(number)).AsTask()));
+        return name;
+    }
+
+    private async Task<string> HttpAsync(string method, string target, string body = "")
+    {
+        var response = await RawHttp.SendAsync(node.Served.Server.Address.Port, method, target, "", Encoding.UTF8.GetBytes(body));
+        Assert.True(response.Status == 200, response.Text);
+        return response.Text;
+    }
+}
