@@ -1,4 +1,3 @@
-using Lutra.Acceptance.Processes;
 using Lutra.Server;
 
 namespace Lutra.Cli.Tests;
