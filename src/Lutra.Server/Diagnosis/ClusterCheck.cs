@@ -153,7 +153,7 @@ internal sealed class ClusterCheck
             return;
         Add(
             FindingLevel.Warning, $"Old versions of keys take {Figures.Size(history)} of the {Figures.Size(store)} on node {member.Name}.",
-            "They stay until they are compacted. Compact automatically with --auto-compaction-retention, or compact now:", "lutra compact --keep 1000",
+            "They are kept until compaction. Use --auto-compaction-retention, or compact now:", "lutra compact --keep 1000",
             $"Old versions of keys no longer take most of the store on node {member.Name}.");
     }
 

@@ -44,7 +44,7 @@ public static class ListHistoryChecker
             foreach (var element in order)
             {
                 if (!writers.TryGetValue(element, out var writer) || !history[writer].Appends.Contains(new ListAppend(list, element)))
-                    return $"list {list} holds {element}, which nobody appended to it, or only what was certainly not done";
+                    return $"list {list} contains {element}, which was never appended or whose append was refused";
             }
         }
 
@@ -59,7 +59,7 @@ public static class ListHistoryChecker
         foreach (var (list, order) in orders)
         {
             for (var at = 1; at < order.Length; at++)
-                before.Add(writers[order[at - 1]], writers[order[at]], $"list {list}: {order[at - 1]} stands before {order[at]}");
+                before.Add(writers[order[at - 1]], writers[order[at]], $"list {list}: {order[at - 1]} precedes {order[at]}");
         }
 
         for (var reader = 0; reader < history.Count; reader++)
@@ -77,7 +77,7 @@ public static class ListHistoryChecker
         }
 
         return before.FindCycle() is { } cycle
-            ? $"no order fits: {string.Join("; then ", cycle.Select(step => $"{history[step.From]} ({step.Why})"))}"
+            ? $"dependency cycle: {string.Join("; then ", cycle.Select(step => $"{history[step.From]} ({step.Why})"))}"
             : null;
     }
 

@@ -155,7 +155,7 @@ public sealed class SimulatedNode : IDisposable
     public void Wipe()
     {
         if (IsUp)
-            throw new InvalidOperationException("A disk is swapped while the node is down.");
+            throw new InvalidOperationException("A disk can be swapped only while the node is down.");
         Disk = new SimulatedDisk(scheduler, $"{options.Label}, after start {starts}");
         fabric.Shuffler?.Forget(Host);
         DiskReplaced?.Invoke();
@@ -165,7 +165,7 @@ public sealed class SimulatedNode : IDisposable
     public void MoveTo(string address)
     {
         if (IsUp)
-            throw new InvalidOperationException("An address is changed while the node is down.");
+            throw new InvalidOperationException("An address can be changed only while the node is down.");
         options = options with { Address = address, PeerAddress = null };
     }
 
@@ -173,7 +173,7 @@ public sealed class SimulatedNode : IDisposable
     public void ListPeers(IReadOnlyList<string> peers)
     {
         if (IsUp)
-            throw new InvalidOperationException("A list of peers is changed while the node is down.");
+            throw new InvalidOperationException("A list of peers can be changed only while the node is down.");
         options = options with { Peers = peers };
     }
 

@@ -34,7 +34,7 @@ internal sealed class MountedFile(MountedFiles files, string path, FileImage ima
 
     public void SetLength(long length)
     {
-        RequireWritable("set length");
+        RequireWritable("resize");
         files.SetLength(this, length);
     }
 

@@ -33,7 +33,7 @@ internal sealed class MountedFiles(SimulatedDisk disk, SimulatedProcess process,
             return;
         }
         CreateDirectory(DirectoryTree.FolderOf(path));
-        Operate("make folder", path, () => disk.Image.Change(new DirectoryCreated(DirectoryTree.FolderOf(path), path)));
+        Operate("mkdir", path, () => disk.Image.Change(new DirectoryCreated(DirectoryTree.FolderOf(path), path)));
     }
 
     public IFile Create(string path)
@@ -65,7 +65,7 @@ internal sealed class MountedFiles(SimulatedDisk disk, SimulatedProcess process,
     {
         RequireAlive();
         if (!disk.Image.Current.Folders.Contains(path))
-            throw new DiskException(path, "sync of folder", "no such directory");
+            throw new DiskException(path, "directory sync", "no such directory");
         BeginSync(path);
         if (disk.Faults.IsSyncFailing(path))
         {
@@ -141,10 +141,10 @@ internal sealed class MountedFiles(SimulatedDisk disk, SimulatedProcess process,
     internal void SetLength(MountedFile file, long length)
     {
         RequireAlive();
-        RequireWritable("set length", file.Path);
+        RequireWritable("resize", file.Path);
         if (RoomFor(file.Image, length) < length)
-            throw new DiskFullException(file.Path, "set length");
-        Operate("set length", file.Path, () => file.Image.SetLength(length));
+            throw new DiskFullException(file.Path, "resize");
+        Operate("resize", file.Path, () => file.Image.SetLength(length));
     }
 
     internal void Sync(MountedFile file)

@@ -124,8 +124,8 @@ internal sealed class Pipe
 
     private void Reset()
     {
-        receiver.Break("reset in the middle");
-        sender.Break("reset by the other end");
+        receiver.Break("connection reset by the network");
+        sender.Break("connection reset by the peer");
         Close();
     }
 

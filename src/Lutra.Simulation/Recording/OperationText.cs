@@ -15,7 +15,7 @@ internal static class OperationText
         CompactCommand compact => $"compact {compact.Revision}",
         GrantLeaseCommand grant => $"grant lease {grant.Lease} for {grant.TtlSeconds} s",
         RevokeLeaseCommand revoke => $"revoke lease {revoke.Lease}",
-        AlarmCommand alarm => $"{(alarm.Raises ? "raise" : "take back")} the alarm {alarm.Alarm.Kind} of member {alarm.Alarm.Member}",
+        AlarmCommand alarm => $"{(alarm.Raises ? "raise" : "clear")} the alarm {alarm.Alarm.Kind} of member {alarm.Alarm.Member}",
         _ => command.GetType().Name,
     };
 

@@ -20,7 +20,7 @@ internal sealed class RecordedRequest(string client, string node, string what, T
     public RequestOutcome Outcome { get; private set; } = RequestOutcome.Unknown;
 
     /// <summary>The response, or why there is none.</summary>
-    public string Answer { get; private set; } = "no answer";
+    public string Answer { get; private set; } = "no response";
 
     public void End(TimeSpan at, RequestOutcome outcome, string answer) => (Ended, Outcome, Answer) = (at, outcome, answer);
 }

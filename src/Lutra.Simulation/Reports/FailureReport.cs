@@ -31,14 +31,14 @@ public sealed class FailureReport
     private static string TextOf(Scenario found, RunReport report, RunRecording recording)
     {
         var text = new StringBuilder();
-        text.AppendLine($"Seed {report.Scenario.Seed}: {report.Violation ?? "nothing is wrong: the code is not the one that failed"}").AppendLine();
+        text.AppendLine($"Seed {report.Scenario.Seed}: {report.Violation ?? "the failure did not reproduce with this build"}").AppendLine();
         text.AppendLine("Repeat it:").AppendLine($"  {found.ReproLine}");
         if (found != report.Scenario)
             text.AppendLine("A smaller scenario that also fails. The rest of this report is about it:").AppendLine($"  {report.Scenario.ReproLine}");
-        text.AppendLine().AppendLine($"Scenario: {report.Scenario.Voters} voters, {report.Scenario.Clients} clients a workload, {report.Scenario.FaultsFor.TotalSeconds} s of faults, damage {(report.Scenario.BeyondBudget ? "beyond" : "within")} what must be borne");
+        text.AppendLine().AppendLine($"Scenario: {report.Scenario.Voters} voters, {report.Scenario.Clients} clients per workload, {report.Scenario.FaultsFor.TotalSeconds} s of faults, damage {(report.Scenario.BeyondBudget ? "beyond" : "within")} the fault tolerance");
         text.AppendLine($"  faults: {string.Join(", ", report.Scenario.Faults)}").AppendLine($"  workloads: {string.Join(", ", report.Scenario.Workloads)}");
         if (recording.Unexplained is { } unexplained)
-            text.AppendLine().AppendLine($"The first operation that fits nowhere: {Describe(recording, unexplained)}");
+            text.AppendLine().AppendLine($"The first operation that cannot be linearized: {Describe(recording, unexplained)}");
         text.AppendLine().AppendLine($"Nodes at the end ({recording.End}):");
         foreach (var state in recording.States)
             text.AppendLine($"  {state}");

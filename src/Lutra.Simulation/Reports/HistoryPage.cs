@@ -38,7 +38,7 @@ internal static class HistoryPage
         {
             json.WriteStartObject();
             json.WriteString("seed", $"{report.Scenario.Seed}");
-            json.WriteString("violation", report.Violation ?? "nothing is wrong");
+            json.WriteString("violation", report.Violation ?? "no violation");
             json.WriteString("repro", report.Scenario.ReproLine);
             json.WriteNumber("end", Millis(recording.End));
             WriteList(json, "facts", FactsOf(report), (writer, fact) => WriteTexts(writer, fact.Name, fact.Value));
@@ -62,9 +62,9 @@ internal static class HistoryPage
     {
         var scenario = report.Scenario;
         yield return ("voters", $"{scenario.Voters}");
-        yield return ("machines that stand by", $"{scenario.Standby}");
-        yield return ("clients a workload", $"{scenario.Clients}");
-        yield return ("faults go on for", $"{scenario.FaultsFor.TotalSeconds:0.###} s");
+        yield return ("standby machines", $"{scenario.Standby}");
+        yield return ("clients per workload", $"{scenario.Clients}");
+        yield return ("fault duration", $"{scenario.FaultsFor.TotalSeconds:0.###} s");
         yield return ("faults", scenario.Faults.IsEmpty ? "none" : string.Join(", ", scenario.Faults));
         yield return ("workloads", string.Join(", ", scenario.Workloads));
         yield return ("requests", $"{report.RequestsDone} done, {report.RequestsUnknown} unknown");

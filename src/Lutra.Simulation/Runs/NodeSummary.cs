@@ -17,6 +17,6 @@ internal static class NodeSummary
             return "";
         var sizes = replica.Tables.Sizes;
         var quota = node.Options.QuotaBytes > 0 ? $", of {node.Options.QuotaBytes}" : "";
-        return $", no room ({sizes.TableBytes + sizes.MemtableBytes} bytes in the store{quota})";
+        return $", out of space ({sizes.TableBytes + sizes.MemtableBytes} bytes in the store{quota})";
     }
 }

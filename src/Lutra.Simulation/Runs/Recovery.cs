@@ -87,26 +87,27 @@ internal sealed class Recovery
         if (!until(() => Leader?.Loop?.Replica?.Raft.CommittedInTerm == true, LeaderWithin))
             return Fail($"no leader within {LeaderWithin} of {after}: {Describe()}");
         if (!until(() => !context.Cluster.Nodes.Any(Waits), EqualWithin))
-            return Fail($"{string.Join(", ", context.Cluster.Nodes.Where(Waits).Select(node => node.Label))} were not taken in within {EqualWithin} of {after}: {Describe()}");
+            return Fail($"{string.Join(", ", context.Cluster.Nodes.Where(Waits).Select(node => node.Label))} did not join within {EqualWithin} of {after}: {Describe()}");
         if (!until(() => Leader?.Loop?.Replica?.Raft.Configuration is { } members && !Core.Any(node => IsToBePromoted(node, members)), EqualWithin))
             return Fail($"learners of the core were not promoted within {EqualWithin} of {after}: {Describe()}");
         if (!until(() => !context.Cluster.Nodes.Any(IsGone), EqualWithin))
-            return Fail($"{string.Join(", ", context.Cluster.Nodes.Where(IsGone).Select(node => node.Label))} were removed, and have not heard it within {EqualWithin} of {after}: {Describe()}");
+            return Fail($"{string.Join(", ", context.Cluster.Nodes.Where(IsGone).Select(node => node.Label))} were removed, but were not notified within {EqualWithin} of {after}: {Describe()}");
         if (!until(() => !Core.Any(context.Supervisor.HasDamagedTable), EqualWithin))
             return Fail($"damaged tables of {string.Join(", ", Core.Where(context.Supervisor.HasDamagedTable).Select(node => node.Label))} were not replaced within {EqualWithin} of {after}: {Describe()}");
         if (!until(() => IsEqual(Leader), EqualWithin))
-            return Fail($"the core has not applied one index within {EqualWithin} of {after}: {Describe()}");
+            return Fail($"the core has not converged on one applied index within {EqualWithin} of {after}: {Describe()}");
         if (!until(() => workloads.All(workload => workload.IsIdle), EqualWithin))
-            return Fail($"requests of {Busy} have no end {EqualWithin} after {after}");
+            return Fail($"requests of {Busy} are still pending {EqualWithin} after {after}");
         var writes = new RecoveryWrites(context.Scheduler, Core, Membership.MayVote);
         if (!until(() => writes.AreAcknowledged, EqualWithin))
             return Fail($"new writes through {writes.Open} are not acknowledged {EqualWithin} after {after}: {Describe()}");
         foreach (var workload in workloads)
             workload.ReadBack(Core);
         if (!until(() => workloads.All(workload => workload.IsIdle), EqualWithin))
-            return Fail($"reading back: requests of {Busy} have no end {EqualWithin} after {after}");
+            return Fail($"reading back: requests of {Busy} are still pending {EqualWithin} after {after}");
         if (!until(() => IsEqual(Leader), EqualWithin))
-            return Fail($"the core has not applied one index within {EqualWithin} of reading back after {after}: {Describe()}");
+            return Fail(
+                $"the core has not converged on one applied index within {EqualWithin} of reading back after {after}: {Describe()}");
         if (!until(() => Leftover is null, EqualWithin))
             return Fail($"I14: {EqualWithin} after {after} {Leftover}");
         foreach (var node in Core)
@@ -175,7 +176,7 @@ internal sealed class Recovery
                 break;
         }
 
-        context.Note(node, "stays away for ever");
+        context.Note(node, "stays down permanently");
     }
 
     private string Busy => string.Join(", ", workloads.Where(each => !each.IsIdle).Select(each => each.Name));

@@ -162,7 +162,7 @@ internal sealed class Supervisor
         foreach (var node in cluster.Nodes)
         {
             if (node.Loop?.Replica is not null && mustRefuseLog.Contains(node.Label))
-                Violation ??= $"I15: node {node.Label} goes on with a log whose end is lost, though the log says that it was durable";
+                Violation ??= $"I15: node {node.Label} keeps running after losing durable log entries";
             if (!wiped.Contains(node.Label))
                 continue;
             // The new node has promised nothing that it does not have.
@@ -245,13 +245,13 @@ internal sealed class Supervisor
         else if (reason is IOException or LutraException && misreads.Contains(node.Label))
             StartLater(node);
         else
-            Violation ??= $"I16: node {node.Label} stopped, which nothing explains: {reason}";
+            Violation ??= $"I16: node {node.Label} stopped without an injected fault: {reason}";
     }
 
     private void OnRepair(SimulatedNode node, RepairException reason)
     {
         if (reason.Different is not null && !hadWrongValue && IsSound(node) && !scenario.BeyondBudget)
-            Violation ??= $"S08: node {node.Label} takes its data for wrong, which nothing explains";
+            Violation ??= $"S08: node {node.Label} reports divergent data without an injected fault";
     }
 
     // A node that copies the state of one with a wrong value has it as well. If they become the majority, the others must adopt it.

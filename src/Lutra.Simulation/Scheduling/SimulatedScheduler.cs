@@ -83,7 +83,7 @@ public sealed class SimulatedScheduler : IScheduler
         for (var run = 0L; events.TryPeek(out _, out var next) && next.AtTicks <= end.Ticks; run++)
         {
             if (run >= eventsMax)
-                throw new InvalidOperationException($"stuck: {run} events have not brought the time beyond {Now}.");
+                throw new InvalidOperationException($"stuck: {run} events have not advanced the clock beyond {Now}.");
             RunOne();
         }
 

@@ -36,7 +36,7 @@ internal sealed class LockHistory(int which)
     /// <summary>Checks the remaining time that a leader reports for the lease of <paramref name="token"/>. Null: it is right.</summary>
     public string? Left(long token, long leftSeconds, long ttlSeconds, TimeSpan now) =>
         leftSeconds > ttlSeconds || (token == newest && now + TimeSpan.FromSeconds(leftSeconds + 1) < until)
-            ? $"I12: {leftSeconds} of {ttlSeconds} s are said to be left of the lease of {holder}, token {token}, at {now}; it lives until {until}" : null;
+            ? $"I12: the lease of {holder}, token {token}, reports {leftSeconds} of {ttlSeconds} s left at {now}, but is valid until {until}" : null;
 
     public void GivenUp(long token)
     {

@@ -82,12 +82,12 @@ internal sealed class OnceClient : IWorkloadClient
         if (node.Loop is null)
         {
             // The node does not listen, so the write was certainly not done.
-            Ended(write, new Response(null, LutraError.Unavailable, "nobody listens"));
+            Ended(write, new Response(null, LutraError.Unavailable, "connection refused"));
             return;
         }
 
         var mine = ++turn;
-        context.Scheduler.After(responseTimeout, () => Answer(mine, write, new Response(null, LutraError.OutcomeUnknown, "no answer in time")));
+        context.Scheduler.After(responseTimeout, () => Answer(mine, write, new Response(null, LutraError.OutcomeUnknown, "timed out")));
         var command = new WriteCommand(new PutOperation(Encoding.UTF8.GetBytes(KeyOf(write.Number)), Encoding.UTF8.GetBytes(KeyOf(write.Number))));
         node.Requests.Write(command, write.HasKey ? KeyOf(write.Number) : null, response => Answer(mine, write, response), prefix);
     }

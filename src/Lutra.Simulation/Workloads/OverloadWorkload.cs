@@ -144,9 +144,9 @@ internal sealed class OverloadWorkload : IWorkload
             if (isThere && count != write.Parts)
                 Violation ??= $"P1: of the {write.Parts} keys of transaction {write.Number} only {count} are there (read on node {node.Label} at {context.Scheduler.Now})";
             if (write.Response is { IsDone: true } && !isThere)
-                Violation ??= $"P2: write {write.Number} was acknowledged, and is not there (read on node {node.Label} at {context.Scheduler.Now})";
+                Violation ??= $"P2: write {write.Number} was acknowledged, but is missing (read on node {node.Label} at {context.Scheduler.Now})";
             if (write.Response is { Error: not LutraError.OutcomeUnknown } and not { IsDone: true } && isThere)
-                Violation ??= $"P6: write {write.Number} was refused ({write.Response.Error}: {write.Response.Message}), and is there (read on node {node.Label} at {context.Scheduler.Now})";
+                Violation ??= $"P6: write {write.Number} was refused ({write.Response.Error}: {write.Response.Message}), but exists (read on node {node.Label} at {context.Scheduler.Now})";
         }
     }
 

@@ -87,8 +87,9 @@ internal sealed class RegisterWorkload : IWorkload
                 var unexplained = history[verdict.Unexplained!.Value];
                 Unexplained = PlaceOf(unexplained);
                 LongestOrder = [.. verdict.LongestOrder.Select(at => PlaceOf(history[at]))];
-                return $"P1: the history of register {register} is not linearizable: {Describe(unexplained.Operation)} of client {unexplained.Client}, "
-                    + $"from {new TimeSpan(unexplained.Invoked)} to {new TimeSpan(unexplained.Returned)}, fits nowhere.";
+                return $"P1: the history of register {register} is not linearizable: {Describe(unexplained.Operation)} of client "
+                    + $"{unexplained.Client}, from {new TimeSpan(unexplained.Invoked)} to {new TimeSpan(unexplained.Returned)}, has no "
+                    + "valid position.";
             }
         }
 

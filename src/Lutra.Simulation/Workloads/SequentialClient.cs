@@ -142,7 +142,7 @@ internal abstract class SequentialClient(WorkloadContext context, string name)
             then(response);
         }
 
-        context.Scheduler.After(atMost, () => Answer(new Response(null, LutraError.OutcomeUnknown, "no answer in time")));
+        context.Scheduler.After(atMost, () => Answer(new Response(null, LutraError.OutcomeUnknown, "timed out")));
         return Answer;
     }
 }

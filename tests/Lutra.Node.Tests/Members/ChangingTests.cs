@@ -247,7 +247,7 @@ public sealed class ChangingTests
         Refused(new MoveLeader("4"), LutraError.ChangeRefused, "is not a voter");
         others[0].Kill();
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(3));
-        Refused(new RemoveMember(others[1].Label), LutraError.ChangeRefused, "only 1 of its 2 voters answer");
+        Refused(new RemoveMember(others[1].Label), LutraError.ChangeRefused, "only 1 of its 2 voters are reachable");
         cluster.MustChange(leader, new RemoveMember(others[0].Label));
         cluster.MustChange(leader, new RemoveMember(others[1].Label));
         Refused(new RemoveMember(leader.Label), LutraError.ChangeRefused, "is the last voter");

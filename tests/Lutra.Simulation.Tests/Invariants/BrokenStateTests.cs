@@ -121,7 +121,7 @@ public sealed class BrokenStateTests
         var raft = follower.Loop!.Replica!.Raft;
         raft.Log.Append(new Entry(raft.Last.Index.Next, raft.Term, EntryKind.Command, new byte[10]));
         follower.AfterEvent!();
-        Assert.StartsWith("I14 what waits to be applied", looking.Violation, StringComparison.Ordinal);
+        Assert.StartsWith("I14 the apply backlog", looking.Violation, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -37,7 +37,7 @@ public sealed class AlarmBookTests
         alarm.TakenBack();
         Assert.True(book.MayHaveBeenRaised(AlarmKind.Corrupt, At(4)));
         Assert.False(book.MayHaveBeenRaised(AlarmKind.Corrupt, At(6)));
-        Assert.Contains("was taken back", book.Check([alarm.Alarm], At(6)), StringComparison.Ordinal);
+        Assert.Contains("was cleared", book.Check([alarm.Alarm], At(6)), StringComparison.Ordinal);
         Assert.Empty(book.Open);
     }
 

@@ -28,7 +28,7 @@ public sealed class BrokenPromiseTests
         for (var number = 0; number < 10; number++)
             Write(new PutOperation(new[] { (byte)number }, new byte[10]));
         Assert.True(cluster.Scheduler.RunUntil(() => violation is not null, TimeSpan.FromSeconds(30)));
-        Assert.StartsWith("I11: of revision 5", violation, StringComparison.Ordinal);
+        Assert.StartsWith("I11: at revision 5", violation, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -90,7 +90,7 @@ public sealed class QuotaWorkloadTests
         book.Verify(refused, SpaceNeed.Room, TimeSpan.Zero, "a put");
         Assert.Null(violation);
         book.Verify(refused, SpaceNeed.Change, TimeSpan.Zero, "a deletion");
-        Assert.StartsWith("P7: a deletion needs no room", violation, StringComparison.Ordinal);
+        Assert.StartsWith("P7: a deletion needs no space", violation, StringComparison.Ordinal);
     }
 
     [Fact]

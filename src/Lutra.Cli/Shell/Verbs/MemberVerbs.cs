@@ -54,7 +54,7 @@ internal static class MemberVerbs
     {
         try
         {
-            shell.WriteLine($"Node {await shell.Client.MoveLeaderAsync(to, stop)} leads");
+            shell.WriteLine($"Node {await shell.Client.MoveLeaderAsync(to, stop)} is the leader");
             return ExitCode.Ok;
         }
         catch (LutraException refused)

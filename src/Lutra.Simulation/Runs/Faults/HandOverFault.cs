@@ -12,7 +12,7 @@ internal sealed class HandOverFault(FaultContext context)
             return;
         var voters = replica.Raft.Configuration.Voters;
         var target = voters[Random.Next(voters.Count)];
-        Context.Note(leader, "is asked to hand leadership over");
+        Context.Note(leader, "is asked to transfer leadership");
         loop.Post(new Lutra.Node.Loop.ActionInput(_ => replica.Raft.TransferLeadership(target)));
     }
 }

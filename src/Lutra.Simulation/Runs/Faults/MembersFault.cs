@@ -99,7 +99,7 @@ internal sealed class MembersFault(FaultContext context)
     {
         Context.Supervisor.ResetMachine(machine);
         Join(machine, members, joins);
-        Context.Note(machine, joins ? "is made ready to join" : "is made ready to be taken in");
+        Context.Note(machine, joins ? "is made ready to join" : "is prepared to be added");
         Context.Supervisor.Reinstate(machine);
     }
 

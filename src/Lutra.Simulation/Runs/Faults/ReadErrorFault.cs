@@ -13,7 +13,7 @@ internal sealed class ReadErrorFault(FaultContext context)
     {
         var node = Context.AnyNode(Random);
         var (count, isWrong) = (Random.Next(1, 40), Random.Next(2) == 0);
-        Context.Note(node, $"read {count} from now {(isWrong ? "brings a wrong byte" : "fails")}");
+        Context.Note(node, $"read {count} from now {(isWrong ? "returns a corrupt byte" : "fails")}");
         if (isWrong)
         {
             Context.Supervisor.ExpectMisread(node);

@@ -15,7 +15,7 @@ internal sealed class ReadOnlyDiskFault(FaultContext context)
         if (disk.Faults.IsReadOnly)
             return;
         var length = Random.LogUniform(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
-        Context.Note(node, $"its disk takes no writes for {length.TotalSeconds:F2} s");
+        Context.Note(node, $"its disk rejects writes for {length.TotalSeconds:F2} s");
         Context.Supervisor.ExpectDiskError(node);
         disk.Faults.IsReadOnly = true;
         Context.Scheduler.After(length, () => disk.Faults.IsReadOnly = false);

@@ -18,7 +18,7 @@ internal sealed class SlowNodeFault(FaultContext context)
             return;
         var length = Random.LogUniform(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
         var still = Random.LogUniform(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(100));
-        Context.Note(node, $"runs a millisecond or two, then stands still for {still.TotalMilliseconds:F0} ms, for {length.TotalSeconds:F2} s");
+        Context.Note(node, $"runs a millisecond or two, then stalls for {still.TotalMilliseconds:F0} ms, for {length.TotalSeconds:F2} s");
         Context.Supervisor.MarkSlow(node);
         Stutter(node, node.Process!, Context.Scheduler.Now + length, still);
     }

@@ -100,7 +100,8 @@ internal sealed class InvariantChecker
         if (index <= CommittedLog.Last)
         {
             if (inMemory ? !CommittedLog.IsSame(raft.Log[index]) : raft.Log.TermAt(index) is { } term && term != CommittedLog.TermAt(index))
-                Fail("I5 state machine safety", $"node {node.Label} commits another entry {index} than was committed before");
+                Fail("I5 state machine safety",
+                    $"node {node.Label} commits an entry at {index} that differs from the one committed earlier");
             return;
         }
 
@@ -112,7 +113,7 @@ internal sealed class InvariantChecker
 
         var entry = raft.Log[index];
         if (!IsQuorum(before, id => HoldsDurably(id, entry)) && !IsQuorum(raft.Configuration, id => HoldsDurably(id, entry)))
-            Fail("I10 only what is durable on a quorum is committed", $"node {node.Label} commits {entry.Position} ({entry.Kind}), which the disks of no quorum hold");
+            Fail("I10 only what is durable on a quorum is committed", $"node {node.Label} commits {entry.Position} ({entry.Kind}), which is not durable on a quorum");
         CommittedLog.Add(entry, raft.Term);
         supervisor.Membership.CommittedUpTo(entry.Position);
         if (entry.Kind == EntryKind.Configuration)
@@ -124,9 +125,9 @@ internal sealed class InvariantChecker
     {
         var members = Configuration.Decode(entry.Payload.Span);
         if (supervisor.Membership.Newest is { } former && !Meet(former, members))
-            Fail("I9 neighbouring majorities meet", $"node {node.Label} commits {entry.Position}, which changes voters in one step");
+            Fail("I9 consecutive quorums overlap", $"node {node.Label} commits {entry.Position}, which changes voters in one step");
         if (supervisor.Membership.Committed(entry.Position, members) is { } returned)
-            Fail("I9 who was removed is a member no more", $"node {node.Label} commits {entry.Position}, which takes {returned} in again");
+            Fail("I9 removed members never return", $"node {node.Label} commits {entry.Position}, which adds {returned} again");
     }
 
     private static bool Meet(Configuration former, Configuration next) =>

@@ -76,7 +76,7 @@ internal sealed class NodeObserver(InvariantChecker cluster, SimulatedNode node)
         for (var index = end.Next; index <= now.Last.Index; index = index.Next)
         {
             if (index >= now.Log.FirstInMemory && now.Log[index].Kind == EntryKind.Command)
-                cluster.Fail("I14 what waits to be applied is bounded", $"node {node.Label} took entry {index} while {backlogBytes} bytes waited to be applied; the limit is {node.Options.ApplyBacklogBytesMax}");
+                cluster.Fail("I14 the apply backlog is bounded", $"node {node.Label} took entry {index} while {backlogBytes} bytes waited to be applied; the limit is {node.Options.ApplyBacklogBytesMax}");
         }
     }
 

@@ -31,7 +31,7 @@ internal static class PeriodicChecks
 
         inForce ??= cluster.CommittedLog.ConfigurationAt(raft.Log.FirstInMemory.Previous);
         if (inForce is not null && !inForce.Encode().AsSpan().SequenceEqual(raft.Configuration.Encode()))
-            cluster.Fail("I9 the configuration in force is the log's last", $"node {node.Label} follows another configuration than its log says");
+            cluster.Fail("I9 the configuration in force is the log's last", $"the configuration of node {node.Label} differs from the one in its log");
         if (uncommitted > 1)
             cluster.Fail("I9 one configuration is uncommitted at most", $"the log of node {node.Label} holds {uncommitted} that are not committed");
     }
@@ -56,11 +56,11 @@ internal static class PeriodicChecks
 
             // The last append may exceed the limit by its own size.
             if (bytes > limits.InflightBytesMax + limits.AppendBytesMax + largest)
-                cluster.Fail("I14 what waits is bounded", $"{bytes} bytes are on their way from node {node.Label} to {follower.Node}; the limit is {limits.InflightBytesMax}");
+                cluster.Fail("I14 queues are bounded", $"{bytes} bytes are in flight from node {node.Label} to {follower.Node}; the limit is {limits.InflightBytesMax}");
 
             // If an append may have only one byte, it still has one entry.
             if (limits.AppendBytesMax == 1 && follower.Next.Value - follower.Matched.Value - 1 > (ulong)limits.InflightAppendsMax)
-                cluster.Fail("I14 what waits is bounded", $"{follower.Next.Value - follower.Matched.Value - 1} appends are on their way from node {node.Label} to {follower.Node}; the limit is {limits.InflightAppendsMax}");
+                cluster.Fail("I14 queues are bounded", $"{follower.Next.Value - follower.Matched.Value - 1} appends are in flight from node {node.Label} to {follower.Node}; the limit is {limits.InflightAppendsMax}");
         }
     }
 
@@ -72,7 +72,7 @@ internal static class PeriodicChecks
         for (var index = raft.Log.FirstInMemory; index <= raft.Log.Applied && bytes <= windowBytes; index = index.Next)
             bytes += raft.Log[index].SizeBytes;
         if (bytes > windowBytes)
-            cluster.Fail("I14 what was applied is let go", $"node {node.Label} holds more than {windowBytes} bytes of entries that it has applied");
+            cluster.Fail("I14 applied entries are released", $"node {node.Label} holds more than {windowBytes} bytes of entries that it has applied");
     }
 
     /// <summary>I14: what waits is bounded.</summary>
@@ -90,6 +90,6 @@ internal static class PeriodicChecks
             uncommitted += raft.Log[index].SizeBytes;
         // A new leader takes over what it finds, and adds entries of its own, which are never refused.
         if (uncommitted > 2L * tuning.UncommittedBytesMax)
-            cluster.Fail("I14 what waits is bounded", $"node {node.Label} holds {uncommitted} bytes that are not committed; the limit is {tuning.UncommittedBytesMax}");
+            cluster.Fail("I14 queues are bounded", $"node {node.Label} holds {uncommitted} bytes that are not committed; the limit is {tuning.UncommittedBytesMax}");
     }
 }

@@ -31,7 +31,7 @@ internal sealed class StalledLeaderCheck(SimulatedCluster cluster, Supervisor su
             if (!stuck.TryGetValue(node.Label, out var period) || period.Term != raft.Term || period.Durable != raft.Durable)
                 stuck[node.Label] = (cluster.Scheduler.Now, raft.Term, raft.Durable);
             else if (cluster.Scheduler.Now - period.Since > TimeSpan.FromMilliseconds((double)ElectionTimeouts * node.Options.ElectionTimeoutMillis))
-                return $"D10: node {node.Label} has led for {cluster.Scheduler.Now - period.Since} in term {raft.Term} with a disk that ends no sync, and waits for {raft.Last.Index} to be durable";
+                return $"D10: node {node.Label} has led for {cluster.Scheduler.Now - period.Since} in term {raft.Term} with a disk that completes no sync, and waits for {raft.Last.Index} to be durable";
         }
 
         return null;

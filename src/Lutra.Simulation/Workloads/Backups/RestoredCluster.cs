@@ -86,6 +86,6 @@ internal sealed class RestoredCluster(WorkloadContext context, int number, State
         node.Requests.Write(new WriteCommand(put), idempotencyKey: null, response => context.Scheduler.After(TimeSpan.Zero, () => ended(
             response.Result is { } done && done.Revision.Value <= taken.Revision + revisionJump ? $"its first write has revision {done.Revision}" :
             response.IsDone == taken.Alarms.All.IsEmpty && (response.IsDone || AlarmHistory.IsOfAlarm(response)) ? null :
-            response.IsDone ? "it takes a write, though it began with an alarm" : $"it does not take a write: {response.Message}")));
+            response.IsDone ? "it accepts a write despite a restored alarm" : $"it refuses a write: {response.Message}")));
     }
 }

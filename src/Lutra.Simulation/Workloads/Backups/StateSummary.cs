@@ -58,7 +58,7 @@ internal sealed record StateSummary(long Revision, long KeyCount, ulong Keys, st
         var isSame = other.Auth.IsEnabled == Auth.IsEnabled && other.Auth.Revision == Auth.Revision
             && other.Auth.Users.Values.Select(Describe).SequenceEqual(Auth.Users.Values.Select(Describe))
             && other.Auth.Roles.Values.Select(Describe).SequenceEqual(Auth.Roles.Values.Select(Describe));
-        return isSame ? null : "its users and roles are others";
+        return isSame ? null : "its users and roles differ";
     }
 
     private static string Describe(UserAccount user) => $"{user.Name} {user.PasswordHash} {user.NoPassword} {string.Join(',', user.Roles)}";

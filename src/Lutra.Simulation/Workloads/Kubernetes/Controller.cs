@@ -155,7 +155,7 @@ internal sealed class Controller : SequentialClient, IWorkloadClient
             if ((left >= 0 && page.Count != left) || page.More != page.Count > page.KeyValues.Length || (page.More && page.KeyValues.Length != limit))
                 violated($"P1: a page of node {node.Label} at revision {at} has {page.KeyValues.Length} objects of {page.Count}, where {left} are left and {limit} were asked for");
             if (page.KeyValues.Any(each => each.ModRevision.Value > at))
-                violated($"P1: a page of node {node.Label} at revision {at} has an object of later");
+                violated($"P1: a page of node {node.Label} at revision {at} has an object from a later revision");
             listed.AddRange(page.KeyValues);
             if (page.More)
             {

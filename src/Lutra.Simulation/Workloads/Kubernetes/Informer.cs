@@ -75,12 +75,12 @@ internal sealed class Informer(WorkloadContext context, Random random, string na
         var key = KeyOf(change.Current);
         var revision = change.Current.ModRevision.Value;
         if (revision <= Revision)
-            violated($"I11: {name} has all up to revision {Revision}, and is told of {revision} on node {node.Label}");
+            violated($"I11: {name} received revision {revision} after revision {Revision} on node {node.Label}");
         var was = objects.GetValueOrDefault(key);
         if (change.IsDelete)
         {
             if (was is null)
-                violated($"I11: {name} is told on node {node.Label} that {key} ended at revision {revision}, and there was none");
+                violated($"I11: {name} received on node {node.Label} a delete of the missing key {key} at revision {revision}");
             objects.Remove(key);
         }
         else

@@ -209,7 +209,7 @@ internal sealed class PermissionClient(WorkloadContext context, int number, Auth
         void Judged(Response response)
         {
             if (response.IsDone && auth.AreUsersAskedForSince(asked))
-                violated($"A6: {Name} did through node {node.Label} what it may not: {OperationText.Of(beyond)} (at {Now})");
+                violated($"A6: {Name} performed a forbidden operation through node {node.Label}: {OperationText.Of(beyond)} (at {Now})");
             Continue();
         }
 
@@ -224,11 +224,11 @@ internal sealed class PermissionClient(WorkloadContext context, int number, Auth
         if (!auth.AreUsersAskedForSince(asked))
             return;
         if (response.IsDone && !may)
-            violated($"{promise}: {Name} {did} what it may not use (at {Now})");
+            violated($"{promise}: {Name} {did} a key without permission (at {Now})");
         else if (response.IsDone && isOver)
-            violated($"A4: {Name} {did} by a token that was over (at {Now})");
+            violated($"A4: {Name} {did} with an invalidated token (at {Now})");
         else if (response.Error == LutraError.Denied && may && !isOver)
-            violated($"A2: {Name} was not let use what it may use (at {Now})");
+            violated($"A2: {Name} was denied access despite having permission (at {Now})");
     }
 
     // By token, if the node accepts it. Otherwise as verified at the node's current auth revision, or at an impossibly high one.
@@ -260,7 +260,7 @@ internal sealed class PermissionClient(WorkloadContext context, int number, Auth
                 if (frozen?.Epoch != asked.Epoch)
                     frozen = (asked.Epoch, value);
                 else if (frozen.Value.Value != value)
-                    violated($"A3: {Name} holds {value}, and held {frozen.Value.Value} when nobody might write it any more (on {node.Label} at {Now})");
+                    violated($"A3: {Name} holds {value}, and held {frozen.Value.Value} when the last write permission was revoked (on {node.Label} at {Now})");
             }
 
             then();

@@ -70,7 +70,7 @@ internal sealed class AlarmClient(WorkloadContext context, AlarmHistory history,
     {
         // An earlier attempt may have disarmed it without a response.
         if (!done.Exists && alarm.TakenBackAsked == 1 && alarm.RaisedAt is not null)
-            violated($"P2: {alarm.Alarm} was raised at {alarm.RaisedAt}, and is not there any more when it is taken back (at {Now})");
+            violated($"P2: {alarm.Alarm} was raised at {alarm.RaisedAt}, but disappeared before it was cleared (at {Now})");
         alarm.TakenBack();
     }
 

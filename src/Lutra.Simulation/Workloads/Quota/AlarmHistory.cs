@@ -33,9 +33,9 @@ internal sealed class AlarmHistory(Func<TimeSpan> now)
         foreach (var each in all)
         {
             if (each.WasRaised(since) && !listed.Contains(each.Alarm))
-                return $"{each.Alarm} is not in the list, though it is raised since {each.RaisedAt}";
+                return $"{each.Alarm} is not in the list, though it has been active since {each.RaisedAt}";
             if (!each.MayHaveBeenRaised(since) && listed.Contains(each.Alarm))
-                return $"{each.Alarm} is in the list, though it was taken back, or refused, at {each.TakenBackAt}";
+                return $"{each.Alarm} is in the list, though it was cleared, or refused, at {each.TakenBackAt}";
         }
 
         return listed.Any(alarm => all.TrueForAll(each => each.Alarm != alarm)) ? $"an alarm is in the list that nobody raised: {string.Join(", ", listed)}" : null;

@@ -42,11 +42,11 @@ internal sealed class KeyOutcomes
         {
             var isThere = there.Contains(number);
             if (outcomes[number] == KeyOutcome.There && !isThere)
-                return $"P2: key {number} was written, and is not there";
+                return $"P2: key {number} was written, but is missing";
             if (outcomes[number] == KeyOutcome.Refused && isThere)
-                return $"P6: key {number} was refused, and is there";
+                return $"P6: key {number} was refused, but exists";
             if (outcomes[number] == KeyOutcome.Gone && isThere)
-                return $"P2: key {number} was deleted, and is there";
+                return $"P2: key {number} was deleted, but exists";
         }
 
         return null;

@@ -46,9 +46,9 @@ internal sealed class QuotaState(WorkloadContext context, int clients, Action<st
                 violated($"P2: {what} was done, though the alarm CORRUPT is raised");
         }
         else if (IsOfQuota(response) && needs != SpaceNeed.Room)
-            violated($"P7: {what} needs no room, and was refused for want of it: {response.Message}");
+            violated($"P7: {what} needs no space, but was refused for lack of space: {response.Message}");
         else if (AlarmHistory.IsOfAlarm(response) && AlarmThatRefuses(response, needs) is var kind && (kind is null || !Alarms.MayHaveBeenRaised(kind.Value, asked)))
-            violated($"P7: {what} was refused by an alarm that does not concern it, or was taken back: {response.Error}: {response.Message}");
+            violated($"P7: {what} was refused by an alarm that does not concern it, or was cleared: {response.Error}: {response.Message}");
     }
 
     /// <summary>The leader refused it because of the quota.</summary>

@@ -117,9 +117,9 @@ internal sealed class KeyModel
         if (done.Revision.Value != revision)
             return $"a put in it has revision {done.Revision}, and it {revision}";
         if (!put.ReturnPrevious)
-            return done.Previous is null ? null : "it tells what was there before, and nobody asked";
-        return before is null ? done.Previous is null ? null : $"before it there was {Describe(done.Previous)}, and there was nothing"
-            : done.Previous is { } told && IsSame(before, told, keysOnly: false) ? null : $"before it there was {Describe(done.Previous)}, and it was {Describe(before)}";
+            return done.Previous is null ? null : "it returned a previous value that was not requested";
+        return before is null ? done.Previous is null ? null : $"it returned the previous value {Describe(done.Previous)}; expected none"
+            : done.Previous is { } told && IsSame(before, told, keysOnly: false) ? null : $"it returned the previous value {Describe(done.Previous)}; expected {Describe(before)}";
     }
 
     private string? Delete(DeleteOperation delete, DeleteResult done)
@@ -129,7 +129,7 @@ internal sealed class KeyModel
         if (done.Deleted != gone.Length)
             return $"it deleted {done.Deleted}, and there were {gone.Length}";
         return !delete.ReturnPrevious || (done.Previous.Length == gone.Length && gone.Zip(done.Previous).All(pair => IsSame(pair.First, pair.Second, keysOnly: false)))
-            ? null : "what it deleted was something else";
+            ? null : "it returned the wrong deleted keys";
     }
 
     private string? Transaction(TransactionOperation transaction, TransactionResult done, long revision, ImmutableSortedDictionary<string, KeyValue> before)
@@ -138,7 +138,7 @@ internal sealed class KeyModel
         if (holds != done.Succeeded)
             return $"its compares {(done.Succeeded ? "held" : "did not hold")}, and they {(holds ? "do" : "do not")}: {transaction.Compares[0]}";
         if (branch.Length != done.Results.Length)
-            return $"it has {done.Results.Length} answers to {branch.Length} operations";
+            return $"it has {done.Results.Length} results for {branch.Length} operations";
         return branch.Zip(done.Results).Select(pair => Do(pair.First, pair.Second, revision, before)).ToArray().FirstOrDefault(wrong => wrong is not null);
     }
 

@@ -84,7 +84,7 @@ internal sealed class RangeClient(WorkloadContext context, int number, Action<st
     private void Did(SimulatedNode node, Operation operation, OperationResult answer, string? key)
     {
         if (model.Done(operation, answer) is { } wrong)
-            violated($"P1: {wrong}: the answer to range client {number}, {OperationText.Of(operation)}, through node {node.Label} (at {Now})");
+            violated($"P1: {wrong}: the response to range client {number}, {OperationText.Of(operation)}, through node {node.Label} (at {Now})");
         if (key is null)
             return;
         repeatable.Add((key, operation, ResultText.Of(answer)));
@@ -114,7 +114,7 @@ internal sealed class RangeClient(WorkloadContext context, int number, Action<st
         {
             if (IsRight(node, response, isOfTheFuture ? LutraError.FutureRevision : null, range)
                 && response.Result is RangeResult answer && model.Read(keys, range, answer) is { } wrong)
-                violated($"P1: {wrong}: the answer to range client {number}, {OperationText.Of(range)}, through node {node.Label} (at {Now})");
+                violated($"P1: {wrong}: the response to range client {number}, {OperationText.Of(range)}, through node {node.Label} (at {Now})");
             then();
         });
     }
@@ -134,7 +134,7 @@ internal sealed class RangeClient(WorkloadContext context, int number, Action<st
             using var view = keyspace.Pin();
             var (hang, should) = (string.Join(", ", view.KeysOfLease(lease).Select(key => KeyModel.Text(key))), string.Join(", ", model.KeysOf(lease)));
             if (view.Lease(lease)?.TtlSeconds != TtlSeconds || hang != should)
-                violated($"P1: on lease {lease}, {view.Lease(lease)}, hang {hang} on node {node.Label}, and it should be {should} (at {Now})");
+                violated($"P1: lease {lease}, {view.Lease(lease)}, has the keys {hang} on node {node.Label}; expected {should} (at {Now})");
         }
         catch (IOException)
         {
@@ -192,7 +192,7 @@ internal sealed class RangeClient(WorkloadContext context, int number, Action<st
         var was = response.Error is { } error ? $"refused as {error} ({response.Message})" : "done";
         var due = refusal is { } must ? $"to be refused as {must}" : "to be done";
         var what = asked is null ? "a change of a lease" : OperationText.Of(asked);
-        violated($"P1: what range client {number} asked was {was} by node {node.Label}, and it was {due}: {what} (at {Now})");
+        violated($"P1: the request of range client {number} was {was} by node {node.Label}, but was expected {due}: {what} (at {Now})");
         return false;
     }
 

@@ -70,7 +70,7 @@ internal sealed class FullWatcher(WorkloadContext context, int number, SortedDic
             return;
         // Before anything is taken: queued events do not count as delivered (pitfall K02, the bookmark ahead of its events).
         if (open.Progress() is { Value: var progress } && progress > last)
-            violated($"I11: a watch on node {node.Label} is said to have taken all up to {progress}, and has nothing after {last} (at {context.Scheduler.Now})");
+            violated($"I11: a watch on node {node.Label} reports progress to {progress}, but received nothing after {last} (at {context.Scheduler.Now})");
         Guarded(() =>
         {
             while (watcher == open && open.TryTake() is { } batch)
@@ -109,7 +109,7 @@ internal sealed class FullWatcher(WorkloadContext context, int number, SortedDic
         {
             var revision = batch.Events[at].Current.ModRevision.Value;
             if (revision != last + 1)
-                violated($"I11: after revision {last} a watch on node {node!.Label} is told of {revision} (at {context.Scheduler.Now})");
+                violated($"I11: after revision {last} a watch on node {node!.Label} received {revision} (at {context.Scheduler.Now})");
             var print = new Fingerprint();
             var first = at;
             for (; at < batch.Events.Length && batch.Events[at].Current.ModRevision.Value == revision; at++)
@@ -125,11 +125,11 @@ internal sealed class FullWatcher(WorkloadContext context, int number, SortedDic
             if (told.TryAdd(revision, print.Value))
                 history.Add(revision, [.. batch.Events[first..at].Where(change => change.Current.Key.Span.StartsWith(WatchWorkload.Prefix.Span))]);
             else if (told[revision] != print.Value)
-                violated($"I11: of revision {revision} a watch on node {node!.Label} is told something else than another watch was (at {context.Scheduler.Now})");
+                violated($"I11: at revision {revision} a watch on node {node!.Label} received different events than another watch (at {context.Scheduler.Now})");
             last = revision;
         }
 
         if (batch.Revision.Value > last)
-            violated($"I11: a watch on node {node!.Label} is told that it has all up to {batch.Revision}, and has nothing after {last} (at {context.Scheduler.Now})");
+            violated($"I11: a watch on node {node!.Label} reports progress to {batch.Revision}, but received nothing after {last} (at {context.Scheduler.Now})");
     }
 }

@@ -57,7 +57,7 @@ internal sealed class SpareSegments : IStage
             dropped.Enqueue(segment);
     }
 
-    public string Name => "log room";
+    public string Name => "log preallocator";
 
     public StageKind Kind => StageKind.Background;
 
