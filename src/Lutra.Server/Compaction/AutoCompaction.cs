@@ -15,7 +15,7 @@ public sealed class AutoCompaction : IAsyncDisposable
     private AutoCompaction(LutraNode node, AutoCompactionOptions options, TimeProvider time, ILogger logger)
     {
         (this.node, this.time, this.logger) = (node, time, logger);
-        running = RunAsync(new CompactionSchedule(options, time.GetUtcNow(), node.Revision.Value));
+        running = RunAsync(new CompactionSchedule(options, node.Revision.Value));
     }
 
     public static AutoCompaction Start(LutraNode node, AutoCompactionOptions options, TimeProvider time, ILogger logger) => new(node, options, time, logger);
@@ -29,12 +29,13 @@ public sealed class AutoCompaction : IAsyncDisposable
 
     private async Task RunAsync(CompactionSchedule schedule)
     {
+        var started = time.GetTimestamp();
         try
         {
             while (true)
             {
                 await Task.Delay(schedule.CheckInterval, time, stop.Token);
-                if (schedule.NextCompaction(time.GetUtcNow(), node.Revision.Value) is > 0 and var upTo && node.Standing is { Role: NodeRole.Leader })
+                if (schedule.NextCompaction(time.GetElapsedTime(started), node.Revision.Value) is > 0 and var upTo && node.Standing is { Role: NodeRole.Leader })
                     await CompactAsync(upTo);
             }
         }

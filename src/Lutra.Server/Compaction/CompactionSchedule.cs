@@ -4,24 +4,25 @@ namespace Lutra.Server.Compaction;
 /// Decides when to compact and up to which revision, by etcd's rules. With a period: the newest revision of one period ago, first after one
 /// period and then every period, but at least every hour. With a revision count: every five minutes. It has no clock of its own.
 /// </summary>
-internal sealed class CompactionSchedule(AutoCompactionOptions options, DateTimeOffset start, long startRevision)
+internal sealed class CompactionSchedule(AutoCompactionOptions options, long startRevision)
 {
     private const int SamplesOfInterval = 10;
 
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
     private static readonly TimeSpan BetweenRevisions = TimeSpan.FromMinutes(5);
 
-    private readonly Queue<(DateTimeOffset At, long Revision)> samples = new([(start, startRevision)]);
-    private DateTimeOffset next = start + (options.Period ?? BetweenRevisions);
+    private readonly Queue<(TimeSpan At, long Revision)> samples = new([(TimeSpan.Zero, startRevision)]);
+    private TimeSpan next = options.Period ?? BetweenRevisions;
 
     /// <summary>How often to call <see cref="NextCompaction"/>.</summary>
     public TimeSpan CheckInterval => options.Period is null ? BetweenRevisions : Interval / SamplesOfInterval;
 
     private TimeSpan Interval => options.Period is not { } period ? BetweenRevisions : period < Hour ? period : Hour;
 
+    /// <param name="now">The time since the start on the monotonic clock, so that setting the date changes nothing.</param>
     /// <param name="revision">The store's current revision.</param>
     /// <returns>The revision to compact up to; 0 if it is not time yet.</returns>
-    public long NextCompaction(DateTimeOffset now, long revision)
+    public long NextCompaction(TimeSpan now, long revision)
     {
         var upTo = options.Period is { } period ? RevisionAt(now - period, now, revision) : revision - options.Revisions;
         if (now < next)
@@ -31,7 +32,7 @@ internal sealed class CompactionSchedule(AutoCompactionOptions options, DateTime
     }
 
     // Drops the samples that are older than the one it returns.
-    private long RevisionAt(DateTimeOffset then, DateTimeOffset now, long revision)
+    private long RevisionAt(TimeSpan then, TimeSpan now, long revision)
     {
         samples.Enqueue((now, revision));
         var found = 0L;

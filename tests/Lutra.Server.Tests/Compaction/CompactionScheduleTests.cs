@@ -4,8 +4,6 @@ namespace Lutra.Server.Tests.Compaction;
 
 public sealed class CompactionScheduleTests
 {
-    private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
-
     [Fact]
     public void A_period_keeps_the_revisions_of_that_period()
     {
@@ -32,11 +30,11 @@ public sealed class CompactionScheduleTests
 
     private static List<(int Minute, long UpTo)> Run(AutoCompactionOptions options, int hours)
     {
-        var schedule = new CompactionSchedule(options, Start, 100);
+        var schedule = new CompactionSchedule(options, 100);
         var done = new List<(int, long)>();
-        for (var at = Start + schedule.CheckInterval; at < Start.AddHours(hours); at += schedule.CheckInterval)
+        for (var at = schedule.CheckInterval; at < TimeSpan.FromHours(hours); at += schedule.CheckInterval)
         {
-            var minute = (int)(at - Start).TotalMinutes;
+            var minute = (int)at.TotalMinutes;
             if (schedule.NextCompaction(at, minute + 100) is > 0 and var upTo)
                 done.Add((minute, upTo));
         }
