@@ -9,11 +9,16 @@ internal sealed class LiveKeyCursor
 {
     public const int BytesPerCost = 256;
 
+    // One of this many tombstones is checked for whether it was compacted.
+    private const int TombstoneSample = 512;
+
+    private readonly TableView view;
     private readonly KeyCursor cursor;
     private readonly byte[] from;
     private readonly ReadOnlyMemory<byte>? end;
     private readonly ReadPoint at;
     private bool hasBegun;
+    private long tombstones;
 
     public LiveKeyCursor(TableView view, KeyRange range, long revision)
         : this(view, range, new ReadPoint(revision))
@@ -22,6 +27,7 @@ internal sealed class LiveKeyCursor
 
     public LiveKeyCursor(TableView view, KeyRange range, ReadPoint at)
     {
+        this.view = view;
         cursor = view.OpenKeys();
         from = [TableKeys.User, .. range.From.Span];
         end = range.End;
@@ -78,6 +84,8 @@ internal sealed class LiveKeyCursor
             return false;
         Version = KeyVersion.Read(version, value);
         Budget -= value.Length / BytesPerCost;
+        if (Version.IsTombstone && ++tombstones % TombstoneSample == 0 && Version.ModRevision < KeyspaceView.StateOf(view).Floor)
+            view.ReportSkipped(TombstoneSample);
         return true;
     }
 

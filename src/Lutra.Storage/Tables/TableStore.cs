@@ -71,7 +71,7 @@ public sealed class TableStore : IDisposable
                 tables.Add(OpenTable(record));
             var current = new CurrentTableVersion(options, [.. tables], manifest.Applied);
             maintenance = new TableMaintenance(
-                files, scheduler, options, rule, events, manifest, nextNumber, current, () => Pin(current, cache), OpenTable, retired);
+                files, scheduler, options, rule, events, manifest, nextNumber, current, () => Pin(current, cache, maintenance!), OpenTable, retired);
             maintenance.Wake();
             var scrubber = new TableScrubber(files, scheduler, current, maintenance.CheckManifest, events.Damaged ?? events.Failed);
             return new TableStore(options, current, maintenance, scrubber, cache);
@@ -211,11 +211,11 @@ public sealed class TableStore : IDisposable
     public TableView PinUnpublished()
     {
         var held = HoldUnpublished();
-        return new TableView(held, held.Active.Count, Applied, cache);
+        return new TableView(held, held.Active.Count, Applied, cache, maintenance);
     }
 
     /// <summary>A view of the published state, unchanged until it is disposed. Thread-safe and lock-free.</summary>
-    public TableView Pin() => Pin(current, cache);
+    public TableView Pin() => Pin(current, cache, maintenance);
 
     /// <summary>
     /// Flushes the memtable although it is not full; <see cref="TableEvents.Flushed"/> reports the end. During a batch it takes effect at
@@ -310,10 +310,10 @@ public sealed class TableStore : IDisposable
         current.Latest.TableVersion.Release();
     }
 
-    private static TableView Pin(CurrentTableVersion current, BlockCache cache)
+    private static TableView Pin(CurrentTableVersion current, BlockCache cache, TableMaintenance maintenance)
     {
         var held = current.Hold();
-        return new TableView(held.TableVersion, held.Visible, held.Applied, cache);
+        return new TableView(held.TableVersion, held.Visible, held.Applied, cache, maintenance);
     }
 
     private TableVersion HoldUnpublished() => current.Spilled?.HoldOver(current) ?? current.Hold().TableVersion;

@@ -5,6 +5,9 @@ internal static class MergePolicy
 {
     private const long TableBytesMax = 256L << 20;
 
+    // Skipping an entry takes about as long as merging 64 bytes. It counts four times, because a client waits for it.
+    private const int SkippedEntryBytes = 256;
+
     /// <summary>
     /// How many of the newest runs to merge into one; 0 for none. Enough that no more than the maximum remain, and then as long as the next
     /// run is not larger than the previous ones together. An entry is therefore rewritten only with at least as much other data, which
@@ -30,6 +33,10 @@ internal static class MergePolicy
     /// <param name="deadShare">The share of <paramref name="lengthBytes"/> that a merge of everything would drop.</param>
     public static bool IsWorthMergingAll(long lengthBytes, double deadShare, long memtableBytes) =>
         lengthBytes * deadShare > (lengthBytes * (1 - deadShare) * 0.15) + (memtableBytes / 4);
+
+    /// <summary>Whether to merge everything because skipping dead entries has cost readers as much as the merge would.</summary>
+    public static bool IsWorthMergingForReaders(long lengthBytes, long skippedEntries, long memtableBytes) =>
+        skippedEntries * SkippedEntryBytes > lengthBytes + memtableBytes;
 
     /// <summary>
     /// The approximate space that a merge of everything needs: for the table that it writes, and for up to two tables of each run, which it

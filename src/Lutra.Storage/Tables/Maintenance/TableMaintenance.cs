@@ -38,6 +38,7 @@ internal sealed class TableMaintenance : IStage
     private DeadSpaceSample? sample;
     private long flushedSinceSample;
     private long oldBytes;
+    private long skippedEntries;
     private volatile bool sampleIsWanted = true;
     private volatile bool manifestIsToBeChecked;
     private volatile bool hasStopped;
@@ -88,6 +89,7 @@ internal sealed class TableMaintenance : IStage
     /// <inheritdoc cref="TableStore.MergeAll"/>
     public void MergeAll()
     {
+        Volatile.Write(ref skippedEntries, 0);
         merges.MergeAll(current.Latest.Applied.Index.Value);
         current.RequestFlush();
         Wake();
@@ -98,6 +100,16 @@ internal sealed class TableMaintenance : IStage
     {
         sampleIsWanted = true;
         Wake();
+    }
+
+    /// <inheritdoc cref="TableView.ReportSkipped"/>
+    public void ReportSkipped(int entries)
+    {
+        if (merges.MergesAll)
+            return;
+        var skipped = Interlocked.Add(ref skippedEntries, entries);
+        if (MergePolicy.IsWorthMergingForReaders(current.Latest.TableVersion.EstimatedBytes, skipped, options.MemtableBytes))
+            MergeAll();
     }
 
     /// <summary>Older versions that can still be read, estimated after each compaction and when the tables have grown. Thread-safe.</summary>

@@ -7,16 +7,18 @@ public sealed class TableView : IDisposable
 {
     private readonly uint visible;
     private readonly BlockCache cache;
+    private readonly TableMaintenance maintenance;
     private readonly long read;
     private TableVersion? version;
 
     /// <param name="version">The view releases it.</param>
     /// <param name="visible">The number of visible puts in the active memtable.</param>
-    internal TableView(TableVersion version, uint visible, LogPosition applied, BlockCache cache)
+    internal TableView(TableVersion version, uint visible, LogPosition applied, BlockCache cache, TableMaintenance maintenance)
     {
         this.version = version;
         this.visible = visible;
         this.cache = cache;
+        this.maintenance = maintenance;
         read = cache.Enter();
         Applied = applied;
     }
@@ -53,6 +55,12 @@ public sealed class TableView : IDisposable
 
     /// <inheritdoc cref="SpaceSample.Of"/>
     public IEnumerable<(byte[] Key, long Bytes)> SampleSpace() => SpaceSample.Of(Held, visible);
+
+    /// <summary>
+    /// A reader skipped entries that a merge would drop. They may take too little space to cause one, like the tombstones at the head of a
+    /// queue. Thread-safe.
+    /// </summary>
+    public void ReportSkipped(int entries) => maintenance.ReportSkipped(entries);
 
     public void Dispose()
     {
