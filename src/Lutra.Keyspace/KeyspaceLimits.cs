@@ -6,13 +6,19 @@ namespace Lutra.Keyspace;
 public static class KeyspaceLimits
 {
     /// <summary>The highest feature level that this build knows. A log entry that needs a higher one stops the node.</summary>
-    public const uint FeatureLevel = 3;
+    public const uint FeatureLevel = 4;
 
     /// <summary>From this level on entries name their caller and change users and roles.</summary>
     public const uint AuthFeatureLevel = 2;
 
     /// <summary>From this level on entries raise and disarm alarms.</summary>
     public const uint AlarmFeatureLevel = 3;
+
+    /// <summary>From this level on a write is not refused for the size of its response, unless that must be stored.</summary>
+    internal const uint StreamedResultsFeatureLevel = 4;
+
+    /// <summary>From this level on entries may identify a caller's password instead of the auth revision.</summary>
+    internal const uint PasswordStampFeatureLevel = 4;
 
     /// <summary>The limit for keys and for the ends of ranges.</summary>
     public const int KeyBytesMax = LutraLimits.KeySizeBytesMax;

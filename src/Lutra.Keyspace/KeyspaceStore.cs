@@ -70,7 +70,7 @@ public sealed class KeyspaceStore : IDisposable
     public Revision CompactRevision => Volatile.Read(ref published).CompactRevision;
 
     /// <summary>Rises while an entry works through many keys. Thread-safe.</summary>
-    public long Progress => applier.Progress;
+    internal long Progress => applier.Progress;
 
     public KeyspaceMeasures Measures { get; } = new();
 
@@ -106,14 +106,17 @@ public sealed class KeyspaceStore : IDisposable
     }
 
     /// <summary>
-    /// Like <see cref="TryApply"/>, but applies the whole entry without waiting for the disk. For entries or tables that do not spill.
+    /// Like <see cref="TryApply"/>, but applies the whole entry without waiting for the disk, and reads the keys of its result. For
+    /// entries or tables that do not spill.
     /// </summary>
     public AppliedEntry Apply(in Entry entry, bool wantResult)
     {
         while (true)
         {
-            if (TryApply(entry, wantResult) is { } done)
-                return done;
+            if (TryApply(entry, wantResult) is not { } done)
+                continue;
+            using var view = tables.PinUnpublished();
+            return done.Result is { } result ? done with { Result = DeferredKeys.Resolve(result, view) } : done;
         }
     }
 
@@ -123,7 +126,7 @@ public sealed class KeyspaceStore : IDisposable
     /// <see cref="UnsupportedEntryException"/> for an entry of another build, anything else for a broken invariant. Applier only.
     /// </summary>
     /// <returns>Null if more remains: call again with the same entry once <see cref="TableStore.HasRoom"/> is true.</returns>
-    public AppliedEntry? TryApply(in Entry entry, bool wantResult)
+    internal AppliedEntry? TryApply(in Entry entry, bool wantResult)
     {
         Invariant.Holds(entry.Index == applied.Index.Next, "Entries must be applied in log order, without gaps.");
         Invariant.Holds(entry.Term >= applied.Term, "Terms never decrease along the log.");
@@ -153,7 +156,7 @@ public sealed class KeyspaceStore : IDisposable
 
     /// <summary>Makes all applied entries visible to readers at once. Applier only.</summary>
     /// <returns>False if a spilled batch is not durable yet: call again once <see cref="TableStore.HasRoom"/> is true.</returns>
-    public bool TryPublish()
+    internal bool TryPublish()
     {
         Invariant.Holds(unfinished is null, "Only whole entries are published.");
         if (state != stateInTables)

@@ -1,22 +1,22 @@
-using System.Collections.Immutable;
-
 namespace Lutra.Keyspace;
 
 /// <summary>Executes one delete operation after another. A range is deleted in slices, and nothing stays pinned between them.</summary>
 internal sealed class KeyDeletion(KeyTable keys)
 {
-    private ImmutableArray<KeyValue>.Builder? previous;
+    // Bounds a slice that finds only tombstones.
+    private const int SliceBudget = 65_536;
+
     private KeyRange remaining;
-    private long deleted;
+
+    public long Deleted { get; private set; }
+
+    /// <summary>Where a read sees the keys that the operation deletes.</summary>
+    public ReadPoint Before { get; private set; }
 
     /// <summary>The operation has begun, and keys may remain.</summary>
     public bool IsRunning { get; private set; }
 
-    public void Begin(KeyRange range, bool returnsPrevious)
-    {
-        (remaining, deleted, IsRunning) = (range, 0, true);
-        previous = returnsPrevious ? ImmutableArray.CreateBuilder<KeyValue>() : null;
-    }
+    public void Begin(KeyRange range) => (remaining, Deleted, Before, IsRunning) = (range, 0, keys.Now, true);
 
     /// <summary>Deletes keys until the slice is full; true if none remain.</summary>
     public bool Step()
@@ -29,35 +29,28 @@ internal sealed class KeyDeletion(KeyTable keys)
         return true;
     }
 
-    public DeleteResult TakeResult() => new(new Revision(keys.Revision), deleted, previous?.DrainToImmutable() ?? []);
-
     private void DeleteKey(ReadOnlySpan<byte> key)
     {
-        if (!keys.TryFind(key, keys.Revision, out var found))
+        if (keys.FindNewest(key) is not { Exists: true } found)
             return;
-        previous?.Add(found.ToKeyValue(key, withValue: true));
         keys.Delete(key, found.Lease);
-        deleted = 1;
+        Deleted = 1;
     }
 
     private bool DeleteSlice()
     {
         using var view = keys.Pin();
-        var walk = new LiveKeyCursor(view, remaining, keys.Revision);
-        var needsVersion = previous is not null || LeaseReader.MayHaveKeys(view);
-        for (; needsVersion ? walk.MoveNext() : walk.MoveNextKey(); deleted++)
+        var walk = new LiveKeyCursor(view, remaining, keys.Revision) { Budget = SliceBudget };
+        var needsLease = LeaseReader.MayHaveKeys(view);
+        for (; needsLease ? walk.MoveNext() : walk.MoveNextKey(); Deleted++)
         {
+            keys.Delete(walk.Key, needsLease ? walk.Version.Lease : 0);
             if (keys.IsSliceFull)
-            {
-                remaining = remaining with { From = walk.Key.ToArray() };
-                return false;
-            }
-
-            keys.ReportProgress();
-            previous?.Add(walk.Version.ToKeyValue(walk.Key, withValue: true));
-            keys.Delete(walk.Key, needsVersion ? walk.Version.Lease : 0);
+                walk.Budget = 0;
         }
 
-        return true;
+        if (walk.IsPaused)
+            remaining = remaining with { From = walk.Key.ToArray() };
+        return !walk.IsPaused;
     }
 }

@@ -23,6 +23,9 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
 
     public bool HasChanges => subNext > 0;
 
+    /// <summary>Where a read sees the changes that this request has made so far, and no later ones.</summary>
+    public ReadPoint Now => HasChanges ? new(Revision, subNext) : new(Revision);
+
     /// <summary>Created minus deleted keys of this request.</summary>
     public long KeysAdded { get; private set; }
 

@@ -6,6 +6,7 @@ namespace Lutra.Keyspace;
 /// <summary>
 /// Executes a put, delete, range or transaction: chooses the branches, checks every operation on the state before, then runs them in order,
 /// so that later reads see earlier writes. All or nothing. It pauses when a slice is full, between operations or within a deletion.
+/// It reads no keys for a result: the caller does that afterwards (<see cref="DeferredKeys"/>).
 /// </summary>
 internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
 {
@@ -16,6 +17,7 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
     private readonly List<OpenBranch> branches = [];
     private Operation? request;
     private bool buildsResult;
+    private bool storesResult;
     private (int Puts, int Deletes, int Ranges) did;
 
     /// <param name="state">The state before.</param>
@@ -29,11 +31,12 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
         path.Decide(operation);
         if (new WriteCheck(keys, path).Check(operation, state.Floor) is { } refusal)
             return new Outcome(null, refusal);
-        if ((isKept || ResponseSizeLimit.IsWide(operation)) && CheckAnswer(operation, isKept) is { } tooLarge)
+        var isLimited = isKept || (state.FeatureLevel < KeyspaceLimits.StreamedResultsFeatureLevel && ResponseSizeLimit.IsWide(operation));
+        if (isLimited && CheckAnswer(operation, isKept) is { } tooLarge)
             return new Outcome(null, tooLarge);
 
         path.Restart();
-        buildsResult = buildResult;
+        (buildsResult, storesResult) = (buildResult, isKept);
         did = default;
         request = operation;
         return Continue();
@@ -81,50 +84,48 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
         }
     }
 
-    private PutResult? RunPut(PutOperation put)
+    private OperationResult? RunPut(PutOperation put)
     {
         did.Puts++;
-        KeyValue? answered = null;
-        if (put.IgnoreValue || (buildsResult && put.ReturnPrevious))
-        {
-            var isThere = keys.TryFind(put.Key.Span, keys.Revision, out var found);
-            // Built before the put, because the found value is valid only until the next call.
-            answered = isThere && buildsResult && put.ReturnPrevious ? found.ToKeyValue(put.Key.Span, withValue: true) : null;
-            Put(put, isThere ? found.Live : default, put.IgnoreValue ? found.Value.Span : put.Value.Span);
-        }
-        else
-        {
-            Put(put, keys.FindNewest(put.Key.Span), put.Value.Span);
-        }
-
-        return buildsResult ? new PutResult(new Revision(keys.Revision), answered) : null;
+        var (before, previous) = (keys.Now, keys.FindNewest(put.Key.Span));
+        var value = put.IgnoreValue && keys.TryFind(put.Key.Span, keys.Revision, out var found) ? found.Value : put.Value;
+        keys.Put(put.Key.Span, previous, put.IgnoreLease ? previous.Lease : put.Lease, value.Span);
+        if (!buildsResult)
+            return null;
+        var result = new PutResult(new Revision(keys.Revision), null);
+        return put.ReturnPrevious && previous.Exists ? WithKeys(result, new RangeOperation(KeyRange.Single(put.Key)), before) : result;
     }
-
-    private void Put(PutOperation put, in LiveKey previous, ReadOnlySpan<byte> value) =>
-        keys.Put(put.Key.Span, previous, put.IgnoreLease ? previous.Lease : put.Lease, value);
 
     private bool TryRunDelete(DeleteOperation delete, out OperationResult? result)
     {
         if (!deletion.IsRunning)
         {
             did.Deletes++;
-            deletion.Begin(delete.Range, buildsResult && delete.ReturnPrevious);
+            deletion.Begin(delete.Range);
         }
 
         var isDone = deletion.Step();
-        result = isDone && buildsResult ? deletion.TakeResult() : null;
+        result = isDone && buildsResult ? new DeleteResult(new Revision(keys.Revision), deletion.Deleted, []) : null;
+        if (result is not null && delete.ReturnPrevious && deletion.Deleted > 0)
+            result = WithKeys(result, new RangeOperation(delete.Range), deletion.Before);
         return isDone;
     }
 
-    private RangeResult? RunRange(RangeOperation range)
+    private OperationResult? RunRange(RangeOperation range)
     {
         did.Ranges++;
-        if (!buildsResult)
-            return null;
-        var revision = range.Revision.Value == 0 ? keys.Revision : range.Revision.Value;
+        var at = range.Revision.Value == 0 ? keys.Now : new ReadPoint(range.Revision.Value);
+        return buildsResult ? WithKeys(new RangeResult(new Revision(keys.Revision), [], 0, More: false), range, at) : null;
+    }
+
+    private OperationResult WithKeys(OperationResult result, RangeOperation range, ReadPoint at)
+    {
+        var deferred = new DeferredKeys(result, new RangeCursor(range, at));
+        if (!storesResult)
+            return deferred;
+        // The idempotency record needs the keys now. Their size was checked before.
         using var view = keys.Pin();
-        // The size was checked before.
-        return (RangeResult)DeferredKeys.OfRange(keys.Revision, new RangeCursor(range, new ReadPoint(revision))).Read(view);
+        return deferred.Read(view);
     }
 
     private bool TryRunTransaction(TransactionOperation transaction, int depth, out OperationResult? result)

@@ -44,6 +44,9 @@ internal sealed class LeaseHandler(NodeLoop loop, NodeClock clock, LutraNodeOpti
     /// </summary>
     public async ValueTask<PutResult?> TryPutAsync(PutOperation put, long ttlSeconds, WriteOptions options, Caller caller, CancellationToken cancellationToken)
     {
+        // Only an ordinary put reads the previous value for its caller.
+        if (put.ReturnPrevious)
+            return null;
         var lease = options.IdempotencyKey is { } key ? ExpiringPut.LeaseOf(key) : random.NextInt64(1, DrawnBelow);
         var (grant, write) = writes.WritePair(
             new GrantLeaseCommand(lease, Math.Max(ttlSeconds, TtlSecondsMin)), new WriteCommand(put with { Lease = lease }), options, caller);

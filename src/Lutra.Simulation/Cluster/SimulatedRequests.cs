@@ -42,7 +42,7 @@ internal sealed class SimulatedRequests(
         try
         {
             var admitted = writes.Admit(command, idempotencyKey, caller ?? Caller.Inside);
-            loop.Post(new PendingWrite(admitted, DeadlineMillis, writes, respond, acknowledged));
+            loop.Post(new PendingWrite(admitted, DeadlineMillis, writes, response => respond(WithKeys(response)), acknowledged));
         }
         catch (LutraException refused)
         {
@@ -72,6 +72,15 @@ internal sealed class SimulatedRequests(
         loop.Post(new PendingMemberChange(respond) { Change = change, DeadlineMillis = DeadlineMillis });
 
     private Action<Response> Recorded(string client, string text, Action<Response> respond) => record is null ? respond : record(client, text) + respond;
+
+    // Called right after the write was published, so nothing has been compacted away.
+    private Response WithKeys(Response response)
+    {
+        if (response.Result is not (DeferredKeys or TransactionResult))
+            return response;
+        using var view = loop.Replica!.Keyspace.Pin();
+        return response with { Result = view.Resolve(response.Result) };
+    }
 
     private static Response ResponseOf(LutraException refused) => new(null, refused.Error, refused.Message);
 

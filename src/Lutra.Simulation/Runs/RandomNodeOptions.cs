@@ -80,7 +80,7 @@ internal static class RandomNodeOptions
         // So slow that data is compared in several pieces, and so fast that damage is still found in time.
         var tuning = drawn.Tuning with { ScrubBytesPerSecond = Or(random, 8 * 1024 * 1024, 2 * 1024 * 1024, 8 * 1024 * 1024) };
         // So small that transactions and deletions of a few keys take several slices and are spilled.
-        tuning = tuning with { Tables = tuning.Tables with { SpillBytes = Or(random, 8 * 1024 * 1024, 512, 8192) } };
+        tuning = tuning with { Tables = tuning.Tables with { SpillBytes = Or(random, 8 * 1024 * 1024, 200, 2048) } };
         return drawn with { Tuning = tuning };
     }
 

@@ -75,10 +75,10 @@ public sealed class EntryTests : IDisposable
     public void An_entry_of_a_later_build_stops_the_node_and_names_the_level_it_needs()
     {
         var payload = fixture.Encode(new CompactCommand(new Revision(1)));
-        payload[2] = 4;
+        payload[2] = 99;
         var exception = Assert.Throws<UnsupportedEntryException>(() => fixture.Append(payload));
-        Assert.Equal(4u, exception.RequiredLevel);
-        Assert.Contains("Entry 1@1 of the log cannot be applied: it requires feature level 4", exception.Message, StringComparison.Ordinal);
+        Assert.Equal(99u, exception.RequiredLevel);
+        Assert.Contains("Entry 1@1 of the log cannot be applied: it requires feature level 99", exception.Message, StringComparison.Ordinal);
     }
 
     [Fact]

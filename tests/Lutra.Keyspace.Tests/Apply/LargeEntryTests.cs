@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Tests.Model;
+using Lutra.Raft;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Tests;
@@ -54,7 +55,7 @@ public sealed class LargeEntryTests
         var before = reference.Hash();
         Run(reference, kind);
         var crashIn = 1;
-        for (var hasCrashed = true; hasCrashed; crashIn++)
+        for (var hasCrashed = true; hasCrashed; crashIn += Tier.Pick(7, 1, 1))
         {
             using var store = Filled(options);
             store.Flush();
@@ -71,6 +72,29 @@ public sealed class LargeEntryTests
         }
 
         Assert.True(crashIn > 20, $"Only {crashIn} file operations.");
+    }
+
+    [Fact]
+    public void The_applier_copies_no_keys_for_a_result_and_does_not_limit_its_size()
+    {
+        using var store = new KeyspaceFixture();
+        store.Put("k", new string('x', 1_000_000));
+        Operation[] reads = [.. Enumerable.Repeat(new RangeOperation(Prefix("k")), 100)];
+        var write = new TransactionOperation([], [.. reads, new DeleteOperation(Prefix("k"), ReturnPrevious: true)], []);
+        // Members of earlier releases refuse it, so all must.
+        Assert.Equal(LutraError.TooLarge, store.Refused(write).Error);
+        store.Do(new SetFeatureLevelCommand(KeyspaceLimits.StreamedResultsFeatureLevel));
+        var entry = new Entry(store.Store.Applied.Index.Next, new Term(1), EntryKind.Command, store.Encode(new WriteCommand(write)));
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var applied = store.Store.TryApply(entry, wantResult: true);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 900_000);
+
+        store.Store.Publish();
+        using var view = store.Store.Pin();
+        var results = Assert.IsType<TransactionResult>(applied!.Value.Result).Results;
+        Assert.Equal(1_000_000, Assert.IsType<RangeResult>(view.Resolve(results[0])).KeyValues.Single().Value.Length);
+        Assert.Equal(1_000_000, Assert.IsType<DeleteResult>(view.Resolve(results[^1])).Previous.Single().Value.Length);
     }
 
     private static KeyspaceFixture Filled(TableOptions tables)

@@ -131,8 +131,8 @@ public sealed class CommandCodecTests
     [InlineData("01", "00", "01", "command kind 0")]
     [InlineData("01", "0b", "01", "command kind 11")]
     [InlineData("01", "01", "00", "feature level 1")]
-    [InlineData("01", "01", "04", "requires feature level 4")]
-    [InlineData("02", "0b", "04", "requires feature level 4")]
+    [InlineData("01", "01", "63", "requires feature level 99")]
+    [InlineData("02", "0b", "63", "requires feature level 99")]
     public void Unknown_formats_kinds_and_levels_are_refused_by_name(string format, string kind, string level, string message)
     {
         var payload = Convert.FromHexString(format + kind + level + "00" + new string('0', 48) + "00" + "0100016b00");

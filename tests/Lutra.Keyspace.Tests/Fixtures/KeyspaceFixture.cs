@@ -224,6 +224,12 @@ internal sealed class KeyspaceFixture : IDisposable
                 return default;
         }
 
+        if (applied.Value.Result is { } result)
+        {
+            using var view = Tables.PinUnpublished();
+            applied = applied.Value with { Result = DeferredKeys.Resolve(result, view) };
+        }
+
         while ((publish || Tables.IsBatchFull) && !Store.TryPublish())
         {
             if (!Pause())
