@@ -208,6 +208,17 @@ public sealed class KeyspaceStore : IDisposable
     internal Refusal? CheckRead(in Caller caller, Operation read) =>
         read is RangeOperation range ? Auth.CheckRead(caller, range.Range) : AuthCheck.Check(Auth, pinNewest, caller, new WriteCommand(read));
 
+    /// <inheritdoc cref="AuthState.CheckLeaseKeys"/>
+    internal Refusal? CheckLeaseKeys(in Caller caller, long lease, bool writes)
+    {
+        using var view = tables.Pin();
+        return Auth.CheckLeaseKeys(caller, view, lease, writes);
+    }
+
+    /// <summary>The caller for a user whose credentials were valid in <paramref name="auth"/>. Thread-safe.</summary>
+    internal Caller CallerOf(string name, AuthState auth) => Caller.User(
+        name, FeatureLevel >= KeyspaceLimits.PasswordStampFeatureLevel && auth.Users.TryGetValue(name, out var user) ? PasswordStamp.Of(user) : auth.Revision);
+
     /// <summary>Reloads the cached state after another one was installed in the tables. Applier only.</summary>
     public void Reload()
     {

@@ -79,7 +79,7 @@ public sealed class CallerNode : ILutraClient
     /// <summary>Requires write permission on all keys of the lease, because renewing the lease keeps them alive.</summary>
     public ValueTask<LeaseStatus> KeepAliveAsync(long lease, CancellationToken cancellationToken = default)
     {
-        CheckKeys(lease, node.Auth.CheckWrite);
+        CheckKeys(lease, writes: true);
         return node.KeepAliveAsync(lease, cancellationToken);
     }
 
@@ -99,7 +99,7 @@ public sealed class CallerNode : ILutraClient
         CheckUser();
         var leases = await node.LeasesAsync(cancellationToken);
         foreach (var lease in leases)
-            CheckKeys(lease, node.Auth.CheckRead);
+            CheckKeys(lease, writes: false);
         return leases;
     }
 
@@ -242,14 +242,9 @@ public sealed class CallerNode : ILutraClient
         }
     }
 
-    private delegate Refusal? KeyCheck(in Caller caller, KeyRange range);
-
-    private void CheckKeys(long lease, KeyCheck check)
+    private void CheckKeys(long lease, bool writes)
     {
-        CheckUser();
-        if (!node.Auth.IsEnabled || node.Auth.CheckRoot(Caller) is null)
-            return;
-        foreach (var key in node.KeysOfLease(lease))
-            ThrowIf(check(Caller, KeyRange.Single(key)));
+        if (node.Auth.CheckRoot(Caller) is not null)
+            ThrowIf(node.CheckLeaseKeys(Caller, lease, writes));
     }
 }

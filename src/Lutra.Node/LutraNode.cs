@@ -307,8 +307,8 @@ public sealed class LutraNode : ILutraClient
     /// Checks a password and returns the auth revision at which it was valid. Slow on purpose. Throws <see cref="LutraException"/>: login
     /// failed, overloaded.
     /// </summary>
-    public ValueTask<ulong> CheckPasswordAsync(string name, string password, CancellationToken cancellationToken = default) =>
-        Host.Users.CheckPasswordAsync(name, password, cancellationToken);
+    public async ValueTask<ulong> CheckPasswordAsync(string name, string password, CancellationToken cancellationToken = default) =>
+        (await Host.Users.CheckPasswordAsync(name, password, cancellationToken)).Revision;
 
     /// <summary>
     /// The user of a token, or null if the token is unknown or expired. Waits until this node has applied the entry that granted it. Renews
@@ -364,11 +364,8 @@ public sealed class LutraNode : ILutraClient
     internal ValueTask<RevokeLeaseResult> RevokeLeaseAsync(long lease, in Caller caller, CancellationToken cancellationToken) =>
         Host.Leases.RevokeAsync(lease, caller, cancellationToken);
 
-    internal IReadOnlyList<byte[]> KeysOfLease(long lease)
-    {
-        using var view = Host.Pin();
-        return Host.Damage.Read((view, lease), static asked => asked.view.KeysOfLease(asked.lease));
-    }
+    internal Refusal? CheckLeaseKeys(Caller caller, long lease, bool writes) =>
+        Host.Damage.Read((Host.Keyspace, caller, lease, writes), static asked => asked.Keyspace.CheckLeaseKeys(asked.caller, asked.lease, asked.writes));
 
     private async ValueTask<OperationResult> CollectAsync(OperationRequest request, Caller caller, CancellationToken cancellationToken)
     {

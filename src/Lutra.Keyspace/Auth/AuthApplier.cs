@@ -198,7 +198,7 @@ internal sealed class AuthApplier(TableStore tables)
     {
         if (!State.IsEnabled)
             return Outcome.Refused(LutraError.AuthNotEnabled, "Authentication is not enabled, so no login is needed.");
-        if (command.AuthRevision != State.Revision)
+        if (command.AuthRevision != State.Revision && !State.HasPassword(command.User, command.AuthRevision))
         {
             CoveragePoints.TokenOfOldPassword.Hit();
             return Outcome.Refused(LutraError.AuthRevisionOld, "Users or roles changed during the login. Log in again.");

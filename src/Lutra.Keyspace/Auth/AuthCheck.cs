@@ -73,12 +73,6 @@ internal sealed class AuthCheck(AuthState auth, Func<TableView> pin, Caller call
     private Refusal? CheckKeysOf(long lease)
     {
         using var view = pin();
-        foreach (var key in LeaseReader.KeysOf(view, lease))
-        {
-            if (auth.CheckWrite(caller, KeyRange.Single(key)) is { } refusal)
-                return refusal;
-        }
-
-        return null;
+        return auth.CheckLeaseKeys(caller, view, lease, writes: true);
     }
 }

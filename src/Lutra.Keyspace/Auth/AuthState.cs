@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Auth;
 
@@ -67,7 +68,9 @@ public sealed class AuthState
             return null;
         if (caller.Kind == CallerKind.Nobody)
             return new Refusal(LutraError.UserRequired, "Authentication is enabled, but the request has no credentials.");
-        if (caller.AuthRevision < Revision)
+        if (HasPassword(caller.Name!, caller.AuthRevision))
+            return null;
+        if (caller.AuthRevision < Revision || PasswordStamp.Is(caller.AuthRevision))
             return new Refusal(LutraError.AuthRevisionOld, "Users or roles were changed since this user logged in. Nothing was changed: log in again.");
         return Users.ContainsKey(caller.Name!) ? null : Denied("The authenticated user no longer exists.");
     }
@@ -91,6 +94,30 @@ public sealed class AuthState
     /// <summary>Null if <paramref name="caller"/> has the role <paramref name="name"/> or is root.</summary>
     public Refusal? CheckLookAtRole(in Caller caller, string name) =>
         caller is { Kind: CallerKind.User } && Users.TryGetValue(caller.Name!, out var user) && user.Has(name) ? CheckUser(caller) : CheckRoot(caller);
+
+    /// <summary>
+    /// Null if <paramref name="caller"/> may read or write every key of a lease. It looks at one key for each permitted range, however many
+    /// the lease has.
+    /// </summary>
+    internal Refusal? CheckLeaseKeys(in Caller caller, TableView view, long lease, bool writes)
+    {
+        var refusal = CheckUser(caller);
+        if (refusal is not null || MayAll(caller))
+            return refusal;
+        var permitted = writes ? RightsOf(caller.Name!).Write : RightsOf(caller.Name!).Read;
+        for (ReadOnlyMemory<byte> from = default; LeaseReader.KeysOf(view, lease, from).FirstOrDefault() is { } key;)
+        {
+            if (!permitted.TryFindEnd(key, out from))
+                return writes ? CheckWrite(caller, KeyRange.Single(key)) : CheckRead(caller, KeyRange.Single(key));
+            if (from.IsEmpty)
+                break;
+        }
+
+        return null;
+    }
+
+    /// <summary>Whether <paramref name="stamp"/> is the <see cref="PasswordStamp"/> that the user has now.</summary>
+    internal bool HasPassword(string name, ulong stamp) => PasswordStamp.Is(stamp) && Users.TryGetValue(name, out var user) && PasswordStamp.Of(user) == stamp;
 
     /// <summary>Whether an authenticated caller needs no permissions.</summary>
     internal bool MayAll(in Caller caller) => !IsEnabled || caller.Kind == CallerKind.Inside || Users[caller.Name!].IsRoot;

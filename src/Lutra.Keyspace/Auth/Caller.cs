@@ -15,7 +15,7 @@ public enum CallerKind : byte
 /// <summary>The sender of a request. The log stores it with the command, so that every node checks permissions alike.</summary>
 /// <param name="Name">Null unless the caller is a user.</param>
 /// <param name="AuthRevision">The auth revision at which the user authenticated. Commands with an older revision than the current one are
-/// refused.</param>
+/// refused. The node itself may put a stamp of the password here, which only a change of that password outdates.</param>
 public readonly record struct Caller(CallerKind Kind, string? Name, ulong AuthRevision)
 {
     public static readonly Caller Nobody;

@@ -33,7 +33,16 @@ internal sealed class KeyPermissions
     /// <summary>Whether every key of the range is permitted; for an empty range, whether its bounds are.</summary>
     public bool Cover(KeyRange range)
     {
-        var from = range.From.Span;
+        if (!TryFindEnd(range.From.Span, out var end))
+            return false;
+
+        // No other key lies between a key and the next possible one, so a single key below the end is covered.
+        return end.IsEmpty || range.End is not { } asked || (!asked.IsEmpty && asked.Span.SequenceCompareTo(end.Span) <= 0);
+    }
+
+    /// <summary>Finds the end of the permitted range that contains a key; false if the key is not permitted.</summary>
+    public bool TryFindEnd(ReadOnlySpan<byte> from, out ReadOnlyMemory<byte> end)
+    {
         var (low, high) = (0, ranges.Length);
         while (low < high)
         {
@@ -44,16 +53,8 @@ internal sealed class KeyPermissions
                 high = middle;
         }
 
-        if (low == 0)
-            return false;
-        var end = ranges[low - 1].End;
-        if (end.IsEmpty)
-            return true;
-        if (FirstOf(from).SequenceCompareTo(end.Span) >= 0)
-            return false;
-
-        // No other key lies between a key and the next possible one, so a single key below the end is covered.
-        return range.End is not { } asked || (!asked.IsEmpty && asked.Span.SequenceCompareTo(end.Span) <= 0);
+        end = low > 0 ? ranges[low - 1].End : default;
+        return low > 0 && (end.IsEmpty || FirstOf(from).SequenceCompareTo(end.Span) < 0);
     }
 
     // No key is empty, so a range from the empty key begins at the smallest key.

@@ -27,16 +27,22 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
     }
 
     /// <summary>
-    /// Checks a password and returns the auth revision at which it was valid. Throws <see cref="LutraException"/>: login failed. An unknown
+    /// Checks a password and returns the newest state in which it was valid. Throws <see cref="LutraException"/>: login failed. An unknown
     /// user takes as long.
     /// </summary>
-    public async ValueTask<ulong> CheckPasswordAsync(string name, string password, CancellationToken cancellationToken)
+    public async ValueTask<AuthState> CheckPasswordAsync(string name, string password, CancellationToken cancellationToken)
     {
         var state = State;
         var user = state.Users.GetValueOrDefault(name);
         var isRight = await passwords.VerifyAsync(password, user is { NoPassword: false } ? user.PasswordHash : null, cancellationToken);
-        return isRight ? state.Revision : throw new LutraException(LutraError.LoginFailed, "Authentication failed: invalid user name or password.");
+        // The check is slow, and other users may have changed meanwhile.
+        if (State is var now && now.Users.GetValueOrDefault(name)?.PasswordHash == user?.PasswordHash)
+            state = now;
+        return isRight ? state : throw new LutraException(LutraError.LoginFailed, "Authentication failed: invalid user name or password.");
     }
+
+    /// <inheritdoc cref="KeyspaceStore.CallerOf"/>
+    public Caller CallerOf(string name, AuthState auth) => loop.Replica?.Keyspace.CallerOf(name, auth) ?? Caller.User(name, auth.Revision);
 
     /// <summary>Creates a token that is valid on every node.</summary>
     public async ValueTask<string> LoginAsync(string name, string password, CancellationToken cancellationToken)
@@ -49,7 +55,7 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
             var seen = await CheckPasswordAsync(name, password, cancellationToken);
             try
             {
-                var command = new GrantTokenCommand(name, RandomNumberGenerator.GetString(Letters, DrawnLetters), seen);
+                var command = new GrantTokenCommand(name, RandomNumberGenerator.GetString(Letters, DrawnLetters), CallerOf(name, seen).AuthRevision);
                 return ((GrantTokenResult)await writes.Write(command, default, Caller.Inside).AsTask().WaitAsync(cancellationToken)).Token;
             }
             catch (LutraException changed) when (changed.Error == LutraError.AuthRevisionOld && tries < TriesMax)

@@ -50,7 +50,7 @@ internal sealed class Authenticator : IDisposable
             return new(node.As(Now(), Now));
         return new(node.As(Caller.Nobody));
 
-        Caller Now() => Caller.User(named, node.Auth.Revision);
+        Caller Now() => node.UserHandler.CallerOf(named, node.Auth);
     }
 
     /// <summary>Returns a token for a user with the right password.</summary>
@@ -72,16 +72,16 @@ internal sealed class Authenticator : IDisposable
 
     private static ValueTask<CallerNode> FromSimpleTokenAsync(LutraNode node, string token, CancellationToken stop)
     {
-        // Read the revision before the user: if users change in between, the caller only counts as outdated and is checked again.
-        var revision = node.Auth.Revision;
-        return node.UserOfToken(token) is { } user ? new(node.As(Caller.User(user, revision), Reauthenticate)) : SlowAsync();
+        // Read the state before the token: if users change in between, the caller only counts as outdated and is checked again.
+        var auth = node.Auth;
+        return node.UserOfToken(token) is { } user ? new(node.As(node.UserHandler.CallerOf(user, auth), Reauthenticate)) : SlowAsync();
 
         async ValueTask<CallerNode> SlowAsync() => await node.UserOfTokenAsync(token, stop) is not null ? node.As(Reauthenticate(), Reauthenticate) : throw InvalidToken();
 
         Caller Reauthenticate()
         {
-            var now = node.Auth.Revision;
-            return node.UserOfToken(token) is { } still ? Caller.User(still, now) : throw InvalidToken();
+            var now = node.Auth;
+            return node.UserOfToken(token) is { } still ? node.UserHandler.CallerOf(still, now) : throw InvalidToken();
         }
     }
 
@@ -93,18 +93,19 @@ internal sealed class Authenticator : IDisposable
         async ValueTask<Caller> CheckAsync()
         {
             var auth = node.Auth;
-            if (IsCached(auth))
-                return Caller.User(name, auth.Revision);
-            var revision = await node.CheckPasswordAsync(name, password, stop);
-            if (node.Auth is var now && now.Revision == revision && now.Users.TryGetValue(name, out var user))
-                passwords.Remember(name, password, user.PasswordHash);
-            return Caller.User(name, revision);
+            if (!IsCached(auth))
+            {
+                auth = await node.UserHandler.CheckPasswordAsync(name, password, stop);
+                passwords.Remember(name, password, auth.Users[name].PasswordHash);
+            }
+
+            return node.UserHandler.CallerOf(name, auth);
         }
 
         Caller Reauthenticate()
         {
             var auth = node.Auth;
-            return IsCached(auth) ? Caller.User(name, auth.Revision) : throw new LutraException(LutraError.AuthRevisionOld, "Users changed during the request. Nothing was changed; try again.");
+            return IsCached(auth) ? node.UserHandler.CallerOf(name, auth) : throw new LutraException(LutraError.AuthRevisionOld, "Users changed during the request. Nothing was changed; try again.");
         }
 
         bool IsCached(AuthState auth) =>

@@ -134,6 +134,30 @@ public sealed class LoginTests : IAsyncLifetime
         Assert.Equal(0, told);
     }
 
+    [Fact]
+    public async Task Logins_and_writes_succeed_while_roles_are_added_without_a_pause()
+    {
+        await using var server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = "127.0.0.1:0" });
+        await node.Users.ChangeAsync(new EnableAuth());
+        var working = Task.Run(async () =>
+        {
+            for (var login = 0; login < 5; login++)
+            {
+                await using var alice = Connect(server, LutraTransport.Grpc, "alice", "pw");
+                await alice.PutAsync("a", $"{login}");
+            }
+        });
+
+        while (!working.IsCompleted)
+        {
+            await node.Users.ChangeAsync(new AddRole("other"));
+            await node.Users.ChangeAsync(new DeleteRole("other"));
+        }
+
+        await working;
+        Assert.Equal(6, node.Revision.Value);
+    }
+
     private static LutraClient Connect(LutraServer server, LutraTransport transport, string? user, string password) => new(new LutraClientOptions
     {
         Endpoints = [new Uri($"http://{server.Address}")],
