@@ -69,15 +69,20 @@ public sealed class KeyspaceView : IDisposable
     /// Reads the changes from <paramref name="from"/> on. Throws <see cref="LutraException"/> if some of them were compacted. Dispose the
     /// reader before this view.
     /// </summary>
-    public ChangeReader ChangesFrom(Revision from)
-    {
-        if (from.Value < State.Floor)
-        {
-            throw new LutraException(
-                LutraError.Compacted, $"Revision {from} has been compacted; the oldest revision that can be watched is {State.Floor}.");
-        }
+    public ChangeReader ChangesFrom(Revision from) => ChangesFrom(new ChangePosition(from.Value));
 
-        return new ChangeReader(tables, from.Value, State.Revision, State.Floor);
+    /// <inheritdoc cref="ChangesFrom(Revision)"/>
+    internal ChangeReader ChangesFrom(ChangePosition from)
+    {
+        CheckWatchable(from.Revision);
+        return new ChangeReader(tables, from, State.Revision, State.Floor);
+    }
+
+    /// <summary>Throws <see cref="LutraException"/> if the changes of a revision were compacted.</summary>
+    internal void CheckWatchable(long revision)
+    {
+        if (revision < State.Floor)
+            throw new LutraException(LutraError.Compacted, $"Revision {revision} has been compacted; the oldest revision that can be watched is {State.Floor}.");
     }
 
     /// <summary>Up to <paramref name="countMax"/> leases above <paramref name="after"/>, by number.</summary>

@@ -6,6 +6,7 @@ using Lutra.Keyspace.Commands;
 using Lutra.Node.Hosting;
 using Lutra.Node.Hosting.Clients;
 using Lutra.Node.Hosting.Results;
+using Lutra.Node.Watches;
 
 namespace Lutra;
 
@@ -106,20 +107,15 @@ public sealed class CallerNode : ILutraClient
     /// <summary>Read permission is checked when the watch starts.</summary>
     public async IAsyncEnumerable<WatchBatch> WatchAsync(WatchOperation watch, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        ThrowIf(node.Auth.CheckRead(Caller, watch.Range));
-        await foreach (var batch in node.WatchAsync(watch, cancellationToken))
-            yield return batch;
+        await foreach (var shared in WatchAsync(watch, abort: null, cancellationToken))
+            yield return shared.Batch;
     }
 
     /// <summary>Throws if the caller may not watch the range.</summary>
     public void CheckWatch(KeyRange range) => ThrowIf(node.Auth.CheckRead(Caller, range));
 
     /// <inheritdoc cref="LutraNode.OpenWatch"/>
-    public NodeWatch OpenWatch(WatchOperation watch, Action signal)
-    {
-        ThrowIf(node.Auth.CheckRead(Caller, watch.Range));
-        return node.OpenWatch(watch, signal);
-    }
+    public NodeWatch OpenWatch(WatchOperation watch, Action signal) => new(OpenWatchReader(watch, signal));
 
     /// <inheritdoc cref="LutraNode.HashOfRevisions"/>
     public RevisionHashResult HashOfRevisions(Revision revision)
@@ -201,6 +197,19 @@ public sealed class CallerNode : ILutraClient
 
     /// <summary>Throws if authentication is enabled and the caller does not have the role root.</summary>
     public void CheckRoot() => ThrowIf(node.Auth.CheckRoot(Caller));
+
+    /// <inheritdoc cref="WatchHandler.WatchAsync"/>
+    internal IAsyncEnumerable<SharedBatch> WatchAsync(WatchOperation watch, Action? abort, CancellationToken cancellationToken)
+    {
+        CheckWatch(watch.Range);
+        return node.WatchHandler.WatchAsync(watch, Client, abort, cancellationToken);
+    }
+
+    internal WatchReader OpenWatchReader(WatchOperation watch, Action signal)
+    {
+        CheckWatch(watch.Range);
+        return node.WatchHandler.Open(watch, Client, signal);
+    }
 
     internal static void ThrowIf(Refusal? refusal)
     {

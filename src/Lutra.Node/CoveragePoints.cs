@@ -59,7 +59,8 @@ internal static class CoveragePoints
     public static readonly Mark WriteUnknownAfterInstall = new(MarkClass.Rare);
     public static readonly Mark TransferOvertakenByCut = new(MarkClass.Rare);
     public static readonly Mark WatchFellBehind = new(MarkClass.Rare);
-    public static readonly Mark WatchGivenWhatAnotherRead = new(MarkClass.Rare);
+    public static readonly Mark WatchScansMerged = new(MarkClass.Rare);
+    public static readonly Mark WatchReadsLargeRevision = new(MarkClass.Rare);
     public static readonly Mark LeaseTimeWrittenDown = new(MarkClass.Rare);
     public static readonly Mark LeaseCountedFromWhatWasWrittenDown = new(MarkClass.Rare);
     public static readonly Mark LeaseRenewedThroughTheLog = new(MarkClass.Rare);

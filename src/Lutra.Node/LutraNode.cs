@@ -155,14 +155,14 @@ public sealed class LutraNode : ILutraClient
     public ValueTask<ImmutableArray<long>> LeasesAsync(CancellationToken cancellationToken = default) => Host.Leases.ListAsync(cancellationToken);
 
     public IAsyncEnumerable<WatchBatch> WatchAsync(WatchOperation watch, CancellationToken cancellationToken = default) =>
-        Host.Watches.WatchAsync(watch, cancellationToken);
+        Host.Watches.WatchAsync(watch, Clients.Embedded, abort: null, cancellationToken).Select(static shared => shared.Batch);
 
     /// <summary>
     /// Watches a range like <see cref="WatchAsync"/>, starting at this node's current state, for callers that poll. Throws <see
     /// cref="LutraException"/> if the watch cannot start.
     /// </summary>
     /// <param name="signal">Called when there may be something to take, from any thread and under a lock: it must return at once.</param>
-    public NodeWatch OpenWatch(WatchOperation watch, Action signal) => Host.Watches.Open(watch, signal);
+    public NodeWatch OpenWatch(WatchOperation watch, Action signal) => new(Host.Watches.Open(watch, Clients.Embedded, signal));
 
     /// <summary>
     /// etcd's hash of all versions up to <paramref name="revision"/> (none: the newest) as this node stores them. Nodes with the same
@@ -322,6 +322,8 @@ public sealed class LutraNode : ILutraClient
     internal ClientAccounts Clients { get; }
 
     internal UserHandler UserHandler => Host.Users;
+
+    internal WatchHandler WatchHandler => Host.Watches;
 
     internal AlarmHandler AlarmHandler => Host.Alarms;
 

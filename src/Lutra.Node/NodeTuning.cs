@@ -43,11 +43,7 @@ internal sealed record NodeTuning
     /// <summary>The node stops if a write to the log does not complete for this long.</summary>
     public int StuckDiskStopsAfterMillis { get; init; } = 20_000;
 
-    /// <summary>The maximum number of bytes queued for one watch; a watch that is further behind reads from the tables.</summary>
-    public int WatchQueueBytesMax { get; init; } = 1024 * 1024;
-
-    /// <summary>How many range watches are searched one by one before they are sorted into the index, from 0.</summary>
-    public int WatchesUnsortedMax { get; init; } = WatcherIndex.UnsortedMaxDefault;
+    public WatchTuning Watches { get; init; } = new();
 
     public LeaseTuning Leases { get; init; } = new();
 

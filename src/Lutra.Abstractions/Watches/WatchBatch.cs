@@ -2,10 +2,17 @@ using System.Collections.Immutable;
 
 namespace Lutra;
 
-/// <summary>All watched changes of one or more consecutive revisions, in order. Transactions are never split.</summary>
+/// <summary>
+/// All watched changes of one or more consecutive revisions, in order. A revision is split only with
+/// <see cref="WatchOperation.AllowPartialRevisions"/>.
+/// </summary>
 /// <param name="Revision">The watch has delivered everything up to this revision. To resume, watch from the next one.</param>
 /// <param name="Events">Empty if the batch only reports progress.</param>
-public sealed record WatchBatch(Revision Revision, ImmutableArray<WatchEvent> Events);
+public sealed record WatchBatch(Revision Revision, ImmutableArray<WatchEvent> Events)
+{
+    /// <summary>The events belong to the revision after <see cref="Revision"/>, and the next batch has more of it.</summary>
+    public bool IsPartial { get; init; }
+}
 
 /// <summary>A put or a deletion of one key.</summary>
 /// <param name="IsDelete">If true, <paramref name="Current"/> has only the key and the revision of the deletion.</param>

@@ -8,4 +8,11 @@ namespace Lutra;
 /// <param name="ProgressEvery">Report the current revision in an empty batch after this time without changes; null: only at the
 /// beginning.</param>
 public sealed record WatchOperation(
-    KeyRange Range, Revision From = default, bool ReturnPrevious = false, bool NoPuts = false, bool NoDeletes = false, TimeSpan? ProgressEvery = null);
+    KeyRange Range, Revision From = default, bool ReturnPrevious = false, bool NoPuts = false, bool NoDeletes = false, TimeSpan? ProgressEvery = null)
+{
+    /// <summary>
+    /// Allows an embedded node to deliver a large revision in several batches (<see cref="WatchBatch.IsPartial"/>), so that a deletion of
+    /// millions of keys is never in memory at once. A remote client always joins the parts.
+    /// </summary>
+    public bool AllowPartialRevisions { get; init; }
+}

@@ -75,5 +75,7 @@ internal static class TableKeys
 
     public static long ReadLease(ReadOnlySpan<byte> tableKey) => BinaryPrimitives.ReadInt64BigEndian(tableKey[1..]);
 
+    public static uint ReadSub(ReadOnlySpan<byte> tableKey) => BinaryPrimitives.ReadUInt32BigEndian(tableKey[(1 + sizeof(ulong))..]);
+
     public static long ReadRevision(ReadOnlySpan<byte> tableKey) => BinaryPrimitives.ReadInt64BigEndian(tableKey[1..]);
 }

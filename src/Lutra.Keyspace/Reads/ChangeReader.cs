@@ -14,14 +14,14 @@ public sealed class ChangeReader : IDisposable
     private readonly long floor;
     private bool found;
 
-    internal ChangeReader(TableView tables, long from, long last, long floor)
+    internal ChangeReader(TableView tables, ChangePosition from, long last, long floor)
     {
         this.tables = tables;
         this.last = last;
         this.floor = floor;
         cursor = tables.OpenCursor();
         Span<byte> start = stackalloc byte[TableKeys.RevisionBytes];
-        TableKeys.WriteRevision(start, from, 0);
+        TableKeys.WriteRevision(start, from.Revision, from.Sub);
         found = cursor.Seek(start, ulong.MaxValue);
         Settle();
     }
@@ -29,8 +29,11 @@ public sealed class ChangeReader : IDisposable
     /// <summary>The revision of the current change; 0 at the end.</summary>
     public Revision Revision { get; private set; }
 
-    /// <summary>The changed key; valid until <see cref="Next"/>.</summary>
+    /// <summary>The changed key; valid as long as the view.</summary>
     public ReadOnlyMemory<byte> Key { get; private set; }
+
+    /// <summary>The position of the current change; at the end, the start of the revision after the last.</summary>
+    internal ChangePosition Position => Revision.Value == 0 ? new(last + 1) : new(Revision.Value, TableKeys.ReadSub(cursor.Key));
 
     public void Next()
     {

@@ -58,7 +58,7 @@ internal sealed class RevisionOrder : IDisposable
                 Find(last.Key, last.Revision);
                 return true;
             }
-            changes = new ChangeReader(tables, changesFrom, upTo, floor);
+            changes = new ChangeReader(tables, new ChangePosition(changesFrom), upTo, floor);
         }
         else
         {

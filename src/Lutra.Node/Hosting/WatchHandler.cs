@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Lutra.Keyspace.Commands;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Node.Loop;
 using Lutra.Node.Watches;
 
@@ -8,9 +9,14 @@ namespace Lutra.Node.Hosting;
 /// <summary>Starts watches of this process and lets their readers wait.</summary>
 internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionGuard damage)
 {
+    // The memory of an idle watch beside its keys.
+    private const int WatchBytes = 400;
+
     private readonly WatchWakeups turns = new();
 
-    public async IAsyncEnumerable<WatchBatch> WatchAsync(WatchOperation watch, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <param name="abort">See <see cref="WatchReader.Abort"/>.</param>
+    public async IAsyncEnumerable<SharedBatch> WatchAsync(
+        WatchOperation watch, ClientAccount client, Action? abort, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         Check(watch);
 
@@ -18,45 +24,44 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
         if (watch.From.Value == 0)
             await reads.UpToDate().AsTask().WaitAsync(cancellationToken);
         using var wait = new WatchSignal(turns, watch.ProgressEvery);
-        var watcher = Begin(watch, wait.Call);
-        try
+        using var reader = Open(watch, client, wait.Call);
+        reader.Abort = abort;
+        yield return ProgressAt(new Revision(reader.Watcher.Before));
+        wait.Told();
+        using var cancelled = cancellationToken.UnsafeRegister(static wait => ((WatchSignal)wait!).Call(), wait);
+        while (true)
         {
-            yield return new WatchBatch(new Revision(watcher.Before), []);
-            wait.Told();
-            using var cancelled = cancellationToken.UnsafeRegister(static wait => ((WatchSignal)wait!).Call(), wait);
-            while (true)
+            cancellationToken.ThrowIfCancellationRequested();
+            if (await reader.TakeAsync(cancellationToken) is { } batch)
             {
-                cancellationToken.ThrowIfCancellationRequested();
-                if (damage.Read(watcher, static each => each.TryTake()) is { } batch)
-                {
-                    yield return batch;
-                    wait.Told();
-                }
-                else if (wait.IsQuiet)
-                {
-                    if (watcher.Progress() is { Value: > 0 } progress)
-                        yield return new WatchBatch(progress, []);
-                    wait.Told();
-                }
-                else
-                {
-                    await wait.Something();
-                }
+                yield return batch;
+                wait.Told();
+            }
+            else if (wait.IsQuiet)
+            {
+                if (reader.Watcher.Progress() is { Value: > 0 } progress)
+                    yield return ProgressAt(progress);
+                wait.Told();
+            }
+            else
+            {
+                await wait.Something();
             }
         }
-        finally
-        {
-            watcher.Close();
-        }
     }
 
-    public NodeWatch Open(WatchOperation watch, Action signal)
+    public WatchReader Open(WatchOperation watch, ClientAccount client, Action signal)
     {
         Check(watch);
-        return new NodeWatch(Begin(watch, signal), damage);
+        var watcher = damage.Read((Hub, watch, signal, client), static asked => asked.Hub.Open(asked.watch, asked.watch.From, asked.signal, asked.client));
+        var sizeBytes = WatchBytes + watch.Range.From.Length + (watch.Range.End?.Length ?? 0);
+        if (client.TryCharge(sizeBytes))
+            return new WatchReader(watcher, damage, client, sizeBytes);
+        watcher.Close();
+        throw ClientAccount.Overloaded();
     }
 
-    private Watcher Begin(WatchOperation watch, Action signal) => damage.Read((Hub, watch, signal), static asked => asked.Hub.Open(asked.watch, asked.watch.From, asked.signal));
+    private static SharedBatch ProgressAt(Revision revision) => new(new WatchBatch(revision, []), sizeBytes: 0);
 
     private WatchHub Hub =>
         loop.Replica?.Watches ?? throw new LutraException(LutraError.Unavailable, "This node does not belong to a cluster yet.");

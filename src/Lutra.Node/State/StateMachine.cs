@@ -27,7 +27,7 @@ internal sealed class StateMachine
         Leases = new LeaseExpiry(raft, keyspace, clock, tuning.Leases, context.Metrics, proposals.Propose);
 
         Tokens = new SimpleTokens(() => clock.NowMillis, options.TokenTtlSeconds * 1000L);
-        Watches = new WatchHub(keyspace, scheduler, options.WatchesMax, tuning.WatchQueueBytesMax, tuning.WatchesUnsortedMax);
+        Watches = new WatchHub(keyspace, scheduler, options.WatchesMax, tuning.Watches);
         applier = new Applier(keyspace, storage.Tables, Pending, context.Identity.Origin, context.Metrics, new ApplierEvents(
             scheduler.Ready,
             upTo => context.OnLoop(() => events.Applied(upTo)),

@@ -1,35 +1,50 @@
-using System.Runtime.InteropServices;
+using System.Collections.Concurrent;
 using Lutra.Keyspace;
 using Lutra.Storage.Scheduling;
 
 namespace Lutra.Node.Watches;
 
 /// <summary>
-/// Distributes changes to watchers. Reads each new change once and passes it to all watchers that keep up and want it. Slow watchers read
-/// from the tables themselves.
+/// Distributes changes to watches. Each step serves the watches that have caught up, and then advances the scans of those that are behind.
+/// All of it runs on one thread at a time, however many watches resume. Readers never wait for a step.
 /// </summary>
-internal sealed class WatchHub(KeyspaceStore keyspace, IScheduler scheduler, int watchesMax, int queuedBytesMax, int unsortedMax) : IStage
+internal sealed class WatchHub : IStage
 {
-    private const int ChangesPerStep = 512;
+    private const int NotifiedPerStep = 1024;
+
+    private readonly KeyspaceStore keyspace;
+    private readonly IScheduler scheduler;
+    private readonly int watchesMax;
+    private readonly ConcurrentQueue<Watcher> notified = new();
+
+    // Changed by steps only.
+    private readonly WatchGroup live;
+    private readonly CatchUpScans behind;
+    private long dispatched;
 
     private readonly Lock gate = new();
-    private readonly WatcherIndex index = new(unsortedMax);
     private readonly HashSet<Watcher> open = [];
-    private readonly List<Watcher> found = [];
-    private readonly List<Watcher> touched = [];
-    private long dispatched;
     private long lastNumber;
     private bool ended;
 
-    /// <summary>The maximum number of bytes queued for one watcher.</summary>
-    public int QueuedBytesMax => queuedBytesMax;
+    public WatchHub(KeyspaceStore keyspace, IScheduler scheduler, int watchesMax, WatchTuning tuning)
+    {
+        (this.keyspace, this.scheduler, this.watchesMax, Tuning) = (keyspace, scheduler, watchesMax, tuning);
+        live = new WatchGroup(tuning, default);
+        behind = new CatchUpScans(tuning, live);
+    }
+
+    public WatchTuning Tuning { get; }
 
     public string Name => "watch hub";
 
     public StageKind Kind => StageKind.Prompt;
 
-    /// <summary>Batches read by slow watchers.</summary>
-    public CatchUpBatches Pulled { get; } = new();
+    /// <summary>The newest revision of the store.</summary>
+    public long Revision => keyspace.Revision.Value;
+
+    /// <summary>Watches that have caught up were given everything up to this revision.</summary>
+    public long Dispatched => Volatile.Read(ref dispatched);
 
     /// <summary>The number of open watches.</summary>
     public int Count
@@ -41,15 +56,8 @@ internal sealed class WatchHub(KeyspaceStore keyspace, IScheduler scheduler, int
         }
     }
 
-    /// <summary>Open watches that read from the tables, because they are slow or have not caught up.</summary>
-    public int Behind
-    {
-        get
-        {
-            lock (gate)
-                return open.Count - index.Count;
-        }
-    }
+    /// <summary>Open watches that are slow or have not caught up.</summary>
+    public int Behind => Math.Max(0, Count - live.Count);
 
     /// <summary>A new revision is visible to readers. Called by the applier.</summary>
     public void Published()
@@ -60,14 +68,10 @@ internal sealed class WatchHub(KeyspaceStore keyspace, IScheduler scheduler, int
 
     /// <summary>Throws <see cref="LutraException"/> if the changes were compacted, there are too many watches, or the node stops.</summary>
     /// <param name="from">The first wanted revision; none: after the newest one here.</param>
-    public Watcher Open(WatchOperation watch, Revision from, Action signal)
+    public Watcher Open(WatchOperation watch, Revision from, Action signal, IWatchMemory? memory = null)
     {
         if (from.Value > 0)
-        {
-            using var view = Pin();
-            view.ChangesFrom(from).Dispose();
-        }
-
+            CheckAvailable(from.Value);
         var next = from.Value > 0 ? from.Value : keyspace.Revision.Value + 1;
         lock (gate)
         {
@@ -75,7 +79,7 @@ internal sealed class WatchHub(KeyspaceStore keyspace, IScheduler scheduler, int
                 throw new LutraException(LutraError.Stopped, "The node is stopping.");
             if (open.Count >= watchesMax)
                 throw new LutraException(LutraError.Overloaded, $"Too many watches: this node has {open.Count}, and the limit is {watchesMax}.");
-            var watcher = new Watcher(this, Volatile.Read(ref lastNumber) + 1, watch, next, signal);
+            var watcher = new Watcher(this, Volatile.Read(ref lastNumber) + 1, watch, next, signal, memory);
             Volatile.Write(ref lastNumber, watcher.Number);
             open.Add(watcher);
             return watcher;
@@ -86,62 +90,47 @@ internal sealed class WatchHub(KeyspaceStore keyspace, IScheduler scheduler, int
     {
         lock (gate)
         {
-            if (open.Remove(watcher) && watcher.LeaveHub())
-                index.Remove(watcher);
-            if (open.Count == 0)
-                Pulled.Clear();
+            if (!open.Remove(watcher) || ended)
+                return;
         }
+
+        Notify(watcher);
+    }
+
+    /// <summary>A watch has resumed or was closed.</summary>
+    public void Notify(Watcher watcher)
+    {
+        notified.Enqueue(watcher);
+        scheduler.Ready(this);
     }
 
     public KeyspaceView Pin() => keyspace.Pin();
 
-    public void TryJoin(Watcher watcher)
+    public bool IsLive(WatchGroup? group) => group == live;
+
+    /// <summary>Returns the newest revision. Throws <see cref="LutraException"/> if <paramref name="revision"/> was compacted.</summary>
+    public long CheckAvailable(long revision)
     {
-        lock (gate)
-        {
-            if (!open.Contains(watcher))
-                return;
-            if (index.Count == 0)
-            {
-                // Limited to the newest revision: a watch may wait for a future one, while others want the changes before it.
-                dispatched = Math.Max(dispatched, Math.Min(watcher.Before, keyspace.Revision.Value));
-            }
-
-            if (!watcher.Join(dispatched))
-                return;
-            index.Add(watcher);
-        }
-
-        // Finds changes published just before it joined.
-        scheduler.Ready(this);
-    }
-
-    public Revision ProgressOf(Watcher watcher)
-    {
-        lock (gate)
-            return watcher.HasTakenAllUpTo(dispatched) ? new Revision(dispatched) : default;
+        using var view = Pin();
+        view.CheckWatchable(revision);
+        return view.Revision.Value;
     }
 
     public bool Step()
     {
-        lock (gate)
-        {
-            if (index.Count == 0)
-                return false;
-            using var view = keyspace.Pin();
-            if (dispatched >= view.Revision.Value)
-                return false;
-            if (dispatched + 1 < view.CompactRevision.Value)
-            {
-                // An installed state has compacted the changes in between. Each watcher finds out by itself whether it needs them.
-                foreach (var watcher in index.All())
-                    FallBehind(watcher);
-                dispatched = view.Revision.Value;
-                return false;
-            }
-
-            return Dispatch(view);
-        }
+        if (live.Count == 0 && behind.IsEmpty && notified.IsEmpty)
+            return false;
+        using var view = Pin();
+        var end = new ChangePosition(view.Revision.Value + 1);
+        if (live.Count == 0)
+            live.Position = end;
+        for (var left = NotifiedPerStep; left > 0 && notified.TryDequeue(out var watcher); left--)
+            Place(watcher);
+        if (live.Position.IsBefore(end))
+            live.Step(view, end);
+        Volatile.Write(ref dispatched, live.Position.Revision - 1);
+        behind.Step(view);
+        return live.Position.IsBefore(end) || !behind.IsEmpty || !notified.IsEmpty;
     }
 
     /// <summary>The node stops: ends all watches.</summary>
@@ -155,72 +144,14 @@ internal sealed class WatchHub(KeyspaceStore keyspace, IScheduler scheduler, int
         }
     }
 
-    private bool Dispatch(KeyspaceView view)
+    private void Place(Watcher watcher)
     {
-        using var changes = view.ChangesFrom(new Revision(dispatched + 1));
-        var upTo = view.Revision;
-        for (var seen = 0; changes.Revision is { Value: > 0 } revision;)
-        {
-            for (; changes.Revision == revision; changes.Next(), seen++)
-                Gather(changes);
-            if (seen < ChangesPerStep)
-                continue;
-            upTo = revision;
-            break;
-        }
-
-        WatchBatch? batch = null;
-        foreach (var watcher in touched)
-        {
-            // Equal watches share one batch, so that it is encoded once.
-            if (batch is null || !IsSame(batch.Events.AsSpan(), CollectionsMarshal.AsSpan(watcher.Gathered)))
-                batch = new WatchBatch(upTo, [.. watcher.Gathered]);
-            watcher.Gathered.Clear();
-            if (!watcher.Offer(batch))
-                index.Remove(watcher);
-        }
-
-        touched.Clear();
-        dispatched = upTo.Value;
-        return dispatched < view.Revision.Value;
-    }
-
-    private static bool IsSame(ReadOnlySpan<WatchEvent> left, ReadOnlySpan<WatchEvent> right)
-    {
-        if (left.Length != right.Length)
-            return false;
-        for (var at = 0; at < left.Length; at++)
-        {
-            if (!ReferenceEquals(left[at], right[at]))
-                return false;
-        }
-
-        return true;
-    }
-
-    private void Gather(ChangeReader changes)
-    {
-        index.Find(changes.Key.Span, found);
-        if (found.Count == 0)
-            return;
-        var full = changes.Read(found.Exists(watcher => watcher.WantsPrevious));
-        var withoutPrevious = full.Previous is null ? full : full with { Previous = null };
-        foreach (var watcher in found)
-        {
-            var change = watcher.WantsPrevious ? full : withoutPrevious;
-            if (!watcher.Wants(change))
-                continue;
-            if (watcher.Gathered.Count == 0)
-                touched.Add(watcher);
-            watcher.Gathered.Add(change);
-        }
-
-        found.Clear();
-    }
-
-    private void FallBehind(Watcher watcher)
-    {
-        index.Remove(watcher);
-        watcher.FallBehind();
+        var from = new ChangePosition(watcher.Before + 1);
+        if (watcher.IsClosed)
+            watcher.Group?.Remove(watcher);
+        else if (from.IsBefore(live.Position))
+            behind.Add(watcher, from);
+        else
+            live.Add(watcher);
     }
 }

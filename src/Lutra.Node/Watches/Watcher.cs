@@ -1,27 +1,40 @@
-using System.Collections.Immutable;
+using System.Runtime.ExceptionServices;
+using Lutra.Keyspace;
 
 namespace Lutra.Node.Watches;
 
 /// <summary>
-/// One watch. While its reader keeps up, the hub queues changes for it. When the queue is full, it reads from the tables at its reader's
-/// speed until it has caught up. A slow watch therefore needs bounded memory and does not affect others.
+/// One watch, between the hub and its reader. The hub queues events until the queue is full, and then suspends the watch. It resumes when
+/// the reader has taken everything, so a slow watch needs bounded memory and does not affect others.
 /// </summary>
 /// <param name="number">Increases with each watch of a node.</param>
 /// <param name="next">The first wanted revision.</param>
 /// <param name="signal">Called when there may be something to take, from any thread and under a lock: it must return at once.</param>
-internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, long next, Action signal)
+/// <param name="memory">Pays for the queue; null: only its size limits it.</param>
+internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, long next, Action signal, IWatchMemory? memory = null)
 {
-    private const int PulledBytesMax = 256 * 1024;
-    private const int PulledChangesMax = 4096;
-    private const int EventOverheadBytes = 128;
+    // The capacity that an empty queue may keep.
+    private const int IdleCapacity = 16;
 
     private readonly Lock gate = new();
-    private readonly Queue<(WatchBatch Batch, int SizeBytes)> queue = new();
-    private int queuedBytes;
-    private bool keepsUp;
-    private bool closed;
+    private readonly Queue<(SharedBatch Batch, int Slot)> queue = new();
+    private long queuedBytes;
 
-    // The first revision that was neither queued nor read.
+    // The reader may still be sending it.
+    private (SharedBatch Batch, int Slot)? taken;
+
+    // Both follow the queue.
+    private UnreadChanges? unread;
+    private Exception? failure;
+
+    private bool isSuspended = true;
+    private volatile bool isClosed;
+    private volatile WatchGroup? group;
+
+    // It was not behind when it resumed, so it has progress to report before the hub has seen it.
+    private bool resumedAtEnd;
+
+    // Everything that the watch wants before this revision was handed to it.
     private long next = next;
 
     public long Number => number;
@@ -30,16 +43,32 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
 
     public bool WantsPrevious => watch.ReturnPrevious;
 
-    /// <summary>Changes that the hub collects during a step. Used by the hub only.</summary>
-    public List<WatchEvent> Gathered { get; } = [];
+    public bool AllowsPartial => watch.AllowPartialRevisions;
 
-    /// <summary>Marks the position of a removed watcher in the hub's index.</summary>
+    public bool IsClosed => isClosed;
+
+    /// <summary>The last revision that the watch no longer needs from the hub.</summary>
+    public long Before => Volatile.Read(ref next) - 1;
+
+    /// <summary>The scan that serves it; null while it is suspended. Set by the hub only, like the next two members.</summary>
+    public WatchGroup? Group
+    {
+        get => group;
+        set => group = value;
+    }
+
+    /// <summary>Its events in the current step.</summary>
+    public EventChain? Collected { get; set; }
+
+    /// <summary>Where it has changes in the large revision that is being scanned.</summary>
+    public (ChangePosition From, ChangePosition End)? Located { get; set; }
+
+    /// <summary>Marks the position of a removed watcher in an index.</summary>
     public bool IsPlaceholder { get; private init; }
 
     public Watcher Placeholder => new(hub, number, watch, long.MaxValue, static () => { }) { IsPlaceholder = true };
 
-    public bool Wants(WatchEvent change) =>
-        change.Current.ModRevision.Value >= Volatile.Read(ref next) && !(change.IsDelete ? watch.NoDeletes : watch.NoPuts);
+    public bool Wants(WatchEvent change) => !(change.IsDelete ? watch.NoDeletes : watch.NoPuts);
 
     /// <summary>
     /// The next batch; null if there is none yet, and then <c>signal</c> is called. For the reader only. Throws
@@ -47,152 +76,125 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     /// </summary>
     public WatchBatch? TryTake()
     {
-        while (true)
-        {
-            lock (gate)
-            {
-                if (closed)
-                    throw new LutraException(LutraError.Stopped, "The node is stopping. Resume the watch on another node.");
-                if (queue.TryDequeue(out var queued))
-                {
-                    queuedBytes -= queued.SizeBytes;
-                    return queued.Batch;
-                }
+        var batch = TakeQueued(out var toRead) ?? toRead?.Step();
+        if (batch is null && toRead is not null)
+            signal();
+        return batch?.Batch;
+    }
 
-                if (keepsUp)
-                    return null;
+    /// <summary>Like <see cref="TryTake"/>, but reads no events from the tables. The batch stays charged until the next call.</summary>
+    /// <param name="toRead">What the caller must read next instead, or null.</param>
+    public SharedBatch? TakeQueued(out UnreadChanges? toRead)
+    {
+        toRead = null;
+        lock (gate)
+        {
+            ThrowIfClosed();
+            ReleaseTaken();
+            if (queue.TryDequeue(out var queued))
+            {
+                queuedBytes -= queued.Batch.SizeBytes;
+                taken = queued;
+                return queued.Batch;
             }
 
-            if (Pull(out var hasCaughtUp) is { } pulled)
-                return pulled;
-            if (hasCaughtUp)
-                hub.TryJoin(this);
+            if (queue.Capacity > IdleCapacity)
+                queue.TrimExcess(IdleCapacity);
+            toRead = unread = unread is { IsDone: false } ? unread : null;
+            if (!isSuspended || toRead is not null)
+                return null;
+            if (failure is not null)
+                ExceptionDispatchInfo.Throw(failure);
+            resumedAtEnd = hub.CheckAvailable(next) < next;
+            isSuspended = false;
+        }
+
+        hub.Notify(this);
+        return null;
+    }
+
+    /// <summary>The revision up to which everything was taken; none if the watch is behind or waits for a future revision.</summary>
+    public Revision Progress()
+    {
+        // Read first: a watch that is live after this has been given everything up to it.
+        var dispatched = hub.Dispatched;
+        lock (gate)
+        {
+            if (isSuspended || queue.Count > 0 || Before > hub.Revision)
+                return default;
+            var isLive = hub.IsLive(group);
+            resumedAtEnd &= !isLive;
+            return new Revision(isLive ? Math.Max(dispatched, Before) : resumedAtEnd ? Before : 0);
         }
     }
 
-    /// <summary>The revision up to which everything was taken; none if unknown.</summary>
-    public Revision Progress() => hub.ProgressOf(this);
+    public void ThrowIfClosed()
+    {
+        if (isClosed)
+            throw new LutraException(LutraError.Stopped, "The node is stopping. Resume the watch on another node.");
+    }
 
-    public void Close() => hub.Close(this);
+    public void Close()
+    {
+        Clear();
+        hub.Close(this);
+    }
 
     /// <summary>The node stops. Called by the hub.</summary>
     public void End()
     {
-        lock (gate)
-            closed = true;
+        Clear();
         signal();
     }
 
-    /// <summary>The last revision that the watch no longer needs. Used by the hub.</summary>
-    public long Before => Volatile.Read(ref next) - 1;
-
-    /// <summary>
-    /// Lets the hub queue changes from now on, unless the watch still needs one up to <paramref name="dispatched"/>. Called by the hub.
-    /// </summary>
-    public bool Join(long dispatched)
+    /// <summary>False if the watch's account has no memory for the batch. Called by the hub.</summary>
+    /// <param name="sizeBytes">The size of the queue afterwards.</param>
+    public bool TryEnqueue(SharedBatch batch, out long sizeBytes)
     {
-        lock (gate)
-            return keepsUp = next > dispatched;
-    }
-
-    /// <summary>False if the queue is full: the watch now reads from the tables. Called by the hub.</summary>
-    public bool Offer(WatchBatch batch)
-    {
-        var sizeBytes = SizeBytes(batch.Events);
+        sizeBytes = 0;
         lock (gate)
         {
-            if (queue.Count > 0 && queuedBytes + sizeBytes > hub.QueuedBytesMax)
-            {
-                CoveragePoints.WatchFellBehind.Hit();
-                return keepsUp = false;
-            }
-
-            queue.Enqueue((batch, sizeBytes));
-            queuedBytes += sizeBytes;
-            Volatile.Write(ref next, batch.Revision.Value + 1);
+            if (isClosed || !batch.TryHold(memory, out var slot))
+                return false;
+            queue.Enqueue((batch, slot));
+            sizeBytes = queuedBytes += batch.SizeBytes;
+            Volatile.Write(ref next, batch.Batch.Revision.Value + 1);
         }
 
         signal();
         return true;
     }
 
-    /// <summary>Whether it was in the hub's index. Called by the hub.</summary>
-    public bool LeaveHub()
+    /// <summary>The watch has left its group, which had scanned everything before <paramref name="revision"/>. Called by the hub.</summary>
+    /// <param name="skipped">Changes before that revision which the watch wants and did not get.</param>
+    public void Suspend(long revision, (ChangePosition From, ChangePosition End)? skipped = null, Exception? failure = null)
     {
         lock (gate)
         {
-            var stood = keepsUp;
-            keepsUp = false;
-            return stood;
+            if (isClosed)
+                return;
+            (isSuspended, this.failure) = (true, failure);
+            unread = skipped is var (from, end) ? new UnreadChanges(hub, this, from, end) : null;
+            Volatile.Write(ref next, Math.Max(next, revision));
         }
-    }
 
-    /// <summary>The hub skipped changes that the watch may need.</summary>
-    public void FallBehind()
-    {
-        lock (gate)
-            keepsUp = false;
         signal();
     }
 
-    /// <summary>Called by the hub.</summary>
-    public bool HasTakenAllUpTo(long dispatched)
+    private void Clear()
     {
         lock (gate)
-            return keepsUp && queue.Count == 0 && next <= dispatched + 1;
-    }
-
-    private WatchBatch? Pull(out bool hasCaughtUp)
-    {
-        using var view = hub.Pin();
-        hasCaughtUp = next > view.Revision.Value;
-        if (hasCaughtUp)
-            return null;
-        var first = next;
-        if (first >= view.CompactRevision.Value && hub.Pulled.Find(watch, first) is { } known)
         {
-            CoveragePoints.WatchGivenWhatAnotherRead.Hit();
-            Volatile.Write(ref next, known.Revision.Value + 1);
-            return known;
+            isClosed = true;
+            ReleaseTaken();
+            while (queue.TryDequeue(out var queued))
+                queued.Batch.Release(queued.Slot);
         }
-
-        using var changes = view.ChangesFrom(new Revision(first));
-        var events = ImmutableArray.CreateBuilder<WatchEvent>();
-        var (bytes, seen) = (0, 0);
-        while (changes.Revision is { Value: > 0 } revision && bytes < PulledBytesMax && seen < PulledChangesMax)
-        {
-            for (; changes.Revision == revision; changes.Next(), seen++)
-            {
-                if (!Range.Contains(changes.Key.Span))
-                    continue;
-                var change = changes.Read(WantsPrevious);
-                if (!Wants(change))
-                    continue;
-                events.Add(change);
-                bytes += SizeBytes(change);
-            }
-
-            Volatile.Write(ref next, revision.Value + 1);
-        }
-
-        // The first revision of the empty store has no change.
-        if (changes.Revision.Value == 0)
-            Volatile.Write(ref next, view.Revision.Value + 1);
-        if (events.Count == 0)
-            return null;
-        var pulled = new WatchBatch(new Revision(next - 1), events.DrainToImmutable());
-        hub.Pulled.Add(watch, first, pulled, bytes);
-        return pulled;
     }
 
-    private static int SizeBytes(ImmutableArray<WatchEvent> events)
+    private void ReleaseTaken()
     {
-        var bytes = 0;
-        foreach (var change in events)
-            bytes += SizeBytes(change);
-        return bytes;
+        taken?.Batch.Release(taken.Value.Slot);
+        taken = null;
     }
-
-    private static int SizeBytes(WatchEvent change) =>
-        EventOverheadBytes + change.Current.Key.Length + change.Current.Value.Length + (change.Previous?.Value.Length ?? 0);
 }

@@ -11,16 +11,12 @@ using Lutra.Server.Etcd.Maintenance;
 using Lutra.Server.Etcd.Reflection;
 using Lutra.Server.Etcd.Watches;
 using Lutra.Server.Hosting;
-using Lutra.Server.Watches;
 
 namespace Lutra.Server.Etcd;
 
 /// <summary>etcd's v3 API over a node: all served methods by their path.</summary>
 internal sealed class EtcdApi
 {
-    // A little more than a watch that has fallen behind reads at once.
-    private const int EncodedBytesMax = 512 * 1024;
-
     private readonly Func<LutraNode?> node;
 
     /// <param name="node">Returns the node behind the API, or null before it has started.</param>
@@ -43,9 +39,6 @@ internal sealed class EtcdApi
     public Authenticator Authenticator { get; }
 
     public EtcdFaceOptions Options { get; }
-
-    /// <summary>Encoded events, shared by the watches of all streams.</summary>
-    public EncodedBatchCache Batches { get; } = new(EncodedBytesMax);
 
     /// <summary>The URL scheme of members' addresses.</summary>
     public string UrlScheme { get; }

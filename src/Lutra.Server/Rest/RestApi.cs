@@ -12,7 +12,6 @@ using Lutra.Server.Rest.Peers;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
 using Lutra.Server.Tls;
-using Lutra.Server.Watches;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -24,8 +23,6 @@ namespace Lutra.Server.Rest;
 /// <summary>The REST API over a store: finds the route, authenticates the caller, and turns every failure into an answer.</summary>
 internal sealed class RestApi
 {
-    private const int EncodedBytesMax = 64 * 1024;
-
     /// <param name="stopping">Cancelled when the host begins to stop.</param>
     /// <param name="localNode">Returns the node of this process, which knows the users, or null.</param>
     /// <param name="authenticator">Shared with etcd's API.</param>
@@ -57,8 +54,6 @@ internal sealed class RestApi
     public ILogger Logger { get; }
 
     public ObjectPool<JsonBuffer> Buffers { get; } = JsonBuffer.CreatePool();
-
-    public EncodedBatchCache Batches { get; } = new(EncodedBytesMax);
 
     public ConnectionAccounts Accounts { get; }
 

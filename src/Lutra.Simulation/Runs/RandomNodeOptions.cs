@@ -62,7 +62,14 @@ internal static class RandomNodeOptions
                 Raft = drawn.Tuning.Raft with { UncommittedBytesMax = uncommittedBytesMax },
                 ScrubPauseMillisMin = 2000,
                 StuckDiskStopsAfterMillis = Or(random, 20_000, 6000, 20_000),
-                WatchQueueBytesMax = Or(random, 1024 * 1024, 1, 65_536),
+                Watches = new WatchTuning
+                {
+                    QueueBytesMax = Or(random, 1024 * 1024, 1, 65_536),
+                    UnsortedMax = Or(random, WatcherIndex.UnsortedMaxDefault, 1, 8),
+                    StepChanges = Or(random, 4096, 2, 16),
+                    StepBytes = Or(random, 128 * 1024, 200, 4096),
+                    RevisionBytesMax = Or(random, 4 * 1024 * 1024, 200, 4096),
+                },
                 Leases = new LeaseTuning
                 {
                     CheckpointedAboveMillis = Or(random, 300_000, 500, 8000),
@@ -71,7 +78,6 @@ internal static class RandomNodeOptions
                     LoadedPerTick = Or(random, 20_000, 20, 200),
                     RevokingMax = Or(random, 128, 10, 100),
                 },
-                WatchesUnsortedMax = Or(random, WatcherIndex.UnsortedMaxDefault, 1, 8),
                 // Enough for two connections between each pair of machines.
                 Peers = drawn.Tuning.Peers with { ConnectionsMax = Or(random, 512, 24, 64) },
             },

@@ -29,7 +29,7 @@ public sealed class WatchTests
         cluster.MustPut(leader, "a", "2");
         Assert.True(cluster.Converge(Long));
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Equal("3 a=1, 4 a=2", Told(watcher));
+        Assert.Equal("3 a=1, 4 a=2", Told(cluster, watcher));
         Assert.Equal(4, watcher.Progress().Value);
     }
 
@@ -50,18 +50,18 @@ public sealed class WatchTests
         {
             cluster.MustPut(node, $"key {write % 10}", new string('x', 8000));
             expected.Append(' ').Append(write + 2);
-            toldQuick.Append(Revisions(quick));
+            toldQuick.Append(Revisions(cluster, quick));
         }
 
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
-        toldQuick.Append(Revisions(quick));
+        toldQuick.Append(Revisions(cluster, quick));
         Assert.Equal(expected.ToString(), toldQuick.ToString());
-        Assert.Equal(expected.ToString(), Revisions(slow));
+        Assert.Equal(expected.ToString(), Revisions(cluster, slow));
 
         // From then on it keeps up again.
         cluster.MustPut(node, "last", "1");
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Equal(" 402", Revisions(slow));
+        Assert.Equal(" 402", Revisions(cluster, slow));
     }
 
     [Fact]
@@ -72,12 +72,14 @@ public sealed class WatchTests
         for (var write = 0; write < 20; write++)
             cluster.MustPut(node, $"key {write}", "x");
         var later = All with { From = new Revision(2) };
-        var first = Open(node, later).TryTake()!;
-        Assert.Same(first, Open(node, later).TryTake());
-        Assert.NotSame(first, Open(node, later with { NoDeletes = true }).TryTake());
-        Assert.NotSame(first, Open(node, later with { From = new Revision(3) }).TryTake());
+        Watcher[] watchers = [Open(node, later), Open(node, later), Open(node, later with { NoPuts = true }), Open(node, later with { From = new Revision(3) })];
+        Assert.All(watchers, watcher => Assert.Null(watcher.TryTake()));
+        var first = Take(cluster, watchers[0])!;
+        Assert.Same(first, watchers[1].TryTake());
+        Assert.Null(watchers[2].TryTake());
+        Assert.Equal(3, watchers[3].TryTake()!.Events[0].Current.ModRevision.Value);
         var one = Open(node, later with { Range = KeyRange.Single(Bytes("key 3")) });
-        Assert.Equal(" 5", Revisions(one));
+        Assert.Equal(" 5", Revisions(cluster, one));
     }
 
     [Fact]
@@ -88,7 +90,7 @@ public sealed class WatchTests
         for (var write = 0; write < 20; write++)
             cluster.MustPut(node, "key", "x");
         var (read, unread) = (Open(node, All with { From = new Revision(2) }), Open(node, All with { From = new Revision(2) }));
-        Assert.NotNull(read.TryTake());
+        Assert.NotNull(Take(cluster, read));
         Must(cluster, node, new CompactCommand(new Revision(10)));
         Assert.Equal(LutraError.Compacted, Assert.Throws<LutraException>(unread.TryTake).Error);
     }
@@ -128,7 +130,7 @@ public sealed class WatchTests
             cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
             foreach (var (watcher, from, told) in watches)
             {
-                told.Append(Revisions(watcher));
+                told.Append(Revisions(cluster, watcher));
                 Assert.Equal(string.Concat(Enumerable.Range((int)from, 202 - (int)from).Select(revision => $" {revision}")), told.ToString());
             }
         }
@@ -159,24 +161,23 @@ public sealed class WatchTests
     {
         var cluster = Started(seed: 10, nodes: 1);
         var node = cluster.Nodes[0];
-        var hub = node.Loop!.Replica!.Watches;
 
         // Nobody watches yet, so the hub has delivered nothing.
         var first = Open(node, All);
         cluster.MustPut(node, "a", "1");
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
-        hub.TryJoin(first);
+        Assert.Null(first.TryTake());
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Equal("2 a=1", Told(first));
+        Assert.Equal("2 a=1", Told(cluster, first));
 
         // The hub has already delivered what this watch still needs.
         cluster.MustPut(node, "a", "2");
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
         var second = Open(node, All with { From = new Revision(3) });
-        hub.TryJoin(second);
+        Assert.Null(second.TryTake());
         cluster.MustPut(node, "a", "3");
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Equal("3 a=2, 4 a=3", Told(second));
+        Assert.Equal("3 a=2, 4 a=3", Told(cluster, second));
     }
 
     [Fact]
@@ -201,11 +202,11 @@ public sealed class WatchTests
         for (var write = 0; write < 30; write++)
             cluster.MustPut(leader, $"key {write % 3}", $"{write}");
         Assert.True(cluster.Converge(Long));
-        var told = Told(Open(leader, All with { From = new Revision(2) }));
+        var told = Told(cluster, Open(leader, All with { From = new Revision(2) }));
         leader.PowerCut();
         leader.Start();
         Assert.True(cluster.Converge(Long));
-        Assert.Equal(told, Told(Open(leader, All with { From = new Revision(2) })));
+        Assert.Equal(told, Told(cluster, Open(leader, All with { From = new Revision(2) })));
         Assert.Equal(30, told.Split(',').Length);
     }
 
@@ -238,7 +239,7 @@ public sealed class WatchTests
 
         Assert.True(cluster.Converge(Long));
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
-        told.Append(Told(watcher));
+        told.Append(Told(cluster, watcher));
         for (var round = 0; round < 5; round++)
             expected.Append(expected.Length > 0 ? ", " : "").Append(round + 2).Append(" a=").Append(round);
         Assert.Equal(expected.ToString(), told.ToString());
@@ -254,7 +255,7 @@ public sealed class WatchTests
         Must(cluster, node, new CompactCommand(new Revision(4)));
         var compacted = Assert.Throws<LutraException>(() => Open(node, All with { From = new Revision(3) }).TryTake());
         Assert.Equal(LutraError.Compacted, compacted.Error);
-        Assert.Equal("4 a=2, 5 a=3, 6 a=4", Told(Open(node, All with { From = new Revision(4) })));
+        Assert.Equal("4 a=2, 5 a=3, 6 a=4", Told(cluster, Open(node, All with { From = new Revision(4) })));
     }
 
     [Fact]
@@ -274,11 +275,11 @@ public sealed class WatchTests
         away.Start();
         Assert.True(cluster.Scheduler.RunUntil(() => away.Loop?.Replica is not null, Long));
         var watcher = Open(away, All with { From = new Revision(2) });
-        var revisions = Revisions(watcher);
+        var revisions = Revisions(cluster, watcher);
         Assert.True(cluster.Converge(Long));
         Assert.Contains(away.LogLines, line => line.Text.Contains("Installed a snapshot", StringComparison.Ordinal));
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
-        revisions += Revisions(watcher);
+        revisions += Revisions(cluster, watcher);
         Assert.Equal(string.Concat(Enumerable.Range(2, ledger.Acknowledged).Select(revision => $" {revision}")), revisions);
     }
 
@@ -295,8 +296,8 @@ public sealed class WatchTests
         cluster.MustPut(node, "b", "1");
         Must(cluster, node, new WriteCommand(new DeleteOperation(KeyRange.All)));
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Equal("4 -ab was 1", Told(deletes));
-        Assert.Equal("2 ab=1", Told(puts));
+        Assert.Equal("4 -ab was 1", Told(cluster, deletes));
+        Assert.Equal("2 ab=1", Told(cluster, puts));
     }
 
     [Fact]
@@ -323,10 +324,10 @@ public sealed class WatchTests
         Assert.True(ended is { IsDone: true }, ended?.Message);
     }
 
-    private static string Told(Watcher watcher)
+    private static string Told(SimulatedCluster cluster, Watcher watcher)
     {
         List<string> told = [];
-        while (watcher.TryTake() is { } batch)
+        while (Take(cluster, watcher) is { } batch)
         {
             foreach (var change in batch.Events)
             {
@@ -339,12 +340,21 @@ public sealed class WatchTests
         return string.Join(", ", told);
     }
 
-    private static string Revisions(Watcher watcher)
+    private static string Revisions(SimulatedCluster cluster, Watcher watcher)
     {
         var told = new StringBuilder();
-        while (watcher.TryTake() is { } batch)
+        while (Take(cluster, watcher) is { } batch)
             Tell(batch, told);
         return told.ToString();
+    }
+
+    // A watch that is behind needs steps of the hub.
+    private static WatchBatch? Take(SimulatedCluster cluster, Watcher watcher)
+    {
+        if (watcher.TryTake() is { } batch)
+            return batch;
+        cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(100));
+        return watcher.TryTake();
     }
 
     private static void Tell(WatchBatch batch, StringBuilder told)

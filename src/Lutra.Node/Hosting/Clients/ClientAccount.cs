@@ -1,9 +1,10 @@
+using Lutra.Node.Watches;
 using Lutra.Storage.Measures;
 
 namespace Lutra.Node.Hosting.Clients;
 
 /// <summary>What one connection makes the node hold. Thread-safe.</summary>
-internal sealed class ClientAccount : IDisposable
+internal sealed class ClientAccount : IWatchMemory, IDisposable
 {
     /// <summary>A message up to this size is charged to its stream. A larger one needs a reservation.</summary>
     public const int SmallBytes = 16 * 1024;
@@ -92,6 +93,16 @@ internal sealed class ClientAccount : IDisposable
             return false;
         }
 
+        Charge(bytes);
+        return true;
+    }
+
+    /// <inheritdoc/>
+    public bool TryChargeSpare(long bytes)
+    {
+        // An eighth stays free for new streams, and beyond that as much as this client then holds.
+        if (ChargedBytes + (2 * bytes) > (Accounts.ChargeCapacityBytes / 8 * 7) - Accounts.ChargedBytes)
+            return false;
         Charge(bytes);
         return true;
     }

@@ -1,8 +1,10 @@
+using Lutra.Node.Hosting;
+
 namespace Lutra.Server.Etcd.Watches;
 
 internal sealed class StreamWatch(long id, bool wantsProgress, bool isFragmented, Action<StreamWatch> ready) : IDisposable
 {
-    private NodeWatch? source;
+    private WatchReader? source;
     private int isReady;
 
     public long Id => id;
@@ -11,6 +13,8 @@ internal sealed class StreamWatch(long id, bool wantsProgress, bool isFragmented
 
     public bool IsFragmented => isFragmented;
 
+    public WatchReader Reader => source!;
+
     public bool IsClosed { get; private set; }
 
     /// <summary>Whether a response was sent since the last progress check.</summary>
@@ -18,7 +22,7 @@ internal sealed class StreamWatch(long id, bool wantsProgress, bool isFragmented
 
     /// <summary>Throws <see cref="LutraException"/> if the watch cannot start.</summary>
     /// <param name="open">Starts the watch, given a callback for new events.</param>
-    public void Open(Func<Action, NodeWatch> open) => source = open(Signal);
+    public void Open(Func<Action, WatchReader> open) => source = open(Signal);
 
     /// <summary>Queues the watch in its stream, once until <see cref="ClearSignal"/>. Thread-safe.</summary>
     public void Signal()
@@ -30,18 +34,8 @@ internal sealed class StreamWatch(long id, bool wantsProgress, bool isFragmented
     /// <summary>Called before events are taken, so that later ones signal again.</summary>
     public void ClearSignal() => Volatile.Write(ref isReady, 0);
 
-    public WatchBatch? TryTake()
-    {
-        var next = Large ?? source!.TryTake();
-        Large = null;
-        return next;
-    }
-
-    /// <summary>Events that are sent once there is memory for them.</summary>
-    public WatchBatch? Large { get; set; }
-
     /// <summary>The revision up to which everything was taken; none while the watch has not caught up.</summary>
-    public Revision Progress() => source!.Progress();
+    public Revision Progress() => Reader.Watcher.Progress();
 
     public void Dispose()
     {

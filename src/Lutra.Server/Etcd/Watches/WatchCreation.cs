@@ -19,7 +19,10 @@ internal readonly record struct WatchCreation(WatchOperation Operation, string? 
         var range = RangeOf(request);
         var operation = new WatchOperation(
             range, new Revision(Math.Max(request.StartRevision, 0)), request.PrevKv, request.Filters.Contains(Pb.WatchCreateRequest.Types.FilterType.Noput),
-            request.Filters.Contains(Pb.WatchCreateRequest.Types.FilterType.Nodelete));
+            request.Filters.Contains(Pb.WatchCreateRequest.Types.FilterType.Nodelete))
+        {
+            AllowPartialRevisions = true,
+        };
         var isEmpty = range.End is { IsEmpty: false } end && end.Span.SequenceCompareTo(range.From.Span) <= 0;
         return new WatchCreation(operation, request.StartRevision < 0 ? NegativeRevision : isEmpty ? EmptyRange : null);
     }

@@ -30,15 +30,21 @@ internal static class WatchResponseWriter
         target.End();
     }
 
-    /// <summary>Encodes events as responses contain them.</summary>
-    public static ReadOnlyMemory<byte> Encode(ReadOnlySpan<WatchEvent> events)
+    /// <summary>The length of <see cref="Encode"/>.</summary>
+    public static long SizeOf(WatchBatch batch)
     {
-        var bytes = 0;
-        foreach (var change in events)
-            bytes = checked(bytes + ProtoSize.Message(SizeBytes(change)));
-        var encoded = new ArrayBufferWriter<byte>(Math.Max(bytes, 1));
+        var bytes = 0L;
+        foreach (var change in batch.Events)
+            bytes += ProtoSize.Message(SizeBytes(change));
+        return bytes;
+    }
+
+    /// <summary>Encodes events as responses contain them.</summary>
+    public static ReadOnlyMemory<byte> Encode(WatchBatch batch)
+    {
+        var encoded = new ArrayBufferWriter<byte>((int)Math.Max(SizeOf(batch), 1));
         var target = new ProtoWriter(encoded);
-        foreach (var change in events)
+        foreach (var change in batch.Events)
         {
             target.Message(EventsField, SizeBytes(change));
             target.Flag(1, change.IsDelete);
@@ -51,47 +57,39 @@ internal static class WatchResponseWriter
         return encoded.WrittenMemory;
     }
 
-    /// <summary>Writes encoded events in one response.</summary>
-    /// <returns>The number of bytes.</returns>
-    public static int WriteEvents(MessageWriter reply, in ReplyHeader header, long watch, ReadOnlySpan<ReadOnlyMemory<byte>> pieces, bool isFragment = false)
+    /// <summary>Begins a response. The caller then writes exactly <paramref name="eventBytes"/> of encoded events.</summary>
+    public static IBufferWriter<byte> BeginEvents(MessageWriter reply, in ReplyHeader header, long watch, int eventBytes, bool isFragment = false)
     {
-        var bytes = header.SizeBytes + ProtoSize.Number(watch) + ProtoSize.Flag(isFragment);
-        foreach (var events in pieces)
-            bytes = checked(bytes + events.Length);
-        var target = new ProtoWriter(reply.Begin(bytes));
+        var message = reply.Begin(header.SizeBytes + ProtoSize.Number(watch) + ProtoSize.Flag(isFragment) + eventBytes);
+        var target = new ProtoWriter(message);
         header.Write(ref target);
         target.Number(2, watch);
         target.Flag(7, isFragment);
-        foreach (var events in pieces)
-            target.Raw(events.Span);
         target.End();
-        return bytes;
+        return message;
     }
 
     /// <summary>
-    /// Writes events in as many responses as needed to keep each below <paramref name="sizeBytesMax"/>, with at least one event each.
+    /// Divides the encoded events into as many parts as needed to keep each response below <paramref name="sizeBytesMax"/>, with at least one
+    /// event each, and returns their lengths.
     /// </summary>
-    /// <returns>The number of bytes.</returns>
-    public static long WriteFragments(MessageWriter reply, in ReplyHeader header, long watch, ReadOnlySpan<WatchEvent> events, int sizeBytesMax)
+    public static IEnumerable<int> FragmentSizes(WatchBatch batch, ReplyHeader header, long watch, int sizeBytesMax)
     {
-        var written = 0L;
-        for (var first = 0; first < events.Length;)
+        var roomBytes = sizeBytesMax - header.SizeBytes - ProtoSize.Number(watch) - ProtoSize.Flag(true);
+        var bytes = 0;
+        foreach (var change in batch.Events)
         {
-            long bytes = header.SizeBytes + ProtoSize.Number(watch) + ProtoSize.Flag(true);
-            var end = first;
-            for (; end < events.Length; end++)
+            var next = ProtoSize.Message(SizeBytes(change));
+            if (bytes > 0 && bytes + next >= roomBytes)
             {
-                var next = ProtoSize.Message(SizeBytes(events[end]));
-                if (end > first && bytes + next >= sizeBytesMax)
-                    break;
-                bytes += next;
+                yield return bytes;
+                bytes = 0;
             }
 
-            written += WriteEvents(reply, header, watch, [Encode(events[first..end])], isFragment: end < events.Length);
-            first = end;
+            bytes += next;
         }
 
-        return written;
+        yield return bytes;
     }
 
     private static int SizeBytes(WatchEvent change) =>

@@ -1,28 +1,27 @@
-using System.Runtime.InteropServices;
+using System.Buffers;
+using Lutra.Node.Watches;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
-using Lutra.Server.Watches;
 
 namespace Lutra.Server.Etcd.Watches;
 
 /// <summary>
-/// Holds the watches of one stream and writes their events, progress and cancellations. It never waits and has no clock. Not thread-safe.
+/// Holds the watches of one stream and writes their events, progress and cancellations. It has no clock. Not thread-safe.
 /// </summary>
 /// <param name="reply">Takes the responses in order.</param>
 /// <param name="headerAt">Creates the header for a revision.</param>
 /// <param name="compactRevision">Returns the store's compact revision.</param>
-/// <param name="batches">Events that were encoded for other watches.</param>
 /// <param name="messageSizeBytesMax">Larger responses are fragmented, if the watch allows it.</param>
-internal sealed class WatchSender(
-    MessageWriter reply, Func<Revision, ReplyHeader> headerAt, Func<Revision> compactRevision, EncodedBatchCache batches, int messageSizeBytesMax)
+internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeader> headerAt, Func<Revision> compactRevision, int messageSizeBytesMax)
 {
     /// <summary>The number of bytes after which the stream must be flushed.</summary>
-    public const long FlushBytes = 64 * 1024;
+    public const int FlushBytes = 64 * 1024;
 
     /// <summary>The id in responses that belong to no watch: refusals, and progress of the whole stream.</summary>
     public const long NoWatch = -1;
 
     private readonly SortedDictionary<long, StreamWatch> watches = [];
+    private readonly Action abort = reply.Abort;
 
     // Encoded events of the current watch that were not written yet.
     private readonly List<ReadOnlyMemory<byte>> pending = [];
@@ -34,7 +33,12 @@ internal sealed class WatchSender(
 
     public bool Has(long id) => watches.ContainsKey(id);
 
-    public void Add(StreamWatch watch) => watches.Add(watch.Id, watch);
+    public void Add(StreamWatch watch)
+    {
+        watches.Add(watch.Id, watch);
+        watch.Reader.Abort = abort;
+        watch.Reader.Measure = watch.IsFragmented ? null : WatchResponseWriter.SizeOf;
+    }
 
     /// <returns>False if there is no such watch.</returns>
     public bool Remove(long id)
@@ -49,24 +53,18 @@ internal sealed class WatchSender(
     /// Writes the waiting events of a watch in one response. Above a size limit the watch is queued again, so that the others get their
     /// turn.
     /// </summary>
-    /// <param name="hasMemory">Whether memory was reserved for events that were too large before (<see cref="StreamWatch.Large"/>).</param>
     /// <returns>False if there were none.</returns>
-    public bool SendEvents(StreamWatch watch, bool hasMemory = true)
+    public async ValueTask<bool> SendEventsAsync(StreamWatch watch, CancellationToken stop)
     {
         var worked = false;
         try
         {
-            while (watch.TryTake() is { } batch)
+            while (await watch.Reader.TakeAsync(stop) is { } batch)
             {
                 worked = true;
-                if (!hasMemory && SizeOf(batch) > FlushBytes)
-                {
-                    watch.Large = batch;
-                    break;
-                }
-
-                Enqueue(watch, batch);
-                if (pendingBytes < FlushBytes)
+                if (!TryEnqueue(watch, batch))
+                    await SendLargeAsync(watch, batch, stop);
+                else if (pendingBytes + UnflushedBytes < FlushBytes)
                     continue;
                 watch.Signal();
                 break;
@@ -81,6 +79,7 @@ internal sealed class WatchSender(
         }
 
         FlushPending(watch);
+        watch.Reader.ReleaseMemory();
         watch.WasSentSinceProgress |= worked;
         return worked;
     }
@@ -127,31 +126,36 @@ internal sealed class WatchSender(
             watch.Dispose();
     }
 
-    private long SizeOf(WatchBatch batch) => batches.TryFind(batch, out var events) ? events.Length : EncodedBatchCache.SizeOf(batch);
-
-    private void Enqueue(StreamWatch watch, WatchBatch batch)
+    /// <summary>False if the batch is too large to be written at once.</summary>
+    private bool TryEnqueue(StreamWatch watch, SharedBatch shared)
     {
-        if (!batches.TryFind(batch, out var events))
-            batches.Add(batch, events = WatchResponseWriter.Encode(batch.Events.AsSpan()));
+        var events = shared.Encoded(WatchResponseWriter.Encode);
         var roomBytes = watch.IsFragmented ? messageSizeBytesMax - WatchResponseWriter.HeadBytesMax : int.MaxValue;
-        if (pendingBytes + (long)events.Length >= roomBytes)
+        if (shared.Batch.IsPartial || events.Length >= Math.Min(roomBytes, FlushBytes))
+            return false;
+        if (pendingBytes + events.Length >= roomBytes)
             FlushPending(watch);
-        if (events.Length >= roomBytes)
-        {
-            UnflushedBytes += WatchResponseWriter.WriteFragments(reply, headerAt(batch.Revision), watch.Id, batch.Events.AsSpan(), messageSizeBytesMax);
-            return;
-        }
-
         pending.Add(events);
         pendingBytes += events.Length;
-        pendingRevision = batch.Revision;
+        pendingRevision = shared.Batch.Revision;
+        return true;
+    }
+
+    private Task SendLargeAsync(StreamWatch watch, SharedBatch first, CancellationToken stop)
+    {
+        FlushPending(watch);
+        var header = headerAt(first.Batch.IsPartial ? first.Batch.Revision.Next : first.Batch.Revision);
+        return new LargeEventSender(reply, watch, header, stop).SendAsync(first, messageSizeBytesMax);
     }
 
     private void FlushPending(StreamWatch watch)
     {
         if (pending.Count == 0)
             return;
-        UnflushedBytes += WatchResponseWriter.WriteEvents(reply, headerAt(pendingRevision), watch.Id, CollectionsMarshal.AsSpan(pending));
+        var message = WatchResponseWriter.BeginEvents(reply, headerAt(pendingRevision), watch.Id, pendingBytes);
+        foreach (var events in pending)
+            message.Write(events.Span);
+        UnflushedBytes += WatchResponseWriter.HeadBytesMax + pendingBytes;
         pending.Clear();
         pendingBytes = 0;
     }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Lutra.Server.Etcd.Errors;
-using Lutra.Server.Watches;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Watches;
@@ -26,7 +25,7 @@ internal sealed class WatchStream : IDisposable
     {
         this.call = call;
         waiting = new StreamWaiter(call);
-        sender = new WatchSender(call.Reply, call.HeaderAt, () => call.Node.CompactRevision, call.Api.Batches, call.Api.Options.MessageSizeBytesMax);
+        sender = new WatchSender(call.Reply, call.HeaderAt, () => call.Node.CompactRevision, call.Api.Options.MessageSizeBytesMax);
         requestQueue = new WatchRequestQueue(waiting.Wake);
     }
 
@@ -116,7 +115,7 @@ internal sealed class WatchStream : IDisposable
         var watch = new StreamWatch(request.WatchId != 0 ? request.WatchId : NextId(), request.ProgressNotify, request.Fragment, BecameReady);
         try
         {
-            watch.Open(signal => node.OpenWatch(creation.Operation, signal));
+            watch.Open(signal => node.On(call.Client).OpenWatchReader(creation.Operation, signal));
         }
         catch (LutraException compacted) when (compacted.Error == LutraError.Compacted)
         {
@@ -160,25 +159,12 @@ internal sealed class WatchStream : IDisposable
             watch.ClearSignal();
             if (watch.IsClosed)
                 continue;
-            worked |= sender.SendEvents(watch, hasMemory: false);
-            if (watch.Large is { } large)
-                await SendLargeAsync(watch, EncodedBatchCache.SizeOf(large), stop);
+            worked |= await sender.SendEventsAsync(watch, stop);
             if (sender.UnflushedBytes >= WatchSender.FlushBytes && !await FlushAsync(stop))
                 throw new OperationCanceledException(stop);
         }
 
         return worked;
-    }
-
-    private async ValueTask SendLargeAsync(StreamWatch watch, long sizeBytes, CancellationToken stop)
-    {
-        if (!await FlushAsync(stop))
-            throw new OperationCanceledException(stop);
-        using var share = await call.Client.ReserveResponseAsync(sizeBytes * call.Reply.Expansion, stop);
-        share?.BeginTransfer(call.Reply.Abort);
-        sender.SendEvents(watch);
-        if (!await FlushAsync(stop))
-            throw new OperationCanceledException(stop);
     }
 
     // Only once all waiting events were sent. If a watch has not caught up there is no answer, and the client asks again.

@@ -2,16 +2,21 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Lutra.Node.Watches;
 using Lutra.Protocol;
 using Lutra.Server.Rest.Keys;
 using Lutra.Server.Rest.Replies;
-using Lutra.Server.Watches;
 
 namespace Lutra.Server.Rest.Watches;
 
 /// <summary>Writes Server-Sent Events (WHATWG HTML, section 9.2) to a response. A slow client makes the sender wait.</summary>
 internal sealed class EventStreamWriter(RestCall call)
 {
+    private const int ChunkBytes = 32 * 1024;
+
+    // The last batch was partial, so its message has not ended.
+    private bool isWithinMessage;
+
     public async Task BeginAsync(Revision revision)
     {
         var response = call.Http.Response;
@@ -24,71 +29,70 @@ internal sealed class EventStreamWriter(RestCall call)
         await response.StartAsync(call.Aborted);
     }
 
-    public async Task SendAsync(WatchBatch batch, CancellationToken cancellationToken)
+    public async ValueTask SendAsync(SharedBatch shared, CancellationToken cancellationToken)
     {
-        var isEncoded = call.Api.Batches.TryFind(batch, out var encoded);
-        using var share = await call.Client.ReserveResponseAsync(isEncoded ? encoded.Length : EncodedBatchCache.SizeOf(batch), cancellationToken);
-        share?.BeginTransfer(call.Http.Abort);
-        if (!isEncoded)
-        {
-            encoded = Encode(batch);
+        var encoded = isWithinMessage ? Encode(shared.Batch, isContinued: true) : shared.Encoded(static batch => Encode(batch, isContinued: false));
+        isWithinMessage = shared.Batch.IsPartial;
 
-            // Progress messages differ between watches.
-            if (!batch.Events.IsEmpty)
-                call.Api.Batches.Add(batch, encoded);
-        }
-
-        await call.Http.Response.BodyWriter.WriteAsync(encoded, cancellationToken);
+        // In chunks, so that a client that does not read holds no copy of events that others share.
+        for (var at = 0; at < encoded.Length; at += ChunkBytes)
+            await call.Http.Response.BodyWriter.WriteAsync(encoded.Slice(at, Math.Min(ChunkBytes, encoded.Length - at)), cancellationToken);
     }
 
     public async Task EndAsync(Problem problem, CancellationToken cancellationToken)
     {
+        // A client discards an incomplete message, and gets the reason when it reconnects.
+        if (isWithinMessage)
+            return;
+
         // JSON without line breaks fits into one data line.
-        var (messages, data) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
-        using (var writer = new Utf8JsonWriter(data, LutraJson.WriterOptions))
+        var message = new ArrayBufferWriter<byte>();
+        Encoding.ASCII.GetBytes($"event: {WatchMessages.Error}\ndata: ", message);
+        using (var writer = new Utf8JsonWriter(message, LutraJson.WriterOptions))
             JsonSerializer.Serialize(writer, ProblemWriter.AsJson(problem, call.Http.Request.Scheme), LutraJson.Lenient.ProblemBody);
-        WriteMessage(messages, $"event: {WatchMessages.Error}\n", data);
-        await call.Http.Response.BodyWriter.WriteAsync(messages.WrittenMemory, cancellationToken);
+        message.Write("\n\n"u8);
+        await call.Http.Response.BodyWriter.WriteAsync(message.WrittenMemory, cancellationToken);
     }
 
-    // New buffers each time: kept ones would hold the longest message for each of thousands of watches.
-    private static ReadOnlyMemory<byte> Encode(WatchBatch batch)
+    /// <summary>Each message is a <see cref="WatchReply"/> with all changes of a revision, so that a client can resume after its id.</summary>
+    /// <param name="isContinued">The first message began in an earlier batch.</param>
+    private static byte[] Encode(WatchBatch batch, bool isContinued)
     {
-        var (messages, data) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
+        var messages = new ArrayBufferWriter<byte>();
+        var revision = batch.Events is [var first, ..] ? first.Current.ModRevision : batch.Revision;
         if (batch.Events.IsEmpty)
-            Write(messages, data, WatchMessages.Progress, batch.Revision, new WatchReply(batch.Revision.Value, []));
-        for (var first = 0; first < batch.Events.Length;)
+            Encoding.ASCII.GetBytes($"event: {WatchMessages.Progress}\n", messages);
+        if (!isContinued)
+            BeginMessage(messages, revision);
+        using var writer = new Utf8JsonWriter(messages, LutraJson.WriterOptions);
+        foreach (var change in batch.Events)
         {
-            // Each message has all changes of a revision, so that a client can resume after its id.
-            var revision = batch.Events[first].Current.ModRevision;
-            var last = first;
-            while (last < batch.Events.Length && batch.Events[last].Current.ModRevision == revision)
-                last++;
-            var events = new WatchEventReply[last - first];
-            for (var at = first; at < last; at++)
-                events[at - first] = ToReply(batch.Events[at]);
-            Write(messages, data, null, revision, new WatchReply(revision.Value, events));
-            first = last;
+            if (change.Current.ModRevision != revision)
+            {
+                revision = change.Current.ModRevision;
+                EndMessage(messages);
+                BeginMessage(messages, revision);
+            }
+            else if (isContinued)
+            {
+                messages.Write(","u8);
+            }
+
+            JsonSerializer.Serialize(writer, ToReply(change), LutraJson.Lenient.WatchEventReply);
+            writer.Reset();
+            isContinued = true;
         }
 
-        return messages.WrittenMemory;
+        if (!batch.IsPartial)
+            EndMessage(messages);
+        // The buffer can be several times as large, and the result stays in memory for as long as the batch.
+        return messages.WrittenSpan.ToArray();
     }
 
-    private static void Write(ArrayBufferWriter<byte> messages, ArrayBufferWriter<byte> data, string? name, Revision revision, WatchReply reply)
-    {
-        data.Clear();
-        using (var writer = new Utf8JsonWriter(data, LutraJson.WriterOptions))
-            JsonSerializer.Serialize(writer, reply, LutraJson.Lenient.WatchReply);
-        WriteMessage(messages, string.Create(CultureInfo.InvariantCulture, $"{(name is null ? "" : $"event: {name}\n")}id: {revision.Value}\n"), data);
-    }
+    private static void BeginMessage(ArrayBufferWriter<byte> messages, Revision revision) => Encoding.ASCII.GetBytes(
+        string.Create(CultureInfo.InvariantCulture, $"id: {revision.Value}\ndata: {{\"revision\":{revision.Value},\"events\":["), messages);
 
-    private static void WriteMessage(ArrayBufferWriter<byte> messages, string head, ArrayBufferWriter<byte> data)
-    {
-        Encoding.ASCII.GetBytes(head, messages);
-        messages.Write("data: "u8);
-        messages.Write(data.WrittenSpan);
-        messages.Write("\n\n"u8);
-    }
+    private static void EndMessage(ArrayBufferWriter<byte> messages) => messages.Write("]}\n\n"u8);
 
     private static WatchEventReply ToReply(WatchEvent change) => new(
         change.IsDelete ? WatchEventTypes.Delete : WatchEventTypes.Put, change.Current.ToBody(), change.Previous?.ToBody());

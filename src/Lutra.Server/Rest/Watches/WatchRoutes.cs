@@ -1,3 +1,4 @@
+using Lutra.Node.Watches;
 using Lutra.Server.Auth;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
@@ -22,15 +23,18 @@ internal static class WatchRoutes
 
     private static async Task WatchAsync(RestCall call)
     {
-        var watch = Read(call);
+        var watch = Read(call) with { AllowPartialRevisions = true };
         using var either = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping);
-        await using var batches = call.Node.WatchAsync(watch, either.Token).GetAsyncEnumerator(either.Token);
+        var source = call.Node is CallerNode local
+            ? local.WatchAsync(watch, call.Http.Abort, either.Token)
+            : call.Node.WatchAsync(watch, either.Token).Select(static batch => new SharedBatch(batch, sizeBytes: 0));
+        await using var batches = source.GetAsyncEnumerator(either.Token);
 
         // Wait for the first message before the answer starts, so that a refusal still gets its own status.
         if (!await batches.MoveNextAsync())
             return;
         var stream = new EventStreamWriter(call);
-        await stream.BeginAsync(batches.Current.Revision);
+        await stream.BeginAsync(batches.Current.Batch.Revision);
         try
         {
             do

@@ -5,7 +5,6 @@ using Lutra.Node.Loop;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Watches;
 using Lutra.Server.Etcd.Wire;
-using Lutra.Server.Watches;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Simulation.Workloads.Watches;
@@ -40,7 +39,7 @@ internal sealed class StreamedWatch
         this.signal = signal;
         parts = new WatchFragments(new Revision(first - 1));
         sender = new WatchSender(
-            replies, revision => header with { Revision = revision.Value }, () => replica.Keyspace.CompactRevision, new EncodedBatchCache(16 * 1024), messageSizeBytesMax);
+            replies, revision => header with { Revision = revision.Value }, () => replica.Keyspace.CompactRevision, messageSizeBytesMax);
         try
         {
             Add(new StreamWatch(Id, wantsProgress: true, isParted, BecameReady), watch with { From = new Revision(first) });
@@ -80,7 +79,8 @@ internal sealed class StreamedWatch
 
     private void Add(StreamWatch watch, WatchOperation operation)
     {
-        watch.Open(signal => new NodeWatch(replica.Watches.Open(operation, operation.From, signal), new CorruptionGuard(_ => false, _ => { })));
+        operation = operation with { AllowPartialRevisions = true };
+        watch.Open(signal => new WatchReader(replica.Watches.Open(operation, operation.From, signal), new CorruptionGuard(_ => false, _ => { })));
         sender.Add(watch);
         watch.Signal();
     }
@@ -99,13 +99,20 @@ internal sealed class StreamedWatch
         {
             watch.ClearSignal();
             if (!watch.IsClosed)
-                worked |= sender.SendEvents(watch);
+                worked |= SendEvents(watch);
         }
 
         if (!isProgressRequested || ready.Count > 0)
             return worked;
         isProgressRequested = false;
         return worked | sender.SendStreamProgress() | sender.SendWatchProgress();
+    }
+
+    // Without an account and a socket nothing waits, so the task is complete.
+    private bool SendEvents(StreamWatch watch)
+    {
+        sender.UnflushedBytes = 0;
+        return sender.SendEventsAsync(watch, CancellationToken.None).AsTask().GetAwaiter().GetResult();
     }
 
     private void Read()
@@ -124,7 +131,7 @@ internal sealed class StreamedWatch
 
     private sealed class Messages : MessageWriter
     {
-        public override void Abort() => throw new NotSupportedException();
+        public override void Abort() => throw new LutraException(LutraError.Unavailable, "The server reset the stream.");
 
         private readonly List<ArrayBufferWriter<byte>> written = [];
 

@@ -1,0 +1,65 @@
+using Lutra.Keyspace;
+using Lutra.Storage.Files;
+
+namespace Lutra.Node.Watches;
+
+/// <summary>
+/// The groups of watches that are behind. A group that reaches the next one merges with it. The rearmost gets every other step, so watches
+/// that resume at about the same time soon share one scan; the other steps go round, so no group starves. Hub only.
+/// </summary>
+/// <param name="live">The group that has caught up.</param>
+internal sealed class CatchUpScans(WatchTuning tuning, WatchGroup live)
+{
+    // The rearmost first.
+    private readonly List<WatchGroup> groups = [];
+    private int turn;
+
+    public bool IsEmpty => groups.Count == 0;
+
+    public void Add(Watcher watcher, ChangePosition from)
+    {
+        var at = groups.FindLastIndex(group => !from.IsBefore(group.Position));
+        if (at < 0 || groups[at].Position != from)
+            groups.Insert(++at, new WatchGroup(tuning, from));
+        groups[at].Add(watcher);
+    }
+
+    public void Step(KeyspaceView view)
+    {
+        if (groups.Count > 0)
+            Step(view, 0);
+        if (groups.Count == 0)
+            return;
+        turn = turn > 0 && turn <= groups.Count ? turn - 1 : groups.Count - 1;
+        Step(view, turn);
+    }
+
+    private void Step(KeyspaceView view, int at)
+    {
+        var (group, ahead) = (groups[at], at + 1 < groups.Count ? groups[at + 1] : live);
+        try
+        {
+            if (group.Count > 0)
+                group.Step(view, ahead.Position);
+        }
+        catch (DiskException failure)
+        {
+            // Like any other read of old data: the readers report it, and the table is repaired.
+            group.Dissolve(failure);
+        }
+
+        if (group.Count > 0 && group.Position.IsBefore(ahead.Position))
+            return;
+        CoveragePoints.WatchScansMerged.HitIf(group.Count > 0 && ahead != live);
+        if (ahead != live && group.Count > ahead.Count)
+        {
+            group.Absorb(ahead);
+            groups.RemoveAt(at + 1);
+        }
+        else
+        {
+            ahead.Absorb(group);
+            groups.RemoveAt(at);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+namespace Lutra.Node.Watches;
+
+/// <summary>
+/// A batch that any number of watches hold. It is encoded once and charged once: when the watch that pays releases it, the charge moves to
+/// one that still holds it, and so ends with the slowest. Thread-safe.
+/// </summary>
+/// <param name="watches">The number of watches to which it is offered.</param>
+internal sealed class SharedBatch(WatchBatch batch, long sizeBytes, int watches = 0)
+{
+    /// <summary>Events are in memory as objects and encoded.</summary>
+    public const int Copies = 2;
+
+    private const int EventOverheadBytes = 128;
+    private const int HolderBytes = 32;
+
+    private readonly Lock gate = new();
+    private readonly Lock encoding = new();
+    private readonly IWatchMemory?[] holders = new IWatchMemory?[watches];
+    private (Delegate Encoder, ReadOnlyMemory<byte> Bytes)[] encodings = [];
+    private int slots;
+    private int payer = -1;
+
+    public WatchBatch Batch => batch;
+
+    public long SizeBytes => sizeBytes;
+
+    private long ChargeBytes => (Copies * sizeBytes) + (holders.Length * HolderBytes);
+
+    public static int SizeOf(WatchEvent change) => SizeOf(change.Current) + (change.Previous is { } previous ? SizeOf(previous) : 0);
+
+    /// <summary>False if nobody pays for the batch yet, and this account cannot.</summary>
+    /// <param name="memory">Null for a watch without an account.</param>
+    /// <param name="slot">For <see cref="Release"/>.</param>
+    public bool TryHold(IWatchMemory? memory, out int slot)
+    {
+        lock (gate)
+        {
+            slot = slots++;
+            if (payer < 0 && memory is not null)
+            {
+                if (!memory.TryChargeSpare(ChargeBytes))
+                    return false;
+                payer = slot;
+            }
+
+            holders[slot] = memory;
+            return true;
+        }
+    }
+
+    public void Release(int slot)
+    {
+        lock (gate)
+        {
+            var memory = holders[slot];
+            holders[slot] = null;
+            if (slot != payer)
+                return;
+            memory!.Release(ChargeBytes);
+            // The last one was woken last, so the charge seldom moves again.
+            payer = Array.FindLastIndex(holders, slots - 1, static holder => holder is not null);
+            if (payer >= 0)
+                holders[payer]!.Charge(ChargeBytes);
+        }
+    }
+
+    /// <summary>The result of <paramref name="encoder"/>, which must depend on the batch alone.</summary>
+    public ReadOnlyMemory<byte> Encoded(Func<WatchBatch, ReadOnlyMemory<byte>> encoder)
+    {
+        // Not the gate: the hub must not wait for an encoder.
+        lock (encoding)
+        {
+            foreach (var known in encodings)
+            {
+                if (known.Encoder.Equals(encoder))
+                    return known.Bytes;
+            }
+
+            encodings = [.. encodings, (encoder, encoder(batch))];
+            return encodings[^1].Bytes;
+        }
+    }
+
+    private static int SizeOf(KeyValue version) => EventOverheadBytes + version.Key.Length + version.Value.Length;
+}

@@ -1,0 +1,217 @@
+using Lutra.Keyspace;
+using Lutra.Keyspace.Commands;
+
+namespace Lutra.Node.Watches;
+
+/// <summary>Watches that are served by one scan of the changes. It holds nothing between steps but its position. Hub only.</summary>
+internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
+{
+    // Bounds a step in which many watches match many changes.
+    private const int MatchesMax = 2_000_000;
+
+    private static readonly IComparer<ReadOnlyMemory<byte>> keyOrder = KeyOrder.Instance;
+
+    private readonly HashSet<Watcher> members = [];
+    private readonly WatcherIndex index = new(tuning.UnsortedMax);
+    private readonly List<Watcher> found = [];
+    private readonly List<Watcher> touched = [];
+
+    /// <summary>The first change that was not scanned. It lies within a revision only if that has more changes than a step scans.</summary>
+    public ChangePosition Position { get; set; } = position;
+
+    public int Count => members.Count;
+
+    public void Add(Watcher watcher)
+    {
+        members.Add(watcher);
+        index.Add(watcher);
+        watcher.Group = this;
+    }
+
+    public void Remove(Watcher watcher)
+    {
+        members.Remove(watcher);
+        index.Remove(watcher);
+        watcher.Group = null;
+    }
+
+    /// <summary>Takes over the watches of a group at the same position, which is not used any more.</summary>
+    public void Absorb(WatchGroup other)
+    {
+        foreach (var watcher in other.members)
+            Add(watcher);
+    }
+
+    /// <summary>Suspends all watches. Each resumes by itself, or finds out why it cannot.</summary>
+    /// <param name="failure">What their readers get instead of further events; null if nothing failed.</param>
+    public void Dissolve(Exception? failure = null)
+    {
+        foreach (var watcher in index.All())
+        {
+            Remove(watcher);
+            (watcher.Collected, watcher.Located) = (null, null);
+            watcher.Suspend(Position.Revision, failure: failure);
+        }
+    }
+
+    /// <summary>Scans the next changes before <paramref name="end"/>, which is the position of another group or the end of the view.</summary>
+    public void Step(KeyspaceView view, ChangePosition end)
+    {
+        if (Position.Revision < view.CompactRevision.Value)
+        {
+            Dissolve();
+            return;
+        }
+
+        var isLarge = Position.Sub > 0 || Position.Revision == end.Revision;
+        if (!isLarge)
+        {
+            isLarge = Collect(view, end.Revision);
+            Deliver();
+        }
+
+        if (isLarge)
+            Locate(view);
+    }
+
+    /// <summary>Collects the events of whole revisions. True if it stopped at a large one.</summary>
+    private bool Collect(KeyspaceView view, long endRevision)
+    {
+        using var changes = view.ChangesFrom(Position);
+        var work = new Work();
+        while (changes.Position.Revision is var revision && revision < endRevision
+            && work.Changes < tuning.StepChanges && work.Bytes < tuning.StepBytes && work.Matches < MatchesMax)
+        {
+            for (; changes.Revision.Value == revision; changes.Next(), work.Changes++)
+            {
+                if (changes.Position.Sub >= tuning.StepChanges || work.Bytes > tuning.RevisionBytesMax)
+                {
+                    Position = new ChangePosition(revision);
+                    return true;
+                }
+
+                Collect(changes, work);
+            }
+        }
+
+        Position = new ChangePosition(Math.Min(changes.Position.Revision, endRevision));
+        return false;
+    }
+
+    private void Collect(ChangeReader changes, Work work)
+    {
+        index.Find(changes.Key.Span, found);
+        if (found.Count == 0)
+            return;
+        var at = changes.Position;
+        var full = changes.Read(found.Exists(static watcher => watcher.WantsPrevious));
+        var plain = full.Previous is null ? full : full with { Previous = null };
+        long usedBytes = SharedBatch.SizeOf(full);
+        foreach (var watcher in found)
+        {
+            if (at.Revision <= watcher.Before || !watcher.Wants(full))
+                continue;
+            if (watcher.Collected is null)
+                touched.Add(watcher);
+            watcher.Collected = watcher.WantsPrevious
+                ? (watcher.Collected ?? work.WithPrevious).Append(full, at, ref usedBytes)
+                : (watcher.Collected ?? work.Plain).Append(plain, at, ref usedBytes);
+        }
+
+        work.Bytes += usedBytes;
+        work.Matches += found.Count;
+        found.Clear();
+    }
+
+    private void Deliver()
+    {
+        foreach (var watcher in touched)
+        {
+            watcher.Collected = watcher.Collected!.Before(Position.Revision);
+            watcher.Collected.Watches++;
+        }
+
+        foreach (var watcher in touched)
+        {
+            var events = watcher.Collected!;
+            watcher.Collected = null;
+            if (events.IsEmpty)
+                continue;
+            var isQueued = watcher.TryEnqueue(events.ToBatch(new Revision(Position.Revision - 1)), out var queuedBytes);
+            if (isQueued && queuedBytes < tuning.QueueBytesMax)
+                continue;
+            CoveragePoints.WatchFellBehind.Hit();
+            Remove(watcher);
+            watcher.Suspend(Position.Revision, isQueued ? null : (events.First, events.Last.Next));
+        }
+
+        touched.Clear();
+    }
+
+    /// <summary>Finds out where in a large revision each watch has its changes. At its end these watches read them at their own pace.</summary>
+    private void Locate(KeyspaceView view)
+    {
+        var (revision, endSub) = (Position.Revision, (long)Position.Sub + tuning.StepChanges);
+        using var changes = view.ChangesFrom(Position);
+        List<ReadOnlyMemory<byte>> keys = [];
+        while (HasMore())
+        {
+            var from = changes.Position;
+            for (var bytes = 0; bytes <= tuning.RevisionBytesMax && HasMore(); changes.Next())
+            {
+                keys.Add(changes.Key);
+                bytes += changes.Key.Length;
+            }
+
+            Locate(keys, from, changes.Position);
+            keys.Clear();
+        }
+
+        Position = changes.Revision.Value == revision ? changes.Position : new ChangePosition(revision + 1);
+        if (Position.Sub == 0)
+            HandOverLocated();
+
+        bool HasMore() => changes.Revision.Value == revision && changes.Position.Sub < endSub;
+    }
+
+    // One search for each watch, however many of the keys it matches.
+    private void Locate(List<ReadOnlyMemory<byte>> keys, ChangePosition from, ChangePosition end)
+    {
+        // Those of a single deletion are sorted already.
+        if (Enumerable.Range(1, keys.Count - 1).Any(at => keyOrder.Compare(keys[at - 1], keys[at]) > 0))
+            keys.Sort(keyOrder);
+        foreach (var watcher in members)
+        {
+            var at = keys.BinarySearch(watcher.Range.From, keyOrder);
+            var first = at < 0 ? ~at : at;
+            if (from.Revision > watcher.Before && first < keys.Count && watcher.Range.Contains(keys[first].Span))
+                watcher.Located = (watcher.Located?.From ?? from, end);
+        }
+    }
+
+    private void HandOverLocated()
+    {
+        foreach (var watcher in members.Where(static watcher => watcher.Located is not null).ToArray())
+        {
+            CoveragePoints.WatchReadsLargeRevision.Hit();
+            var located = watcher.Located;
+            watcher.Located = null;
+            Remove(watcher);
+            watcher.Suspend(Position.Revision, located);
+        }
+    }
+
+    /// <summary>What one step has done so far.</summary>
+    private sealed class Work
+    {
+        public EventChain Plain { get; } = new();
+
+        public EventChain WithPrevious { get; } = new();
+
+        public int Changes { get; set; }
+
+        public long Bytes { get; set; }
+
+        public long Matches { get; set; }
+    }
+}

@@ -1,0 +1,20 @@
+namespace Lutra.Node.Watches;
+
+/// <summary>The sizes that bound the memory and the steps of watches.</summary>
+internal sealed record WatchTuning
+{
+    /// <summary>A watch with this much in its queue gets no more until its reader has taken everything.</summary>
+    public int QueueBytesMax { get; init; } = 1024 * 1024;
+
+    /// <summary>How many range watches are searched one by one before they are sorted into an index, from 0.</summary>
+    public int UnsortedMax { get; init; } = WatcherIndex.UnsortedMaxDefault;
+
+    /// <summary>The number of changes that one step scans, from 1. A revision with more is large: it is never in memory as a whole.</summary>
+    public int StepChanges { get; init; } = 4096;
+
+    /// <summary>The size of the events that one step reads.</summary>
+    public int StepBytes { get; init; } = 128 * 1024;
+
+    /// <summary>A revision whose events exceed this size is large too. The default fits the largest put with its previous value.</summary>
+    public int RevisionBytesMax { get; init; } = 4 * 1024 * 1024;
+}

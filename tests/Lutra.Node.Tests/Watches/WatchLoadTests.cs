@@ -1,0 +1,157 @@
+using Lutra.Keyspace.Commands;
+using Lutra.Node.Restore;
+using Lutra.Node.Tests.Cluster;
+using Lutra.Node.Watches;
+using Lutra.Simulation.Cluster;
+using static Lutra.Node.Tests.Cluster.Requests;
+
+namespace Lutra.Node.Tests.Watches;
+
+/// <summary>The work and the memory of watches, on a hub that the test steps itself.</summary>
+public sealed class WatchLoadTests
+{
+    private static readonly WatchTuning small = new() { StepChanges = 4, StepBytes = 600, RevisionBytesMax = 1000, QueueBytesMax = 1000 };
+
+    private readonly SimulatedCluster cluster = Started(seed: 1, nodes: 1);
+    private readonly WatchHub hub;
+
+    public WatchLoadTests() => hub = new WatchHub(cluster.Nodes[0].Loop!.Replica!.Keyspace, new IdleScheduler(), watchesMax: 1000, small);
+
+    [Fact]
+    public void Watches_that_resume_one_after_another_share_the_scan_and_delay_no_other_watch()
+    {
+        const int changes = 400;
+        Fill("busy", changes);
+        Fill("quiet", 50);
+        var current = Open(KeyRange.Single(Bytes("new00")), from: 0);
+        List<Watcher> resumed = [];
+        for (var key = 0; key < 50; key++)
+        {
+            resumed.Add(Open(KeyRange.Single(Bytes($"quiet{key:D2}")), from: 2));
+            hub.Step();
+        }
+
+        Fill("new", 1);
+        hub.Step();
+        Assert.NotNull(current.TryTake());
+
+        Assert.InRange(RunHub(), 1, 2 * changes / small.StepChanges);
+        Assert.All(resumed, watcher => Assert.Single(watcher.TryTake()!.Events));
+        Assert.Equal(0, hub.Behind);
+    }
+
+    [Fact]
+    public void A_watch_catches_up_although_older_ones_keep_arriving_and_scans_end_with_their_watches()
+    {
+        Fill("busy", 400);
+        Fill("quiet", 1);
+        var near = Open(KeyRange.Prefix(Bytes("quiet")), from: 390);
+        List<Watcher> old = [];
+        while (near.TryTake() is null)
+        {
+            Assert.InRange(old.Count, 0, 30);
+            old.Add(Open(KeyRange.Single(Bytes("none")), from: 2));
+            hub.Step();
+        }
+
+        old.ForEach(watcher => watcher.Close());
+        Assert.InRange(RunHub(), 0, 4);
+    }
+
+    [Fact]
+    public void A_shared_batch_is_charged_once_and_to_the_watch_that_stalls()
+    {
+        var (quickAccount, stalledAccount) = (new Account(long.MaxValue), new Account(long.MaxValue));
+        var (quick, stalled) = (Open(KeyRange.All, from: 0, quickAccount), Open(KeyRange.All, from: 0, stalledAccount));
+        Fill("k", 1);
+        RunHub();
+        var charged = quickAccount.Bytes + stalledAccount.Bytes;
+        Assert.Single(TakeAll(quick));
+        Assert.Equal((0, charged), (quickAccount.Bytes, stalledAccount.Bytes));
+
+        Fill("k", 100);
+        Assert.Equal(100, TakeAll(quick).Sum(batch => batch.Events.Length));
+        Assert.InRange(stalledAccount.Bytes, small.QueueBytesMax, 4 * small.QueueBytesMax);
+        stalled.Close();
+        Assert.Equal((0, 0), (quickAccount.Bytes, stalledAccount.Bytes));
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(true, 100_000)]
+    [InlineData(false, 0)]
+    [InlineData(false, 100_000)]
+    public void K02_every_event_arrives_with_or_without_memory_and_a_revision_is_split_only_if_allowed(bool allowsPartial, int capacityBytes)
+    {
+        var account = new Account(capacityBytes);
+        var watch = new WatchOperation(new KeyRange(Bytes("k13"), Bytes("k37")), ReturnPrevious: true) { AllowPartialRevisions = allowsPartial };
+        var watcher = hub.Open(watch, default, () => { }, account);
+        Fill("k", 50);
+        cluster.MustPut(cluster.Nodes[0], "k20", new string('x', 2000));
+        cluster.Nodes[0].Requests.Write(new WriteCommand(new DeleteOperation(KeyRange.All)), null, _ => { });
+        cluster.MustPut(cluster.Nodes[0], "k30", "x");
+
+        var batches = TakeAll(watcher);
+
+        var keys = Enumerable.Range(13, 24).ToArray();
+        Assert.Equal(
+            [.. keys.Select(key => $"{key + 2} k{key} "), "52 k20 1", .. keys.Select(key => $"53 k{key} {(key == 20 ? 2000 : 1)}"), "54 k30 "],
+            batches.SelectMany(batch => batch.Events).Select(
+                change => $"{change.Current.ModRevision} {System.Text.Encoding.UTF8.GetString(change.Current.Key.Span)} {change.Previous?.Value.Length}"));
+        var parts = batches.FindAll(batch => batch.Events[0].IsDelete);
+        Assert.Equal(allowsPartial ? 2 : 24, parts.Max(part => part.Events.Length));
+        Assert.Equal([.. Enumerable.Repeat((true, 52L), parts.Count - 1), (false, 53L)], parts.Select(part => (part.IsPartial, part.Revision.Value)));
+        Assert.Equal(0, account.Bytes);
+    }
+
+    private void Fill(string prefix, int keys)
+    {
+        for (var key = 0; key < keys; key++)
+            cluster.MustPut(cluster.Nodes[0], $"{prefix}{key:D2}", "x");
+    }
+
+    private Watcher Open(KeyRange range, long from, Account? account = null)
+    {
+        var watcher = hub.Open(new WatchOperation(range), new Revision(from), () => { }, account);
+        Assert.Null(watcher.TryTake());
+        return watcher;
+    }
+
+    private int RunHub()
+    {
+        var steps = 0;
+        while (hub.Step())
+            steps++;
+        return steps;
+    }
+
+    private List<WatchBatch> TakeAll(Watcher watcher)
+    {
+        List<WatchBatch> batches = [];
+        for (var round = 0; round < 1000; round++)
+        {
+            hub.Step();
+            if (watcher.TryTake() is { } batch)
+                batches.Add(batch);
+        }
+
+        Assert.Equal(hub.Revision, watcher.Progress().Value);
+        return batches;
+    }
+
+    private sealed class Account(long capacityBytes) : IWatchMemory
+    {
+        public long Bytes { get; private set; }
+
+        public bool TryChargeSpare(long bytes)
+        {
+            var fits = Bytes + bytes <= capacityBytes;
+            Charge(fits ? bytes : 0);
+            return fits;
+        }
+
+        public void Charge(long bytes) => Bytes += bytes;
+
+        public void Release(long bytes) => Bytes -= bytes;
+    }
+}
