@@ -117,11 +117,19 @@ public sealed class KeyspaceView : IDisposable
     /// </summary>
     public uint HashOfRevisions(Revision revision)
     {
-        // Like etcd: nothing exists up to a negative revision.
-        if (revision.Value < 0)
-            return RevisionHash.OfNothing;
-        ThrowIf(WriteCheck.CheckRevision(revision.Value, State.Revision, State.Floor));
-        return RevisionHash.Of(tables, revision.Value == 0 ? State.Revision : revision.Value, State.Floor);
+        var hasher = OpenHasher(revision, KeyspaceLimits.ResponseBytesMax);
+        while (true)
+        {
+            if (hasher.Step(tables))
+                return hasher.Hash;
+        }
+    }
+
+    /// <summary>The same in slices, which may use later views.</summary>
+    internal RevisionHasher OpenHasher(Revision revision, long memoryBytes)
+    {
+        ThrowIf(WriteCheck.CheckRevision(Math.Max(revision.Value, 0), State.Revision, State.Floor));
+        return new RevisionHasher(revision.Value == 0 ? State.Revision : revision.Value, State.Floor, memoryBytes);
     }
 
     /// <summary>The piece of the history that begins at <paramref name="from"/>, as far as this view knows it.</summary>

@@ -205,6 +205,14 @@ public sealed class CallerNode : ILutraClient
         return node.WatchHandler.WatchAsync(watch, Client, abort, cancellationToken);
     }
 
+    /// <summary>Like <see cref="HashOfRevisions"/>, in slices that take turns with other clients.</summary>
+    internal async Task<RevisionHashResult> HashOfRevisionsAsync(Revision revision, CancellationToken cancellationToken)
+    {
+        CheckRoot();
+        using var request = node.BeginHash(revision);
+        return await request.RunAsync(Client, cancellationToken);
+    }
+
     internal WatchReader OpenWatchReader(WatchOperation watch, Action signal)
     {
         CheckWatch(watch.Range);

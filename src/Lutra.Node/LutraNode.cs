@@ -171,9 +171,8 @@ public sealed class LutraNode : ILutraClient
     /// </summary>
     public RevisionHashResult HashOfRevisions(Revision revision)
     {
-        using var view = Host.Pin();
-        var hash = Host.Damage.Read((view, revision), static asked => asked.view.HashOfRevisions(asked.revision));
-        return new RevisionHashResult(view.Revision, hash, revision.Value == 0 ? view.Revision : revision, view.CompactRevision);
+        using var request = BeginHash(revision);
+        return request.Run();
     }
 
     /// <summary>
@@ -365,6 +364,8 @@ public sealed class LutraNode : ILutraClient
 
     internal ValueTask<RevokeLeaseResult> RevokeLeaseAsync(long lease, in Caller caller, CancellationToken cancellationToken) =>
         Host.Leases.RevokeAsync(lease, caller, cancellationToken);
+
+    internal HashRequest BeginHash(Revision revision) => new(Host, revision);
 
     internal Refusal? CheckLeaseKeys(Caller caller, long lease, bool writes) =>
         Host.Damage.Read((Host.Keyspace, caller, lease, writes), static asked => asked.Keyspace.CheckLeaseKeys(asked.caller, asked.lease, asked.writes));

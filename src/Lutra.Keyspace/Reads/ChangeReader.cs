@@ -45,9 +45,7 @@ public sealed class ChangeReader : IDisposable
     public WatchEvent Read(bool withPrevious)
     {
         var tableKey = (byte[])[TableKeys.User, .. Key.Span];
-        if (!tables.TryGet(tableKey, (ulong)Revision.Value, out var version, out var bytes) || version != (ulong)Revision.Value)
-            throw new InvalidOperationException($"The revision index refers to a missing key version at revision {Revision}.");
-        var change = KeyVersion.Read(version, bytes);
+        var change = ReadVersion(tableKey);
         var current = change.ToKeyValue(Key.Span, withValue: true);
         KeyValue? previous = null;
 
@@ -62,6 +60,16 @@ public sealed class ChangeReader : IDisposable
     }
 
     public void Dispose() => cursor.Dispose();
+
+    /// <summary>The current change; its value is valid as long as the view.</summary>
+    internal KeyVersion ReadVersion() => ReadVersion([TableKeys.User, .. Key.Span]);
+
+    private KeyVersion ReadVersion(ReadOnlySpan<byte> tableKey)
+    {
+        if (!tables.TryGet(tableKey, (ulong)Revision.Value, out var version, out var bytes) || version != (ulong)Revision.Value)
+            throw new InvalidOperationException($"The revision index refers to a missing key version at revision {Revision}.");
+        return KeyVersion.Read(version, bytes);
+    }
 
     private void Settle()
     {

@@ -61,13 +61,13 @@ internal static class MaintenanceService
     // etcd hashes its database file. Here that is the hash of all revisions.
     private static async ValueTask<IMessage> HashAsync(EtcdCall call, Pb.HashRequest request)
     {
-        var result = await Task.Run(() => call.Node.HashOfRevisions(Revision.None)).WaitAsync(call.Cancellation);
+        var result = await call.Node.HashOfRevisionsAsync(Revision.None, call.Cancellation);
         return new Pb.HashResponse { Header = call.HeaderAt(result.Revision).ToMessage(), Hash = result.Hash };
     }
 
     private static async ValueTask<IMessage> HashKeysAsync(EtcdCall call, Pb.HashKVRequest request)
     {
-        var result = await Task.Run(() => call.Node.HashOfRevisions(new Revision(request.Revision))).WaitAsync(call.Cancellation);
+        var result = await call.Node.HashOfRevisionsAsync(new Revision(request.Revision), call.Cancellation);
         return new Pb.HashKVResponse
         {
             Header = call.HeaderAt(result.Revision).ToMessage(),
