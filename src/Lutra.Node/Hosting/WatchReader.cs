@@ -81,7 +81,6 @@ internal sealed class WatchReader(Watcher watcher, CorruptionGuard damage, Clien
             watcher.ThrowIfClosed();
             if (damage.Read(unread, static each => each.Step()) is not { } batch)
                 continue;
-            memory?.Shrink(SharedBatch.Copies * batch.SizeBytes);
             memory?.BeginTransfer(Abort!);
             return batch;
         }
