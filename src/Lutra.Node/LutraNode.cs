@@ -233,6 +233,10 @@ public sealed class LutraNode : ILutraClient
         new(Host.ReportAsync(patience, cancellationToken));
 
     /// <summary>Takes over a connection that a peer opened and the web server upgraded. Completes when the connection has ended.</summary>
+    /// <remarks>
+    /// The web server's streams need the thread pool, so blocking the pool delays heartbeats on them. Connections that arrive through
+    /// <see cref="LutraNodeOptions.ListenForPeers"/> do not.
+    /// </remarks>
     /// <param name="connection">The upgraded stream, which carries frames.</param>
     /// <param name="remote">The other end's address, for messages.</param>
     /// <param name="proof">What the client certificate proved; <see cref="PeerProof.Anybody"/> without TLS.</param>

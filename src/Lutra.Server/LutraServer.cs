@@ -61,8 +61,9 @@ public sealed class LutraServer : IAsyncDisposable
         var handoff = new HandoffTransport();
         builder.Services.AddSingleton<IConnectionListenerFactory>(handoff);
         var connectionsMax = options.ConnectionsMax ?? OpenFileLimit.ConnectionsFor(OpenFileLimit.Current());
+        ServerTls? serverTls = null;
         builder.Services.AddSingleton<IConnectionListenerFactory>(services =>
-            new BoundedSockets(ActivatorUtilities.CreateInstance<SocketTransportFactory>(services), connectionsMax + OpenFileLimit.RefusedMax));
+            new BoundedSockets(new SharedPortTransport(services, options, addresses, () => serverTls), connectionsMax + OpenFileLimit.RefusedMax));
         builder.Services.Configure<SocketTransportOptions>(static sockets =>
         {
             sockets.CreateBoundListenSocket = BoundedSockets.Listen;
@@ -77,8 +78,8 @@ public sealed class LutraServer : IAsyncDisposable
         builder.WebHost.ConfigureKestrel((_, kestrel) =>
         {
             var logger = kestrel.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server");
-            var tls = options.Tls is { } given ? new ServerTls(given, options.Rest.Time, line => logger.TlsStatus(line)) : null;
-            KestrelSetup.Apply(kestrel, addresses, options, new ConnectionAccounts(own), connectionsMax, http2Limits, connection => http2!.ServeAsync(connection), tls, logger);
+            serverTls = options.Tls is { } given ? new ServerTls(given, options.Rest.Time, line => logger.TlsStatus(line)) : null;
+            KestrelSetup.Apply(kestrel, addresses, options, new ConnectionAccounts(own), connectionsMax, http2Limits, connection => http2!.ServeAsync(connection), serverTls, logger);
         });
 
         var application = builder.Build();

@@ -38,6 +38,12 @@ public sealed record LutraServerOptions
     /// </summary>
     public int PeerConnectionsMax { get; init; } = 256;
 
+    /// <summary>
+    /// Takes the sockets of peers before Kestrel reads them. Requires that <see cref="RestFaceOptions.PeerDoor"/> passes its stream
+    /// unchanged to <see cref="LutraNode.AcceptPeerAsync"/>.
+    /// </summary>
+    internal bool DetachesPeers { get; init; }
+
     /// <summary>How long a new connection may stay silent.</summary>
     public TimeSpan ClassifyTimeout { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -22,6 +22,41 @@ internal static class HostConnector
         return await RaceAsync(addresses, (address, stop) => ConnectAsync(new IPEndPoint(address, port), configure, stop), AttemptDelay, cancellationToken);
     }
 
+    /// <summary>Like <see cref="ConnectAsync(string, int, Action{Socket}, CancellationToken)"/>, but waits on the calling thread.</summary>
+    /// <param name="deadlineMillis">The value of <see cref="Environment.TickCount64"/> at which the attempts are cancelled.</param>
+    /// <returns>A non-blocking socket.</returns>
+    public static Socket Connect(string host, int port, Action<Socket> configure, long deadlineMillis, CancellationToken cancellationToken)
+    {
+        var untried = new Queue<IPAddress>(IPAddress.TryParse(host, out var literal) ? [literal] : Interleave(Dns.GetHostAddresses(host)));
+        List<Socket> attempts = [];
+        Exception? worst = null;
+        try
+        {
+            while (untried.Count + attempts.Count > 0)
+            {
+                if (cancellationToken.IsCancellationRequested || Environment.TickCount64 >= deadlineMillis)
+                    throw new OperationCanceledException(cancellationToken);
+                try
+                {
+                    if (untried.TryDequeue(out var address))
+                        attempts.Add(BeginConnect(new IPEndPoint(address, port), configure));
+                    if (TakeConnected(attempts) is { } connected)
+                        return connected;
+                }
+                catch (SocketException failure)
+                {
+                    worst = Worse(worst, failure);
+                }
+            }
+        }
+        finally
+        {
+            attempts.ForEach(attempt => attempt.Dispose());
+        }
+
+        throw worst ?? new SocketException((int)SocketError.HostNotFound);
+    }
+
     /// <summary>
     /// Alternates between IPv6 and IPv4, beginning with the resolver's first choice, so that one broken family delays a connection only
     /// once.
@@ -50,6 +85,42 @@ internal static class HostConnector
             return other;
         return one is SocketException { SocketErrorCode: SocketError.ConnectionRefused }
             && other is not SocketException { SocketErrorCode: SocketError.AddressFamilyNotSupported or SocketError.AddressNotAvailable } ? other : one;
+    }
+
+    private static Socket BeginConnect(IPEndPoint address, Action<Socket> configure)
+    {
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };
+        try
+        {
+            configure(socket);
+            socket.Connect(address);
+        }
+        catch (SocketException pending) when (pending.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
+        {
+            // The socket becomes writable when the attempt has ended.
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+
+        return socket;
+    }
+
+    /// <summary>Removes the first attempt that ends within the attempt delay, and throws if it has failed.</summary>
+    private static Socket? TakeConnected(List<Socket> attempts)
+    {
+        List<Socket> writable = [.. attempts], failed = [.. attempts];
+        Socket.Select(null, writable, failed, AttemptDelay);
+        if (writable.Concat(failed).FirstOrDefault() is not { } ended)
+            return null;
+        attempts.Remove(ended);
+        var error = (int)ended.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
+        if (error == 0)
+            return ended;
+        ended.Dispose();
+        throw new SocketException(error);
     }
 
     private static async Task<Socket> ConnectAsync(IPEndPoint address, Action<Socket> configure, CancellationToken cancellationToken)

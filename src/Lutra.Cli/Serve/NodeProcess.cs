@@ -69,6 +69,7 @@ internal static class NodeProcess
                 Console = options.Api.Console,
                 LabDirectory = options.Api.LabDirectory,
                 Logging = logging,
+                DetachesPeers = true,
                 Rest = new()
                 {
                     PeerDoor = options.Node.ListenForPeers ? null : node.AcceptPeerAsync,

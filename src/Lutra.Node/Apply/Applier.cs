@@ -33,7 +33,7 @@ internal sealed class Applier(
 
     public string Name => "applier";
 
-    public StageKind Kind => StageKind.Prompt;
+    public StageKind Kind => StageKind.Dedicated;
 
     public long BacklogBytes => Interlocked.Read(ref backlogBytes);
 

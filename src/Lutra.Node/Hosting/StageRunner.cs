@@ -14,6 +14,7 @@ internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, Stage
     private const int StepsPerTurn = 16;
 
     private int state;
+    private int isDeferred;
     private volatile bool ended;
 
     public void Ready()
@@ -35,16 +36,29 @@ internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, Stage
     /// <summary>Runs the stage on the caller's thread if it is idle.</summary>
     public void Offer()
     {
-        if (thread is null && Interlocked.CompareExchange(ref state, Running, Idle) == Idle)
+        if (Interlocked.CompareExchange(ref state, Running, Idle) == Idle)
             Run();
         else
             Ready();
     }
 
+    /// <summary>Offers the stage a pool thread. It stays idle until then, so any other thread can still run it at once.</summary>
+    public void Defer()
+    {
+        if (Interlocked.Exchange(ref isDeferred, 1) == 0)
+            ThreadPool.UnsafeQueueUserWorkItem(static runner => runner.OfferDeferred(), this, preferLocal: false);
+    }
+
     public void Execute()
     {
-        Volatile.Write(ref state, Running);
+        Interlocked.Exchange(ref state, Running);
         Run();
+    }
+
+    private void OfferDeferred()
+    {
+        Interlocked.Exchange(ref isDeferred, 0);
+        Offer();
     }
 
     private void Run()
@@ -54,7 +68,9 @@ internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, Stage
         {
             for (var steps = 0; steps < StepsPerTurn && !scheduler.IsStopped; steps++)
             {
-                more = stage.Step();
+                // Stepping again is cheaper than waking the stage's thread. Other kinds queue again, since they share theirs.
+                more = stage.Step()
+                    || (stage.Kind == StageKind.Dedicated && Interlocked.CompareExchange(ref state, Running, RunningAndCalled) == RunningAndCalled);
                 if (!more)
                     break;
             }

@@ -5,7 +5,8 @@ internal sealed class StageThread : IDisposable
 {
     private readonly Lock gate = new();
     private readonly Queue<StageRunner> queue = new();
-    private readonly SemaphoreSlim waiting = new(0);
+    // Unlike the slim primitives it does not spin. Left to the finalizer, because a stage may be enqueued after the thread has ended.
+    private readonly AutoResetEvent wake = new(false);
     private readonly Thread thread;
     private volatile bool stopped;
 
@@ -19,30 +20,29 @@ internal sealed class StageThread : IDisposable
     {
         lock (gate)
             queue.Enqueue(turn);
-        waiting.Release();
+        wake.Set();
     }
 
     /// <summary>Waits for the running stage, then ends the thread.</summary>
     public void Dispose()
     {
         stopped = true;
-        waiting.Release();
+        wake.Set();
         if (Thread.CurrentThread != thread)
             thread.Join();
-        waiting.Dispose();
     }
 
     private void Run()
     {
         while (!stopped)
         {
-            waiting.Wait();
-            if (stopped)
-                return;
-            StageRunner turn;
+            StageRunner? turn;
             lock (gate)
-                turn = queue.Dequeue();
-            turn.Execute();
+                queue.TryDequeue(out turn);
+            if (turn is null)
+                wake.WaitOne();
+            else
+                turn.Execute();
         }
     }
 }

@@ -4,8 +4,8 @@ using Lutra.Storage.Scheduling;
 namespace Lutra.Node.Hosting;
 
 /// <summary>
-/// Runs the stages of a node: prompt stages on the thread pool, the log writer on its own thread, background stages on a shared one. See
-/// docs/decisions/stages-and-threads.md for the measurements.
+/// Runs the stages of a node: prompt stages on the thread pool, background stages on a shared thread, and all others on a thread each,
+/// which starts when the stage is first needed. See docs/decisions/stages-and-threads.md.
 /// </summary>
 internal sealed class ThreadScheduler(Action<IStage, Exception> failed) : IScheduler, IDisposable
 {
@@ -18,6 +18,8 @@ internal sealed class ThreadScheduler(Action<IStage, Exception> failed) : ISched
     public void Ready(IStage stage) => TurnOf(stage).Ready();
 
     public void Offer(IStage stage) => TurnOf(stage).Offer();
+
+    public void Defer(IStage stage) => TurnOf(stage).Defer();
 
     /// <summary>After this returns no stage runs any more.</summary>
     public void Dispose()
@@ -50,13 +52,13 @@ internal sealed class ThreadScheduler(Action<IStage, Exception> failed) : ISched
         if (turns.TryGetValue(stage, out var known))
             return known;
         lock (gate)
-            return turns.GetOrAdd(stage, added => new StageRunner(this, added, ThreadFor(added)));
+            return turns.GetOrAdd(stage, added => new StageRunner(this, added, stopped ? null : ThreadFor(added)));
     }
 
     private StageThread? ThreadFor(IStage stage) => stage.Kind switch
     {
         StageKind.Prompt => null,
-        StageKind.LogWriter => NewThread(stage.Name),
+        StageKind.LogWriter or StageKind.Dedicated => NewThread(stage.Name),
         _ => background ??= NewThread("background"),
     };
 

@@ -52,7 +52,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
 
     public string Name => "loop";
 
-    public StageKind Kind => StageKind.Prompt;
+    public StageKind Kind => StageKind.Dedicated;
 
     public NodeMetrics Metrics { get; }
 
@@ -79,6 +79,8 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         inbox.Post(input);
         if (closed)
             RefuseAll();
+        else if (started && input is ClientWrite or ClientRead)
+            context.Scheduler.Defer(this);
         else if (started)
             context.Scheduler.Ready(this);
     }
@@ -256,6 +258,12 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
             context.Scheduler.Offer(this);
     }
 
+    private void Offer(Action action)
+    {
+        inbox.Post(new ActionInput(_ => action()));
+        Offer();
+    }
+
     private void RefuseAll()
     {
         for (var input = inbox.TakeAll(); input is not null;)
@@ -296,7 +304,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         Replica opened;
         try
         {
-            opened = new Replica(new ReplicaContext(context, options, identity, peers, Metrics, Post), formation, TryRepair);
+            opened = new Replica(new ReplicaContext(context, options, identity, peers, Metrics, Post, Offer), formation, TryRepair);
         }
         catch (DamagedFileException damage) when (TableStore.Owns(damage) && (!IsAlone(begun) || NeedsOf(begun).HasWholeLog))
         {

@@ -141,7 +141,7 @@ internal sealed class Replica : IDisposable
         };
         var logEvents = new LogEvents(
             hardState => context.OnLoop(() => Replication.HardStatePersisted(hardState)),
-            upTo => context.OnLoop(() => Replication.LogPersisted(upTo)),
+            upTo => context.OnLoopNow(() => Replication.LogPersisted(upTo)),
             failed,
             start => context.OnLoop(() => Raft.LogCut(start)));
         return new ReplicaStorage(context.Node, context.Options, context.Identity, context.Metrics.Log, tableEvents, logEvents);

@@ -12,7 +12,7 @@ internal sealed class LogReader(ReplicatedLog log, IScheduler scheduler, Action<
 
     public string Name => "log reader";
 
-    public StageKind Kind => StageKind.Background;
+    public StageKind Kind => StageKind.Dedicated;
 
     public void Submit(EntriesWanted wanted)
     {

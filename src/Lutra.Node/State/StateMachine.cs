@@ -30,7 +30,7 @@ internal sealed class StateMachine
         Watches = new WatchHub(keyspace, scheduler, options.WatchesMax, tuning.Watches);
         applier = new Applier(keyspace, storage.Tables, Pending, context.Identity.Origin, context.Metrics, new ApplierEvents(
             scheduler.Ready,
-            upTo => context.OnLoop(() => events.Applied(upTo)),
+            upTo => context.OnLoopNow(() => events.Applied(upTo)),
             Watches.Published,
             changes => context.OnLoop(() => Leases.Applied(changes)),
             Tokens.Applied,

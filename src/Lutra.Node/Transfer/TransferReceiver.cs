@@ -27,7 +27,7 @@ internal sealed class TransferReceiver(IFiles files, TransferEvents events, stri
 
     public string Name => "transfer receiver";
 
-    public StageKind Kind => StageKind.Background;
+    public StageKind Kind => StageKind.Dedicated;
 
     /// <summary>Called by the loop, like all other Receive methods.</summary>
     public void Receive(NodeId from, TransferBeginFrame begin, long nowMillis)

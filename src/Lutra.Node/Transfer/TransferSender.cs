@@ -24,7 +24,7 @@ internal sealed class TransferSender(
 
     public string Name => "transfer sender";
 
-    public StageKind Kind => StageKind.Background;
+    public StageKind Kind => StageKind.Dedicated;
 
     /// <summary>
     /// The core wants <paramref name="follower"/> to have the state. A useful transfer continues, but this does not count as progress: the

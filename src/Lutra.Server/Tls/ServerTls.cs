@@ -44,6 +44,14 @@ internal sealed class ServerTls
         }));
     }
 
+    /// <summary>The options for a connection that announced itself as a peer: the certificate of this address, and the peers' CA.</summary>
+    public SslServerAuthenticationOptions ForPeer(Action<PeerProof> judged)
+    {
+        var how = peers!.Answer(judged);
+        how.ServerCertificateContext = own.Current.Own;
+        return options.Protocols.ApplyTo(how);
+    }
+
     private string? FaultOfHosts(X509Certificate2 shown) =>
         options.AllowedClientHosts.Count == 0 || options.AllowedClientHosts.Any(host => shown.MatchesHostname(host, allowWildcards: true, allowCommonName: false))
             ? null

@@ -3,14 +3,17 @@ namespace Lutra.Storage.Scheduling;
 /// <summary>The kind of thread that a stage needs.</summary>
 public enum StageKind
 {
-    /// <summary>Never blocks: the loop, the applier.</summary>
+    /// <summary>Never blocks, and shares the thread pool with client requests.</summary>
     Prompt,
 
     /// <summary>Blocks on the log's disk and has a thread of its own.</summary>
     LogWriter,
 
-    /// <summary>Long work in bounded steps that may block on the disk: flush, merge, table transfer.</summary>
+    /// <summary>Long work in bounded steps that may block on the disk: flush, merge, scrub.</summary>
     Background,
+
+    /// <summary>Must not queue behind other work and has a thread of its own: the loop, the applier, state transfers.</summary>
+    Dedicated,
 }
 
 /// <summary>A part of the node that works in bounded steps, on one thread at a time, and never waits for another stage.</summary>
@@ -34,4 +37,10 @@ public interface IScheduler
     /// Like <see cref="Ready"/>, but the stage may step on the calling thread, which must hold no lock. Saves waking another thread.
     /// </summary>
     void Offer(IStage stage) => Ready(stage);
+
+    /// <summary>
+    /// Like <see cref="Ready"/>, but the step may wait for client requests that are already queued, so that it serves them together. Does
+    /// not delay other steps of the stage.
+    /// </summary>
+    void Defer(IStage stage) => Ready(stage);
 }

@@ -16,9 +16,7 @@ internal sealed class UpgradeTarget : FuzzTarget
     public override void Parse(byte[] input)
     {
         using var stream = new MemoryStream(input);
-        var read = UpgradeHandshake.ReadHeadAsync(stream, CancellationToken.None);
-        Require(read.IsCompleted, "it waits for a stream that has ended");
-        if (read.Result is not { } found)
+        if (UpgradeHandshake.ReadHead(stream) is not { } found)
             return;
         Require(Encoding.Latin1.GetByteCount(found.Head) + found.Behind.Length <= input.Length, "it found more than there was");
         UpgradeHandshake.IsRequest(found.Head);

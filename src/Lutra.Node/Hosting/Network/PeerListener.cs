@@ -1,30 +1,18 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using Lutra.Tls;
 
 namespace Lutra.Node.Hosting.Network;
 
-/// <summary>
-/// Listens for peer connections and answers any other request with 404. For nodes without a web server, and for a separate peer address.
-/// Closes connections that exceed the time or size of <see cref="UpgradeHandshake"/>.
-/// </summary>
+/// <summary>Listens for peer connections on threads of its own. For nodes without a web server, and for a separate peer address.</summary>
 internal sealed class PeerListener : IDisposable
 {
-    /// <summary>The maximum number of connections that have not sent their request yet; beyond it the oldest is closed.</summary>
-    private const int UnclassifiedMax = 64;
-
-    private readonly Func<Stream, string, PeerProof, Task> accept;
-    private readonly PeerTls? tls;
-    private readonly Action<string> refused;
-    private readonly CancellationTokenSource stopping = new();
+    private readonly PeerAcceptor acceptor;
     private readonly List<Socket> sockets = [];
-    private readonly Lock gate = new();
-    private readonly LinkedList<Socket> unclassified = new();
-    private string? lastRefusal;
+    private volatile bool isDisposed;
 
     private PeerListener(Func<Stream, string, PeerProof, Task> accept, PeerTls? tls, Action<string> refused) =>
-        (this.accept, this.tls, this.refused) = (accept, tls, refused);
+        acceptor = new PeerAcceptor(accept, tls is null ? null : tls.Answer, refused);
 
     /// <summary>The bound port, which matters if port 0 was requested.</summary>
     public int Port { get; private set; }
@@ -53,20 +41,16 @@ internal sealed class PeerListener : IDisposable
         }
 
         foreach (var socket in listener.sockets)
-            listener.RunAccepting(socket);
+            PeerSockets.StartThread("lutra accept", () => listener.AcceptAll(socket));
         return listener;
     }
 
     public void Dispose()
     {
-        stopping.Cancel();
+        isDisposed = true;
         foreach (var socket in sockets)
             socket.Dispose();
-        lock (gate)
-        {
-            foreach (var socket in unclassified)
-                socket.Dispose();
-        }
+        acceptor.Dispose();
     }
 
     private void Bind(HostAndPort address)
@@ -107,112 +91,19 @@ internal sealed class PeerListener : IDisposable
         Port = ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
-    /// <summary>Unexpected exceptions end the process, because they are thrown on a pool thread.</summary>
-    private async void RunAccepting(Socket listening)
+    private void AcceptAll(Socket listening)
     {
-        while (!stopping.IsCancellationRequested)
+        while (!isDisposed)
         {
             try
             {
-                RunServing(await listening.AcceptAsync(stopping.Token));
+                acceptor.Take(listening.Accept());
             }
-            catch (Exception fault) when (fault is OperationCanceledException or ObjectDisposedException)
+            catch (Exception fault) when (fault is SocketException or ObjectDisposedException)
             {
-                return;
+                // The listener was closed, the connection broke before it was accepted, or there are too many open files.
+                Thread.Sleep(10);
             }
-            catch (SocketException)
-            {
-                // The connection broke before it was accepted, or there are too many open files: retries after a pause.
-                await Task.Delay(TimeSpan.FromMilliseconds(10), CancellationToken.None);
-            }
-        }
-    }
-
-    private async void RunServing(Socket socket)
-    {
-        var place = Enter(socket);
-        Stream stream = new NetworkStream(socket, ownsSocket: true);
-        try
-        {
-            PeerSockets.Configure(socket);
-            var remote = socket.RemoteEndPoint?.ToString() ?? "?";
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
-            deadline.CancelAfter(UpgradeHandshake.Timeout);
-            var proof = PeerProof.Anybody;
-            if (tls is not null)
-            {
-                var secured = new SslStream(stream, leaveInnerStreamOpen: false);
-                stream = secured;
-                proof = await SecureAsync(secured, tls, remote, deadline.Token);
-            }
-
-            var isPeer = proof is { Fault: null } && await ClassifyAsync(stream, deadline.Token);
-            Leave(place);
-            if (isPeer)
-                await accept(stream, remote, proof!);
-        }
-        catch (Exception fault) when (fault is IOException or SocketException or OperationCanceledException or ObjectDisposedException)
-        {
-            // The peer closed the connection, was too slow, or was replaced by a newer connection.
-            Leave(place);
-        }
-        finally
-        {
-            await stream.DisposeAsync();
-        }
-    }
-
-    /// <returns>What the other end proved; null if the TLS handshake failed.</returns>
-    private async Task<PeerProof?> SecureAsync(SslStream stream, PeerTls tls, string remote, CancellationToken cancellationToken)
-    {
-        PeerProof? proof = null;
-        try
-        {
-            await stream.AuthenticateAsServerAsync(tls.Answer(judged => proof = judged), cancellationToken);
-            return proof;
-        }
-        catch (Exception fault) when (fault is System.Security.Authentication.AuthenticationException or IOException)
-        {
-            Refuse($"Refused a peer at {remote[..remote.LastIndexOf(':')]}: {proof?.Fault?.TrimEnd('.') ?? $"the TLS handshake failed ({fault.Message.TrimEnd('.')})"}.");
-            return null;
-        }
-    }
-
-    /// <summary>Reports a repeated refusal once.</summary>
-    private void Refuse(string line)
-    {
-        if (Interlocked.Exchange(ref lastRefusal, line) != line)
-            refused(line);
-    }
-
-    private static async Task<bool> ClassifyAsync(Stream stream, CancellationToken cancellationToken)
-    {
-        // A peer sends nothing after its request until it has the answer.
-        var isPeer = await UpgradeHandshake.ReadHeadAsync(stream, cancellationToken) is ({ } head, []) && UpgradeHandshake.IsRequest(head);
-        await stream.WriteAsync(isPeer ? UpgradeHandshake.Accepted : UpgradeHandshake.NotFound, cancellationToken);
-        return isPeer;
-    }
-
-    private LinkedListNode<Socket> Enter(Socket socket)
-    {
-        lock (gate)
-        {
-            if (unclassified.Count >= UnclassifiedMax)
-            {
-                unclassified.First!.Value.Dispose();
-                unclassified.RemoveFirst();
-            }
-
-            return unclassified.AddLast(socket);
-        }
-    }
-
-    private void Leave(LinkedListNode<Socket> place)
-    {
-        lock (gate)
-        {
-            if (place.List is not null)
-                unclassified.Remove(place);
         }
     }
 }

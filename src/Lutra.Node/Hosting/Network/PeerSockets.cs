@@ -7,6 +7,9 @@ internal static class PeerSockets
 {
     private const int TcpNotSentLowWater = 25;
 
+    /// <summary>An unexpected exception on the thread ends the process.</summary>
+    public static void StartThread(string name, ThreadStart run) => new Thread(run) { IsBackground = true, Name = name }.UnsafeStart();
+
     /// <summary>
     /// Sends without delay, detects dead machines, and keeps little unsent data in the kernel, because urgent frames cannot overtake what
     /// is already there.

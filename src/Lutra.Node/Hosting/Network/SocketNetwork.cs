@@ -12,12 +12,10 @@ namespace Lutra.Node.Hosting.Network;
 internal sealed class SocketNetwork(PeerTls? tls = null, string pathPrefix = "") : INetwork, IDisposable
 {
     private readonly Lock gate = new();
-    private readonly HashSet<StreamConnection> connections = [];
+    private readonly HashSet<IConnection> connections = [];
     private readonly CancellationTokenSource stopping = new();
 
-    // On the thread pool, because resolving a name may block and the caller is the node's loop.
-    public void Dial(string address, IConnectionHandler handler) => ThreadPool.UnsafeQueueUserWorkItem(
-        static call => call.Network.RunDial(call.Address, call.Handler), (Network: this, Address: address, Handler: handler), preferLocal: false);
+    public void Dial(string address, IConnectionHandler handler) => PeerSockets.StartThread("lutra peer", () => RunDial(address, handler));
 
     /// <summary>
     /// Takes over a stream that already carries frames. The task completes when the connection has ended and the stream is closed; errors
@@ -26,14 +24,17 @@ internal sealed class SocketNetwork(PeerTls? tls = null, string pathPrefix = "")
     public Task AcceptAsync(Stream stream, string remote, IConnectionHandler handler)
     {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        RunAccepted(stream, remote, handler, ended);
+        if (stream is PeerStream socket)
+            PeerSockets.StartThread("lutra peer", () => Run(new SocketConnection(socket, remote, handler), first: default, ended));
+        else
+            RunUpgraded(new StreamConnection(stream, remote, handler), ended);
         return ended.Task;
     }
 
     /// <summary>Closes all connections; new ones can still be opened.</summary>
     public void CloseAll()
     {
-        StreamConnection[] open;
+        IConnection[] open;
         lock (gate)
             open = [.. connections];
         foreach (var connection in open)
@@ -46,14 +47,13 @@ internal sealed class SocketNetwork(PeerTls? tls = null, string pathPrefix = "")
         CloseAll();
     }
 
-    /// <summary>Unexpected exceptions end the process, because they are thrown on a pool thread.</summary>
-    private async void RunDial(string address, IConnectionHandler handler)
+    private void RunDial(string address, IConnectionHandler handler)
     {
-        Stream stream;
+        PeerStream stream;
         byte[] behind;
         try
         {
-            (stream, behind) = await OpenAsync(address);
+            (stream, behind) = Open(address);
         }
         catch (SocketException fault)
         {
@@ -68,38 +68,40 @@ internal sealed class SocketNetwork(PeerTls? tls = null, string pathPrefix = "")
         }
         catch (OperationCanceledException)
         {
-            handler.Closed(null, CloseReason.Failed, stopping.IsCancellationRequested ? "this node is "
-                + "stopping" : $"the connection to {address} "
-                + "timed out");
+            handler.Closed(null, CloseReason.Failed, stopping.IsCancellationRequested ? "this node is stopping" : $"the connection to {address} timed out");
             return;
         }
 
-        await CarryAsync(stream, address, handler, behind);
+        Run(new SocketConnection(stream, address, handler), behind);
     }
 
-    private async void RunAccepted(Stream stream, string remote, IConnectionHandler handler, TaskCompletionSource ended)
+    /// <summary>Unexpected exceptions end the process, because they are thrown on a pool thread.</summary>
+    private async void RunUpgraded(StreamConnection connection, TaskCompletionSource ended)
     {
-        await CarryAsync(stream, remote, handler, first: default);
+        Add(connection);
+        await connection.RunAsync();
+        Remove(connection);
         ended.SetResult();
     }
 
-    private async Task<(Stream Stream, byte[] Behind)> OpenAsync(string address)
+    private void Run(SocketConnection connection, ReadOnlySpan<byte> first, TaskCompletionSource? ended = null)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
-        deadline.CancelAfter(UpgradeHandshake.Timeout);
-        var target = HostAndPort.Parse(address);
-        var socket = await HostConnector.ConnectAsync(target.Host, target.Port, PeerSockets.Configure, deadline.Token);
-        Stream stream = new NetworkStream(socket, ownsSocket: true);
+        Add(connection);
+        connection.Run(first);
+        Remove(connection);
+        ended?.SetResult();
+    }
+
+    private (PeerStream Stream, byte[] Behind) Open(string address)
+    {
+        var (target, deadlineMillis) = (HostAndPort.Parse(address), UpgradeHandshake.DeadlineMillis);
+        var stream = new PeerStream(HostConnector.Connect(target.Host, target.Port, PeerSockets.Configure, deadlineMillis, stopping.Token), deadlineMillis);
+        using var abort = stopping.Token.Register(stream.Abort);
         try
         {
             if (tls is not null)
-            {
-                var secured = new SslStream(stream, leaveInnerStreamOpen: false);
-                stream = secured;
-                await SecureAsync(secured, tls.Dial(target.Host), address, deadline.Token);
-            }
-
-            if (await AskAsync(stream, address, deadline.Token) is not var (head, behind))
+                Secure(stream.Secure(), tls.Dial(target.Host), address);
+            if (Ask(stream, address) is not var (head, behind))
             {
                 throw new IOException($"The peer handshake with {address} failed; " + (tls is null
                     ? "if it uses TLS, this node needs peer certificates too."
@@ -109,21 +111,23 @@ internal sealed class SocketNetwork(PeerTls? tls = null, string pathPrefix = "")
             if (!UpgradeHandshake.IsAccepted(head))
                 throw new IOException($"{address} is not a Lutra peer address: it responded '{UpgradeHandshake.FirstLine(head)}'.");
 
+            stream.HandshakeCompleted();
             return (stream, behind);
         }
         catch
         {
-            await stream.DisposeAsync();
+            stream.Dispose();
             throw;
         }
     }
 
-    private async Task<(string Head, byte[] Behind)?> AskAsync(Stream stream, string address, CancellationToken cancellationToken)
+    private (string Head, byte[] Behind)? Ask(PeerStream stream, string address)
     {
         try
         {
-            await stream.WriteAsync(UpgradeHandshake.Request(pathPrefix, address), cancellationToken);
-            return await UpgradeHandshake.ReadHeadAsync(stream, cancellationToken);
+            stream.Write(UpgradeHandshake.Request(pathPrefix, address));
+            stream.Flush();
+            return UpgradeHandshake.ReadHead(stream);
         }
         catch (IOException) when (tls is not null)
         {
@@ -132,11 +136,13 @@ internal sealed class SocketNetwork(PeerTls? tls = null, string pathPrefix = "")
         }
     }
 
-    private static async Task SecureAsync(SslStream stream, SslClientAuthenticationOptions how, string address, CancellationToken cancellationToken)
+    private static void Secure(SslStream stream, SslClientAuthenticationOptions how, string address)
     {
         try
         {
-            await stream.AuthenticateAsClientAsync(how, cancellationToken);
+            // Lets a port that is shared with clients recognise a peer by its ClientHello. Servers still select HTTP/1.1.
+            how.ApplicationProtocols!.Add(new SslApplicationProtocol(UpgradeHandshake.Protocol));
+            stream.AuthenticateAsClient(how);
         }
         catch (Exception fault) when (fault is AuthenticationException or IOException)
         {
@@ -144,14 +150,16 @@ internal sealed class SocketNetwork(PeerTls? tls = null, string pathPrefix = "")
         }
     }
 
-    private async Task CarryAsync(Stream stream, string remote, IConnectionHandler handler, ReadOnlyMemory<byte> first)
+    private void Add(IConnection connection)
     {
-        var connection = new StreamConnection(stream, remote, handler);
         lock (gate)
             connections.Add(connection);
         if (stopping.IsCancellationRequested)
             connection.Close();
-        await connection.RunAsync(first);
+    }
+
+    private void Remove(IConnection connection)
+    {
         lock (gate)
             connections.Remove(connection);
     }

@@ -6,8 +6,8 @@ using Lutra.Node.Peers;
 namespace Lutra.Node.Hosting.Network;
 
 /// <summary>
-/// A peer connection over any duplex stream. One task reads. Writing continues on the caller of <see cref="Send"/> as long as the stream
-/// does not block.
+/// A peer connection over a stream that a web server has upgraded, which depends on the thread pool. One task reads. Writing continues on
+/// the caller of <see cref="Send"/> as long as the stream does not block.
 /// </summary>
 [SuppressMessage(
     "Reliability", "CA1001", Justification = "A token source without timer or link holds nothing to dispose of, and Close may come at any time.")]
@@ -77,12 +77,9 @@ internal sealed class StreamConnection(Stream stream, string remote, IConnection
     }
 
     /// <summary>Runs the connection until it has ended, reports the end and closes the stream.</summary>
-    /// <param name="first">Bytes that were already received.</param>
-    public async Task RunAsync(ReadOnlyMemory<byte> first)
+    public async Task RunAsync()
     {
         handler.Opened(this);
-        if (!first.IsEmpty)
-            handler.Received(this, first.Span);
         var (reason, message) = await ReadAllAsync();
         bool closedHere;
         Task writing;

@@ -21,6 +21,9 @@ internal static class UpgradeHandshake
 
     private const string NotFoundText = "This address accepts only connections from Lutra peers.\n";
 
+    /// <summary>The value of <see cref="Environment.TickCount64"/> at which a handshake that starts now times out.</summary>
+    public static long DeadlineMillis => Environment.TickCount64 + (long)Timeout.TotalMilliseconds;
+
     private static ReadOnlySpan<byte> EndOfHead => "\r\n\r\n"u8;
 
     public static byte[] Request(string prefix, string address) => Encoding.ASCII.GetBytes(
@@ -40,13 +43,13 @@ internal static class UpgradeHandshake
 
     /// <summary>Reads an HTTP head including its empty line. Null if it exceeds <see cref="HeadBytesMax"/> or the stream ends.</summary>
     /// <returns>The head and any bytes received after it.</returns>
-    public static async Task<(string Head, byte[] Behind)?> ReadHeadAsync(Stream stream, CancellationToken cancellationToken)
+    public static (string Head, byte[] Behind)? ReadHead(Stream stream)
     {
         var buffer = new byte[HeadBytesMax];
         var filled = 0;
         while (filled < buffer.Length)
         {
-            var count = await stream.ReadAsync(buffer.AsMemory(filled), cancellationToken);
+            var count = stream.Read(buffer.AsSpan(filled));
             if (count == 0)
                 return null;
 

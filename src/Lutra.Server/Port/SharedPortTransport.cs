@@ -1,0 +1,50 @@
+using System.Net;
+using System.Net.Sockets;
+using Lutra.Node.Hosting.Network;
+using Lutra.Server.Diagnostics;
+using Lutra.Server.Tls;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Lutra.Server.Port;
+
+/// <summary>Binds a <see cref="SharedPortListener"/> where peers and clients share an address, and Kestrel's own listener elsewhere.</summary>
+/// <param name="tls">Null without TLS.</param>
+internal sealed class SharedPortTransport(IServiceProvider services, LutraServerOptions options, ServerAddresses addresses, Func<ServerTls?> tls)
+    : IConnectionListenerFactory
+{
+    public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        if (options is not { DetachesPeers: true, Rest.PeerDoor: { } accept, Tls: null or { Peers: not null } }
+            || !addresses.Serves(((IPEndPoint)endpoint).Port, UpgradeHandshake.Path))
+            return ActivatorUtilities.CreateInstance<SocketTransportFactory>(services).BindAsync(endpoint, cancellationToken);
+
+        var sockets = services.GetRequiredService<IOptions<SocketTransportOptions>>().Value;
+        var loggers = services.GetRequiredService<ILoggerFactory>();
+        var logger = loggers.CreateLogger("Lutra.Server");
+        var listening = Listen(endpoint, sockets);
+        var peers = new PeerAcceptor(accept, tls() is { } secured ? secured.ForPeer : null, line => logger.TlsStatus(line), options.PeerConnectionsMax);
+        var clients = new SocketConnectionContextFactory(
+            new SocketConnectionFactoryOptions { MaxReadBufferSize = sockets.MaxReadBufferSize, MaxWriteBufferSize = sockets.MaxWriteBufferSize },
+            loggers.CreateLogger(typeof(SocketTransportFactory).Namespace!));
+        return new(new SharedPortListener(listening, options.Tls is not null, peers, clients));
+    }
+
+    private static Socket Listen(EndPoint endpoint, SocketTransportOptions sockets)
+    {
+        try
+        {
+            var socket = sockets.CreateBoundListenSocket(endpoint);
+            socket.Listen(sockets.Backlog);
+            return socket;
+        }
+        catch (SocketException fault) when (fault.SocketErrorCode == SocketError.AddressAlreadyInUse)
+        {
+            // After any other exception Kestrel would go on with one of the two loopback addresses.
+            throw new AddressInUseException(fault.Message, fault);
+        }
+    }
+}
