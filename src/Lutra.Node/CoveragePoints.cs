@@ -61,6 +61,7 @@ internal static class CoveragePoints
     public static readonly Mark WatchFellBehind = new(MarkClass.Rare);
     public static readonly Mark WatchScansMerged = new(MarkClass.Rare);
     public static readonly Mark WatchReadsLargeRevision = new(MarkClass.Rare);
+    public static readonly Mark LogRetainedForFollower = new(MarkClass.Rare);
     public static readonly Mark LeaseTimeWrittenDown = new(MarkClass.Rare);
     public static readonly Mark LeaseCountedFromWhatWasWrittenDown = new(MarkClass.Rare);
     public static readonly Mark LeaseRenewedThroughTheLog = new(MarkClass.Rare);
@@ -80,5 +81,6 @@ internal static class CoveragePoints
     public static readonly Mark TransferNotNeededAnyMore = new(MarkClass.VeryRare);
     public static readonly Mark MalformedFrame = new(MarkClass.VeryRare);
     public static readonly Mark DialledItself = new(MarkClass.VeryRare);
+    public static readonly Mark StalledApplierHandsOver = new(MarkClass.VeryRare);
     public static readonly Mark ManyLeasesEndAtOnce = new(MarkClass.VeryRare);
 }

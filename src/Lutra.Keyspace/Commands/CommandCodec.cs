@@ -45,6 +45,10 @@ public static class CommandCodec
     /// <summary>Whether the command concerns users, roles or tokens, without decoding it.</summary>
     public static bool IsAuthCommand(ReadOnlySpan<byte> payload) => CommandHeader.ReadKind(payload) == CommandKind.Auth;
 
+    /// <summary>Whether the command grants, revokes or checkpoints leases, without decoding it.</summary>
+    public static bool IsLeaseCommand(ReadOnlySpan<byte> payload) =>
+        CommandHeader.ReadKind(payload) is CommandKind.GrantLease or CommandKind.RevokeLease or CommandKind.CheckpointLeases;
+
     /// <summary>Writes the leader's time into an encoded command just before it is appended.</summary>
     public static void StampTime(Span<byte> payload, long timeMillis) => CommandHeader.StampTime(payload, timeMillis);
 

@@ -6,10 +6,12 @@ using Lutra.Raft;
 namespace Lutra.Node.Leases;
 
 /// <summary>
-/// Expires leases. Only the leader counts them down, from their full time to live or from the remaining time that an earlier leader wrote
-/// to the log. So no lease expires early, and changes of leader do not extend leases forever. Loop only.
+/// The leader's countdown of all leases, from their full time to live or from the remaining time that an earlier leader wrote to the log
+/// (a checkpoint). So no lease expires early, and changes of leader do not extend leases forever. Loop only.
 /// </summary>
-internal sealed class LeaseExpiry(RaftNode raft, KeyspaceStore keyspace, NodeClock clock, LeaseTuning tuning, NodeMetrics measures, Func<Command, bool> propose)
+internal sealed class LeaseExpiry(
+    RaftNode raft, KeyspaceStore keyspace, UnappliedLeases unapplied, CheckpointClock checkpoints, NodeClock clock, LeaseTuning tuning,
+    NodeMetrics measures, Func<Command, bool> propose)
 {
     private const int CheckpointedAtOnce = 1000;
 
@@ -18,8 +20,10 @@ internal sealed class LeaseExpiry(RaftNode raft, KeyspaceStore keyspace, NodeClo
     private readonly PriorityQueue<long, (long DueMillis, long Lease)> toCheckpoint = new();
     private readonly HashSet<long> revoking = [];
     private readonly HashSet<long> endedWhileLoading = [];
-    private readonly List<(LeaseQuestion Question, Action<LeaseAnswer> Answer)> waiting = [];
+    private readonly List<LeaseRemaining> resets = [];
     private Term term;
+    private long termStartMillis;
+    private long horizonMillis;
     private long loadedUpTo;
 
     private enum Stage
@@ -31,29 +35,43 @@ internal sealed class LeaseExpiry(RaftNode raft, KeyspaceStore keyspace, NodeClo
 
     private Stage stage;
 
-    public int Count => held.Count;
+    private bool Leads => raft.Role == RoleName.Leader && raft.Term == term && stage != Stage.Resting;
 
-    public void Tick()
+    /// <param name="renewedUntilMillis">All renewals from before this time were seen. A lease that is due later does not expire yet.</param>
+    public void Tick(long renewedUntilMillis)
     {
-        if (raft.Role != RoleName.Leader || !raft.CommittedInTerm || raft.Term != term)
+        horizonMillis = renewedUntilMillis;
+        if (!Leads)
             Rest();
-        if (raft.Role != RoleName.Leader || !raft.CommittedInTerm)
+        if (raft.Role != RoleName.Leader || !unapplied.HasAppliedTermsBefore(raft.Term))
             return;
         if (stage == Stage.Resting)
-            (stage, term, loadedUpTo) = (Stage.Loading, raft.Term, 0);
+            (stage, term, termStartMillis, loadedUpTo) = (Stage.Loading, raft.Term, clock.NowMillis, 0);
         if (stage == Stage.Loading)
             Load();
         if (stage != Stage.Counting)
             return;
-        AnswerWaiting();
         RevokeExpired();
         Checkpoint();
+        DropEndedFromQueue();
+    }
+
+    /// <summary>A reset takes effect when it is committed, so that renewals do not wait for the applier.</summary>
+    public void Committed(CheckpointLeasesCommand checkpoint)
+    {
+        if (!Leads || checkpoint.Term != term.Value)
+            return;
+        foreach (var (number, seconds) in checkpoint.Leases)
+        {
+            if (seconds == 0 && held.TryGetValue(number, out var lease) && lease.IsResetting)
+                (lease.IsResetting, lease.IsCheckpointed) = (false, false);
+        }
     }
 
     /// <summary>Changes of leases, in log order, already visible to readers.</summary>
     public void Applied(IReadOnlyList<LeaseChange> changes)
     {
-        if (stage == Stage.Resting)
+        if (!Leads)
             return;
         foreach (var change in changes)
         {
@@ -65,26 +83,22 @@ internal sealed class LeaseExpiry(RaftNode raft, KeyspaceStore keyspace, NodeClo
                 Ended(change.Lease);
         }
 
-        AnswerWaiting();
         if (stage == Stage.Counting)
             RevokeExpired();
     }
 
-    /// <summary>The caller has confirmed that this node leads and has applied everything committed before the request.</summary>
-    public void Ask(LeaseQuestion question, Action<LeaseAnswer> answer)
+    /// <summary>Null if the answer has to wait. Call <see cref="ProposeResets"/> after a batch of requests.</summary>
+    /// <param name="isCurrent">This leader was confirmed, and has seen every entry that was committed before the request.</param>
+    public LeaseAnswer? Answer(LeaseQuestion question, bool isCurrent)
     {
-        if (Answer(question) is { } known)
-            answer(known);
-        else
-            waiting.Add((question, answer));
-    }
-
-    // Null: the answer needs a lease that is still being loaded or an entry that is not applied yet.
-    private LeaseAnswer? Answer(LeaseQuestion question)
-    {
-        if (raft.Role != RoleName.Leader || raft.Term != term || stage == Stage.Resting)
-            return raft.Role == RoleName.Leader && raft.CommittedInTerm ? null : LeaseAnswer.AskAgain("This node is not the leader.");
-        if (!held.TryGetValue(question.Lease, out var lease))
+        if (!Leads)
+            return raft.Role == RoleName.Leader ? null : LeaseAnswer.AskAgain("This node is not the leader.");
+        // Extending a lease is always safe; only the acknowledgement may have to wait. The queue keeps the old time until that comes.
+        if (held.TryGetValue(question.Lease, out var lease) && question.Renews)
+            (lease.DueMillis, lease.MayBeAbandoned) = (clock.NowMillis + (lease.TtlSeconds * 1000), false);
+        if (!isCurrent || unapplied.Contains(question.Lease))
+            return null;
+        if (lease is null)
             return stage == Stage.Loading ? null : LeaseAnswer.NotFound(question.Lease);
         if (revoking.Contains(question.Lease))
             return question.Renews ? null : LeaseAnswer.Left(lease.TtlSeconds, 0);
@@ -93,78 +107,66 @@ internal sealed class LeaseExpiry(RaftNode raft, KeyspaceStore keyspace, NodeClo
         if (lease.IsCheckpointed)
         {
             // The renewal must be in the log before the holder hears of it, or the next leader could expire the lease.
-            if (!lease.IsResetting && propose(new CheckpointLeasesCommand(term.Value, [new LeaseRemaining(question.Lease, 0)])))
-            {
-                CoveragePoints.LeaseRenewedThroughTheLog.Hit();
-                lease.IsResetting = true;
-            }
-
+            if (!lease.IsResetting)
+                resets.Add(new LeaseRemaining(question.Lease, 0));
+            lease.IsResetting = true;
             return null;
         }
 
-        Renew(lease);
+        measures.LeasesRenewed.Add();
         return LeaseAnswer.Left(lease.TtlSeconds, lease.TtlSeconds);
     }
 
-    private void AnswerWaiting()
+    public void ProposeResets()
     {
-        if (waiting.Count == 0)
+        if (resets.Count == 0)
             return;
-        (LeaseQuestion Question, Action<LeaseAnswer> Answer)[] asked = [.. waiting];
-        waiting.Clear();
-        foreach (var (question, answer) in asked)
-            Ask(question, answer);
-    }
-
-    private void Load()
-    {
-        using (var view = keyspace.Pin())
+        CoveragePoints.LeaseRenewedThroughTheLog.Hit();
+        foreach (var some in resets.Chunk(CheckpointedAtOnce))
         {
-            var leases = view.Leases(loadedUpTo, tuning.LoadedPerTick);
-            foreach (var lease in leases)
-            {
-                loadedUpTo = lease.Lease;
-                if (!held.ContainsKey(lease.Lease) && !endedWhileLoading.Contains(lease.Lease))
-                    Track(lease);
-            }
-
-            if (leases.Count < tuning.LoadedPerTick)
-            {
-                stage = Stage.Counting;
-                endedWhileLoading.Clear();
-            }
+            if (!propose(new CheckpointLeasesCommand(term.Value, [.. some])))
+                Array.ForEach(some, reset => held[reset.Lease].IsResetting = false);
         }
 
-        AnswerWaiting();
+        resets.Clear();
     }
 
-    private void Rest()
+    /// <summary>Forgets all leases. A leader loads them again at the next tick.</summary>
+    public void Rest()
     {
-        if (stage == Stage.Resting && waiting.Count == 0)
-            return;
         stage = Stage.Resting;
         held.Clear();
         due.Clear();
         toCheckpoint.Clear();
         revoking.Clear();
         endedWhileLoading.Clear();
-        AnswerWaiting();
+    }
+
+    private void Load()
+    {
+        using var view = keyspace.Pin();
+        var leases = view.Leases(loadedUpTo, tuning.LoadedPerTick);
+        foreach (var lease in leases)
+        {
+            loadedUpTo = lease.Lease;
+            var outlivesTerms = checkpoints.PreviousTermMillis <= Math.Min(lease.TtlSeconds * 1000, tuning.CheckpointedAboveMillis) + 1000;
+            if (!held.ContainsKey(lease.Lease) && !endedWhileLoading.Contains(lease.Lease))
+                Track(lease, mayBeAbandoned: outlivesTerms);
+        }
+
+        if (leases.Count < tuning.LoadedPerTick)
+        {
+            stage = Stage.Counting;
+            endedWhileLoading.Clear();
+        }
     }
 
     private void Changed(GrantedLease now)
     {
-        if (!held.TryGetValue(now.Lease, out var lease))
-        {
-            Track(now);
-            return;
-        }
-
-        // The remaining time in the log came from this leader, except after a renewal, which starts the full time again.
-        lease.IsCheckpointed = now.RemainingSeconds > 0;
-        if (lease.IsCheckpointed || !lease.IsResetting)
-            return;
-        lease.IsResetting = false;
-        Renew(lease);
+        if (held.TryGetValue(now.Lease, out var lease))
+            lease.IsCheckpointed |= now.RemainingSeconds > 0; // The checkpoint may have been meant for an earlier lease with this id.
+        else
+            Track(now, mayBeAbandoned: false);
     }
 
     private void Ended(long lease)
@@ -181,22 +183,30 @@ internal sealed class LeaseExpiry(RaftNode raft, KeyspaceStore keyspace, NodeClo
             due.Enqueue(lease, (clock.NowMillis, lease));
     }
 
-    private void Track(GrantedLease granted)
+    private void Track(GrantedLease granted, bool mayBeAbandoned)
     {
-        var seconds = granted.RemainingSeconds > 0 ? granted.RemainingSeconds : granted.TtlSeconds;
-        var lease = new ActiveLease(granted.TtlSeconds) { DueMillis = clock.NowMillis + (seconds * 1000), IsCheckpointed = granted.RemainingSeconds > 0 };
+        var lease = new ActiveLease(granted.TtlSeconds)
+        {
+            DueMillis = clock.NowMillis + checkpoints.RemainingMillisOf(granted),
+            IsCheckpointed = granted.RemainingSeconds > 0,
+            MayBeAbandoned = mayBeAbandoned,
+        };
         CoveragePoints.LeaseCountedFromWhatWasWrittenDown.HitIf(lease.IsCheckpointed);
         held.Add(granted.Lease, lease);
         due.Enqueue(granted.Lease, (lease.DueMillis, granted.Lease));
-        if (granted.TtlSeconds * 1000 > tuning.CheckpointedAboveMillis)
-            toCheckpoint.Enqueue(granted.Lease, (clock.NowMillis + tuning.CheckpointEveryMillis, granted.Lease));
+        if (NeedsCheckpoints(lease))
+            toCheckpoint.Enqueue(granted.Lease, (clock.NowMillis + (mayBeAbandoned ? 0 : tuning.CheckpointEveryMillis), granted.Lease));
     }
 
-    // The queue keeps the old time; the entry is requeued when that time comes.
-    private void Renew(ActiveLease lease)
+    private bool NeedsCheckpoints(ActiveLease lease) => lease.MayBeAbandoned || lease.TtlSeconds * 1000 > tuning.CheckpointedAboveMillis;
+
+    /// <summary>Revoked leases would otherwise stay in the queue for their whole time to live.</summary>
+    private void DropEndedFromQueue()
     {
-        measures.LeasesRenewed.Add();
-        lease.DueMillis = clock.NowMillis + (lease.TtlSeconds * 1000);
+        if (due.Count <= (2 * held.Count) + CheckpointedAtOnce)
+            return;
+        due.Clear();
+        due.EnqueueRange(held.Select(each => (each.Key, (each.Value.DueMillis, each.Key))));
     }
 
     private void RevokeExpired()
@@ -205,11 +215,11 @@ internal sealed class LeaseExpiry(RaftNode raft, KeyspaceStore keyspace, NodeClo
         if (keyspace.Alarms.IsCorrupt)
             return;
         CoveragePoints.ManyLeasesEndAtOnce.HitIf(revoking.Count >= tuning.RevokingMax);
-        while (revoking.Count < tuning.RevokingMax && due.TryPeek(out var number, out var at) && at.DueMillis <= clock.NowMillis)
+        while (revoking.Count < tuning.RevokingMax && due.TryPeek(out var number, out var at) && at.DueMillis <= horizonMillis)
         {
             if (held.TryGetValue(number, out var lease) && !revoking.Contains(number))
             {
-                if (lease.DueMillis > clock.NowMillis)
+                if (lease.DueMillis > horizonMillis)
                 {
                     due.EnqueueDequeue(number, (lease.DueMillis, number));
                     continue;
@@ -232,13 +242,15 @@ internal sealed class LeaseExpiry(RaftNode raft, KeyspaceStore keyspace, NodeClo
         while (toCheckpoint.TryPeek(out var number, out var at) && at.DueMillis <= clock.NowMillis && (remaining?.Count ?? 0) < CheckpointedAtOnce)
         {
             toCheckpoint.Dequeue();
-            if (!held.TryGetValue(number, out var lease))
+            if (!held.TryGetValue(number, out var lease) || !NeedsCheckpoints(lease))
                 continue;
-            toCheckpoint.Enqueue(number, (clock.NowMillis + tuning.CheckpointEveryMillis, number));
+            // At doubling intervals, so that about half of a short term is in the log even if every member restarts.
+            var intervalMillis = lease.MayBeAbandoned ? Math.Max(1000, clock.NowMillis - termStartMillis) : long.MaxValue;
+            toCheckpoint.Enqueue(number, (clock.NowMillis + Math.Min(intervalMillis, tuning.CheckpointEveryMillis), number));
 
             // Rounded up: the log may give a lease a second too much, but never too little. 0 would mean the full time.
             var seconds = Math.Max(1, (lease.DueMillis - clock.NowMillis + 999) / 1000);
-            if (seconds < lease.TtlSeconds && !lease.IsResetting && !revoking.Contains(number))
+            if ((seconds < lease.TtlSeconds || lease.MayBeAbandoned) && !lease.IsResetting && !revoking.Contains(number) && !unapplied.Contains(number))
                 (remaining ??= []).Add(new LeaseRemaining(number, seconds));
         }
 
@@ -249,18 +261,5 @@ internal sealed class LeaseExpiry(RaftNode raft, KeyspaceStore keyspace, NodeClo
             foreach (var (number, _) in remaining)
                 held[number].IsCheckpointed = true;
         }
-    }
-
-    private sealed class ActiveLease(long ttlSeconds)
-    {
-        public long TtlSeconds => ttlSeconds;
-
-        public long DueMillis { get; set; }
-
-        /// <summary>The log contains a remaining time below the full time to live.</summary>
-        public bool IsCheckpointed { get; set; }
-
-        /// <summary>A renewal is on its way into the log.</summary>
-        public bool IsResetting { get; set; }
     }
 }

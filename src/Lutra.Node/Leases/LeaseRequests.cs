@@ -8,7 +8,7 @@ namespace Lutra.Node.Leases;
 /// Sends lease requests to the leader, all of a step in one frame or with one read index. Lost requests are retried until their deadline;
 /// repeating them is harmless. Loop only.
 /// </summary>
-internal sealed class LeaseRequests(RaftNode raft, Reads reads, LeaseExpiry leases, PeerConnections peers, NodeClock clock, LutraNodeOptions options, RequestNumbers numbers)
+internal sealed class LeaseRequests(RaftNode raft, Lessor lessor, PeerConnections peers, NodeClock clock, LutraNodeOptions options, RequestNumbers numbers)
 {
     private readonly List<ClientLeaseRequest> gathering = [];
     private readonly SortedDictionary<ulong, (ClientLeaseRequest[] Questions, long SinceMillis)> asked = [];
@@ -38,6 +38,9 @@ internal sealed class LeaseRequests(RaftNode raft, Reads reads, LeaseExpiry leas
     /// <summary>A follower's requests.</summary>
     public void Receive(NodeId from, LeaseFrame frame) =>
         AskHere(frame.Questions, answers => peers.Send(from, new LeaseReplyFrame(frame.Request, answers)));
+
+    /// <summary>False if the read index is not for lease requests.</summary>
+    public bool Confirmed(ReadAnswer answer) => lessor.Confirmed(answer);
 
     public void Receive(LeaseReplyFrame reply) => Answered(reply.Request, reply.Answers);
 
@@ -73,7 +76,7 @@ internal sealed class LeaseRequests(RaftNode raft, Reads reads, LeaseExpiry leas
         if (raft.Role != RoleName.Leader)
             answered([.. questions.Select(_ => LeaseAnswer.AskAgain("This node is not the leader."))]);
         else
-            reads.Submit(new LeaseReadBatch(leases, questions, clock.NowMillis + options.RequestTimeoutMillis, answered));
+            lessor.Ask(numbers.Next(), questions, answered);
     }
 
     private void Answered(ulong request, IReadOnlyList<LeaseAnswer> answers)
@@ -82,8 +85,7 @@ internal sealed class LeaseRequests(RaftNode raft, Reads reads, LeaseExpiry leas
             return;
         for (var at = 0; at < answers.Count; at++)
         {
-            // Retried at the next flush after a tick.
-            if (answers[at].Error == LutraError.Unavailable)
+            if (answers[at].Error == LutraError.Unavailable && clock.NowMillis < mine.Questions[at].DeadlineMillis)
                 gathering.Add(mine.Questions[at]);
             else
                 mine.Questions[at].Answered(answers[at]);

@@ -8,6 +8,9 @@ internal sealed record LeaseTuning
 
     public long CheckpointEveryMillis { get; init; } = 60_000;
 
+    /// <summary>The longest that an expiry waits for an overloaded member, which may hold a renewal.</summary>
+    public long PostponedMillisMax { get; init; } = 60_000;
+
     /// <summary>How many leases a new leader loads per tick.</summary>
     public int LoadedPerTick { get; init; } = 20_000;
 

@@ -33,7 +33,7 @@ internal sealed class Replica : IDisposable
             context, Storage, new ReplicationEvents(entries => State!.Apply(entries), state => State!.Install(state), answer => Requests!.Answer(answer)));
         State = new StateMachine(context, Storage, Raft, LevelReadByAll, new StateMachineEvents(Applied, Installed, Replication.ConfigurationApplied));
         Maintenance = new ReplicaMaintenance(context, Storage, Raft);
-        Requests = new ReplicaRequests(context, Raft, Maintenance.Space, State.Leases, State.Pending, () => formation.Hello);
+        Requests = new ReplicaRequests(context, Raft, Maintenance.Space, State, () => formation.Hello);
         Requests.Applied(Keyspace.Applied.Index);
         status = new ReplicaStatus(Raft, Cluster, context.Node.Clock);
     }
@@ -78,8 +78,8 @@ internal sealed class Replica : IDisposable
     public void Tick(long nowMillis)
     {
         Replication.Tick(nowMillis);
-        State.Tick();
-        Requests.Tick(nowMillis);
+        State.Tick(nowMillis);
+        Requests.Tick(nowMillis, State.Watchdog.IsStalled);
         Maintenance.Tick(nowMillis);
     }
 
@@ -87,6 +87,8 @@ internal sealed class Replica : IDisposable
     {
         if (frame is RaftFrame { Message: AppendRequest append } && !CanTake(append))
             CoveragePoints.AppendNotTakenForWantOfRoom.Hit(); // The leader sends it again.
+        else if (frame is LagFrame lag)
+            State.Receive(from, lag, context.Node.Clock.NowMillis);
         else if (frame is RaftFrame || !(Requests.Receive(from, frame) || Maintenance.Receive(from, frame)))
             Replication.Receive(from, frame);
     }

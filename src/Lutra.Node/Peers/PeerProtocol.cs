@@ -5,13 +5,19 @@ internal static class PeerProtocol
 {
     public const ushort Min = 1;
 
-    public const ushort Max = 2;
+    public const ushort Max = 3;
 
     /// <summary>From this version on a node gives its state to another that asks for it (<see cref="StateWantedFrame"/>).</summary>
     public const ushort GivesState = 2;
 
     /// <summary>From this version on a node compares its data with that of others (<see cref="HashWantedFrame"/>).</summary>
     public const ushort ComparesData = 2;
+
+    /// <summary>From this version on a follower reports its lag to the leader (<see cref="LagFrame"/>).</summary>
+    public const ushort ReportsLag = 3;
+
+    /// <summary>From this version on the receiver of a transfer buffers a window of chunks beyond those it requested.</summary>
+    public const ushort PipelinesTransfers = 3;
 
     /// <summary>Whether a peer with this range has a version in common with this build.</summary>
     public static bool IsSpoken(ushort offeredMin, ushort offeredMax) => offeredMin <= offeredMax && offeredMin <= Max && offeredMax >= Min;

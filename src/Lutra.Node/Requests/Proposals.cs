@@ -9,7 +9,9 @@ namespace Lutra.Node.Requests;
 /// Sends writes to the leader: appends them here, forwards them once, or holds them for a while if no leader is known. A write is never
 /// sent twice. Loop only.
 /// </summary>
-internal sealed class Proposals(RaftNode raft, SpaceMonitor room, PeerConnections peers, PendingWrites pending, NodeClock clock, LutraNodeOptions options, RequestNumbers numbers)
+internal sealed class Proposals(
+    RaftNode raft, SpaceMonitor room, PeerConnections peers, PendingWrites pending, Func<long> applyBacklogBytes, NodeClock clock, LutraNodeOptions options,
+    RequestNumbers numbers)
 {
     private const int ForwardBytesMax = 1024 * 1024;
 
@@ -128,7 +130,7 @@ internal sealed class Proposals(RaftNode raft, SpaceMonitor room, PeerConnection
 
         CommandCodec.StampTime(write.Command.Span, clock.WallMillis);
         write.Term = raft.Term;
-        var result = raft.Propose(write.Command);
+        var result = Propose(write.Command);
         if (result.Outcome != ProposeOutcome.Appended)
         {
             var refusal = RefusalOf(result);
@@ -161,8 +163,13 @@ internal sealed class Proposals(RaftNode raft, SpaceMonitor room, PeerConnection
         if (room.RefusalOf(command) is { } noRoom)
             return new ForwardResult(LutraError.NoSpace, noRoom);
         CommandCodec.StampTime(command, clock.WallMillis);
-        return RefusalOf(raft.Propose(command));
+        return RefusalOf(Propose(command));
     }
+
+    /// <summary>Followers limit their backlog by refusing appends. A leader that applies more slowly than they do must limit its own.</summary>
+    private ProposeResult Propose(ReadOnlyMemory<byte> command) => applyBacklogBytes() - options.RequestBytesMax > options.ApplyBacklogBytesMax
+        ? new ProposeResult(ProposeOutcome.Overloaded, default, raft.Id)
+        : raft.Propose(command);
 
     private int ForwardSome(int first)
     {

@@ -75,6 +75,16 @@ internal sealed class Reads(RaftNode raft, NodeClock clock, LutraNodeOptions opt
         EndOverdue(gathering, nowMillis);
     }
 
+    /// <summary>Ends the reads that have timed out while waiting for a stalled applier. They wait longer for one that makes progress.</summary>
+    public void EndUnapplied(long nowMillis)
+    {
+        while (applying.TryPeek(out var reads, out _) && reads.TrueForAll(read => read.DeadlineMillis <= nowMillis))
+        {
+            foreach (var read in applying.Dequeue())
+                read.Failed(LutraError.Unavailable, "This node has stopped applying committed entries. Try another node.");
+        }
+    }
+
     /// <summary>Repeats unanswered requests with the new leader.</summary>
     public void LeaderChanged()
     {

@@ -3,6 +3,7 @@ using Lutra.Node.Loop;
 using Lutra.Node.Maintenance;
 using Lutra.Node.Members;
 using Lutra.Node.Peers;
+using Lutra.Node.State;
 using Lutra.Raft;
 
 namespace Lutra.Node.Requests;
@@ -21,15 +22,15 @@ internal sealed class ReplicaRequests
     private readonly MemberTasks memberTasks;
 
     /// <param name="hello">This node's current hello.</param>
-    public ReplicaRequests(ReplicaContext context, RaftNode raft, SpaceMonitor space, LeaseExpiry expiry, PendingWrites pending, Func<Hello> hello)
+    public ReplicaRequests(ReplicaContext context, RaftNode raft, SpaceMonitor space, StateMachine state, Func<Hello> hello)
     {
         var (peers, clock, options) = (context.Peers, context.Node.Clock, context.Options);
         var numbers = new RequestNumbers(context.Identity.Origin);
         memberChanges = new MemberChanges(raft, peers, clock, context.Node.Random, options.RequestTimeoutMillis);
         memberTasks = new MemberTasks(raft, peers, memberChanges, hello, context.Node.Random, context.Node.Tell);
-        proposals = new Proposals(raft, space, peers, pending, clock, options, numbers);
+        proposals = new Proposals(raft, space, peers, state.Pending, () => state.BacklogBytes, clock, options, numbers);
         reads = new Reads(raft, clock, options, numbers);
-        leases = new LeaseRequests(raft, reads, expiry, peers, clock, options, numbers);
+        leases = new LeaseRequests(raft, state.Leases, peers, clock, options, numbers);
         members = new MemberRequests(raft, memberChanges, peers, clock, options, numbers);
     }
 
@@ -71,7 +72,11 @@ internal sealed class ReplicaRequests
     /// <summary>Advances the membership change that this node carries out as the leader.</summary>
     public void FlushMemberChanges() => memberChanges.Flush();
 
-    public void Answer(ReadAnswer answer) => reads.Answer(answer);
+    public void Answer(ReadAnswer answer)
+    {
+        if (!leases.Confirmed(answer))
+            reads.Answer(answer);
+    }
 
     /// <summary>Readers now see everything up to <paramref name="upTo"/>.</summary>
     public void Applied(LogIndex upTo) => reads.Applied(upTo);
@@ -94,10 +99,12 @@ internal sealed class ReplicaRequests
     /// <summary>This node was removed from the cluster.</summary>
     public void Removed(Removal removal) => members.Removed(removal);
 
-    public void Tick(long nowMillis)
+    public void Tick(long nowMillis, bool isApplierStalled)
     {
         proposals.Tick(nowMillis);
         reads.Tick(nowMillis);
+        if (isApplierStalled)
+            reads.EndUnapplied(nowMillis);
         leases.Tick(nowMillis);
         members.Tick(nowMillis);
         memberTasks.Tick();

@@ -1,7 +1,9 @@
+using Lutra.Keyspace;
 using Lutra.Node.Apply;
 using Lutra.Node.Auth;
 using Lutra.Node.Leases;
 using Lutra.Node.Loop;
+using Lutra.Node.Peers;
 using Lutra.Node.Requests;
 using Lutra.Node.Watches;
 using Lutra.Raft;
@@ -17,28 +19,37 @@ internal sealed class StateMachine
     private readonly IScheduler scheduler;
     private readonly Applier applier;
     private readonly LeaderProposals proposals;
+    private readonly KeyspaceStore keyspace;
+    private readonly PoolProbe pool;
+    private readonly FollowerLags followers;
+    private readonly StateMachineEvents events;
 
     /// <param name="levelReadByAll">The highest feature level that all members can read.</param>
     public StateMachine(ReplicaContext context, ReplicaStorage storage, RaftNode raft, Func<uint> levelReadByAll, StateMachineEvents events)
     {
-        var (options, tuning, clock, keyspace) = (context.Options, context.Options.Tuning, context.Node.Clock, storage.Keyspace);
-        scheduler = context.Node.Scheduler;
+        var (options, tuning, clock) = (context.Options, context.Options.Tuning, context.Node.Clock);
+        (scheduler, keyspace, this.events) = (context.Node.Scheduler, storage.Keyspace, events);
         proposals = new LeaderProposals(raft, keyspace, levelReadByAll, context.Identity.Origin, clock);
-        Leases = new LeaseExpiry(raft, keyspace, clock, tuning.Leases, context.Metrics, proposals.Propose);
+        Leases = new Lessor(context, raft, keyspace, proposals.Propose);
+        pool = new PoolProbe(scheduler, options);
+        followers = new FollowerLags(raft, context.Peers, options);
+        Watchdog = new ApplyWatchdog(raft, followers, options, context.Node.Tell);
 
         Tokens = new SimpleTokens(() => clock.NowMillis, options.TokenTtlSeconds * 1000L);
         Watches = new WatchHub(keyspace, scheduler, options.WatchesMax, tuning.Watches);
         applier = new Applier(keyspace, storage.Tables, Pending, context.Identity.Origin, context.Metrics, new ApplierEvents(
             scheduler.Ready,
-            upTo => context.OnLoopNow(() => events.Applied(upTo)),
+            upTo => context.OnLoopNow(() => Applied(upTo)),
             Watches.Published,
-            changes => context.OnLoop(() => Leases.Applied(changes)),
+            changes => context.OnLoop(() => Leases.Changed(changes)),
             Tokens.Applied,
             events.ConfigurationApplied,
-            state => context.OnLoop(() => events.Installed(state))));
+            state => context.OnLoop(() => Installed(state))));
     }
 
-    public LeaseExpiry Leases { get; }
+    public Lessor Leases { get; }
+
+    public ApplyWatchdog Watchdog { get; }
 
     /// <summary>The writes of this node's clients that complete when they are applied. Thread-safe, like the next four members.</summary>
     public PendingWrites Pending { get; } = new();
@@ -53,15 +64,37 @@ internal sealed class StateMachine
     /// <summary>The tables accept writes again.</summary>
     public void Resume() => scheduler.Ready(applier);
 
-    public void Apply(IReadOnlyList<Entry> entries) => applier.Submit(entries);
+    public void Apply(IReadOnlyList<Entry> entries)
+    {
+        applier.Submit(entries);
+        Leases.Committed(entries);
+    }
 
     public void Install(StateToInstall state) => applier.Submit(state);
 
-    public void Tick()
+    public void Receive(NodeId from, LagFrame lag, long nowMillis) => followers.Receive(from, lag, nowMillis);
+
+    public void Tick(long nowMillis)
     {
         proposals.Tick();
-        Leases.Tick();
+        var applied = keyspace.Applied.Index;
+        pool.Tick(nowMillis, isNeeded: keyspace.Counts.Leases > 0);
+        followers.Tick(nowMillis, applied, pool.DelayMillis);
+        Leases.Tick(Math.Min(pool.DrainedUntilMillis, followers.DrainedUntilMillis));
+        Watchdog.Tick(hasWork: BacklogBytes > 0, applier.Progress, applied);
     }
 
     public void Stop() => Watches.End();
+
+    private void Applied(LogIndex upTo)
+    {
+        Leases.Applied(upTo);
+        events.Applied(upTo);
+    }
+
+    private void Installed(StateToInstall state)
+    {
+        Leases.Installed(state.Position.Index);
+        events.Installed(state);
+    }
 }

@@ -40,4 +40,6 @@ internal enum FrameKind : byte
     HashWanted = 53,
     Hash = 54,
     DataDiffers = 55,
+
+    Lag = 56,
 }

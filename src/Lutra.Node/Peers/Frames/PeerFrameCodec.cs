@@ -27,6 +27,11 @@ internal static class PeerFrameCodec
                 writer.BeginFrame(FrameKind.Room);
                 writer.Flag(room.HasRoom);
                 break;
+            case LagFrame lag:
+                writer.BeginFrame(FrameKind.Lag);
+                writer.Varint(lag.Applied.Value);
+                writer.Varint((ulong)lag.RequestDelayMillis);
+                break;
             case FormationFrame formation:
                 writer.BeginFrame(FrameKind.Formation);
                 FormationCodec.Write(writer, formation.Message);
@@ -70,6 +75,7 @@ internal static class PeerFrameCodec
             FrameKind.MemberChange => MemberFrameCodec.ReadChange(ref reader),
             FrameKind.MemberChangeOutcome => MemberFrameCodec.ReadAnswer(ref reader),
             FrameKind.Room => new RoomFrame(reader.Flag()),
+            FrameKind.Lag => new LagFrame(new LogIndex(reader.Varint()), reader.VarintLong()),
             FrameKind.Formation => new FormationFrame(FormationCodec.Read(reader.Rest())),
             FrameKind.TransferBegin => TransferCodec.ReadBegin(ref reader),
             FrameKind.TransferChunk => TransferCodec.ReadChunk(ref reader),
