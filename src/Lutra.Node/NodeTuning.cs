@@ -25,6 +25,12 @@ internal sealed record NodeTuning
     /// <summary>The maximum size of one chunk of a state transfer.</summary>
     public int TransferChunkBytes { get; init; } = 128 * 1024;
 
+    /// <summary>How long the tables and the log are kept for an interrupted transfer, so that it can resume.</summary>
+    public int CatchUpIdleMillisMax { get; init; } = 120_000;
+
+    /// <summary>The log may grow to this size, or to twice the size of the tables, for a follower that is catching up.</summary>
+    public long RetainedLogBytes { get; init; } = 1L << 30;
+
     /// <summary>The approximate number of keys per counted bucket, from 1.</summary>
     public int CountBucketKeys { get; init; } = 512;
 

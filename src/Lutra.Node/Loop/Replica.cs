@@ -77,7 +77,7 @@ internal sealed class Replica : IDisposable
 
     public void Tick(long nowMillis)
     {
-        Replication.Tick(nowMillis);
+        Replication.Tick(nowMillis, isDiskShort: !Maintenance.Space.HasDiskRoom);
         State.Tick(nowMillis);
         Requests.Tick(nowMillis, State.Watchdog.IsStalled);
         Maintenance.Tick(nowMillis);
@@ -93,10 +93,15 @@ internal sealed class Replica : IDisposable
             Replication.Receive(from, frame);
     }
 
-    public void HelloReceived(NodeId peer) => Maintenance.HelloReceived(peer);
+    public void HelloReceived(NodeId peer)
+    {
+        Replication.HelloReceived(peer);
+        Maintenance.HelloReceived(peer);
+    }
 
     public void Lost(NodeId peer)
     {
+        Replication.Lost(peer);
         Maintenance.Lost(peer);
         if (peer == Raft.Leader)
             Requests.LeaderDisconnected();

@@ -27,7 +27,7 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, P
     public bool IsQuotaReached => quota.IsReached;
 
     // Followers hold the same data, so handing over leadership would not help against a quota.
-    private bool HasDiskRoom => !room.IsShort;
+    public bool HasDiskRoom => !room.IsShort;
 
     /// <summary>
     /// The reason to refuse a command, or null. What does not enlarge the store is taken as long as the log has room: it is how space comes

@@ -56,6 +56,9 @@ internal sealed class PeerConnections
         return new PeerTraffic(connected is not null, page.RoundTrips.Read(), sent, received, queued, dropped);
     }
 
+    /// <summary>The bytes of a state transfer that wait to be sent to a peer.</summary>
+    public long QueuedChunkBytes(NodeId peer) => links.Find(peer)?.Preferred!.Outgoing.BytesIn(Lane.Bulk) ?? 0;
+
     /// <summary>When the next dial, ping or timeout is due; <see cref="long.MaxValue"/>: never.</summary>
     public long DueMs => links.DueMs;
 

@@ -21,7 +21,7 @@ internal sealed class LogReplication : IDisposable
     private readonly StuckDiskDetector stuckDisk;
     private readonly Transfers transfers;
     private readonly CommitTimer commitTimer;
-    private bool retainsLog;
+    private readonly LogRetention retention;
 
     public LogReplication(ReplicaContext context, ReplicaStorage storage, ReplicationEvents events)
     {
@@ -31,15 +31,25 @@ internal sealed class LogReplication : IDisposable
         logReader = new LogReader(log, node.Scheduler, (follower, first, entries) => context.OnLoop(() => Raft.EntriesFetched(follower, first, entries)));
         stuckDisk = new StuckDiskDetector(Raft, options, node.Files.Location, () => log.IsFull, node.Failed);
         transfers = new Transfers(context, Raft, storage, events.StateReceived);
+        retention = new LogRetention(context, Raft, storage, transfers);
         commitTimer = new CommitTimer(context.Metrics);
     }
 
     public RaftNode Raft { get; }
 
-    public void Tick(long nowMillis)
+    /// <inheritdoc cref="Transfers.To"/>
+    public OutgoingTransfer? TransferTo(NodeId follower) => transfers.To(follower);
+
+    public void HelloReceived(NodeId peer) => transfers.HelloReceived(peer);
+
+    public void Lost(NodeId peer) => transfers.Lost(peer);
+
+    /// <param name="isDiskShort">No log is retained for followers then.</param>
+    public void Tick(long nowMillis, bool isDiskShort)
     {
         Raft.Tick();
         transfers.Tick(nowMillis);
+        retention.Truncate(isDiskShort);
         stuckDisk.Tick();
     }
 
@@ -77,13 +87,12 @@ internal sealed class LogReplication : IDisposable
     /// <summary>The tables durably contain the log up to <paramref name="durable"/>.</summary>
     public void TablesFlushed(LogPosition durable)
     {
-        if (!retainsLog)
-            log.Cut(durable);
+        retention.Flushed(durable);
         transfers.Flushed(durable);
     }
 
-    /// <summary>Stops truncating the log, because the tables are going to be replaced.</summary>
-    public void RetainLog() => retainsLog = true;
+    /// <inheritdoc cref="LogRetention.Suspend"/>
+    public void RetainLog() => retention.Suspend();
 
     /// <summary>Thread-safe.</summary>
     public void ConfigurationApplied(LogIndex index, Configuration configuration) => transfers.ConfigurationApplied(index, configuration);

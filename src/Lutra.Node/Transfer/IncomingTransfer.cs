@@ -48,7 +48,7 @@ internal sealed class IncomingTransfer(NodeId leader, TransferBeginFrame begin, 
     /// <summary>The current file while it is written.</summary>
     public IFile? Open { get; set; }
 
-    /// <summary>The requested chunks that have not arrived.</summary>
+    /// <summary>How many more chunks are written before the next request.</summary>
     public int ChunksToCome { get; set; }
 
     public bool IsComplete => File == Files.Count;

@@ -5,10 +5,10 @@ using Lutra.Storage.Tables;
 namespace Lutra.Node.Transfer;
 
 /// <summary>
-/// A state being sent to one follower. The follower requests each part. The loop may end the transfer while the sender's stage reads; the
-/// tables are then released after that read.
+/// A state being sent to one member. The loop may end the transfer while the sender's stage reads; the tables are then released after that
+/// read.
 /// </summary>
-internal sealed class OutgoingTransfer(ulong id, NodeId follower, PinnedTables tables, Configuration configuration, long nowMillis) : IDisposable
+internal sealed class OutgoingTransfer(ulong id, NodeId follower, PinnedTables tables, Configuration configuration, int chunkBytes, long nowMillis) : IDisposable
 {
     private readonly Lock gate = new();
     private bool isReading;
@@ -22,8 +22,7 @@ internal sealed class OutgoingTransfer(ulong id, NodeId follower, PinnedTables t
 
     public Configuration Configuration => configuration;
 
-    /// <summary>When the receiver last requested data, or when the transfer began.</summary>
-    public long ProgressMillis { get; set; } = nowMillis;
+    public SendWindow Window { get; } = new([.. tables.Files.Select(file => file.LengthBytes)], chunkBytes, nowMillis);
 
     public TransferBeginFrame Begin(Term term) =>
         new(id, term, tables.Applied, configuration, [.. tables.Files.Select(file => new TransferFile(file.Number, file.LengthBytes, file.Checksum))]);

@@ -6,7 +6,7 @@ using Lutra.Storage.Scheduling;
 namespace Lutra.Node.Transfer;
 
 /// <summary>
-/// Receives a state from the leader: requests it piece by piece, writes and verifies the files on a background stage, and reports them when
+/// Receives a state from the leader: requests it piece by piece, writes and verifies the files on a stage of its own, and reports them when
 /// all are durable. Resumes after a broken connection; a transfer with another id starts over.
 /// </summary>
 /// <param name="folder">Where the files go. It belongs to the receiver.</param>
@@ -40,11 +40,10 @@ internal sealed class TransferReceiver(IFiles files, TransferEvents events, stri
 
         lock (gate)
         {
-            heardMillis = nowMillis;
-            askAgain = true;
             if (wanted is not { } known || known.Id != begin.Transfer || known.Leader != from)
             {
                 CoveragePoints.TransferBegunAnew.HitIf(wanted is not null);
+                heardMillis = nowMillis;
                 arrived.Clear();
                 wanted = new IncomingTransfer(from, begin, folder);
             }
@@ -58,7 +57,7 @@ internal sealed class TransferReceiver(IFiles files, TransferEvents events, stri
         lock (gate)
         {
             // More than was requested.
-            if (wanted is null || wanted.Id != chunk.Transfer || wanted.Leader != from || arrived.Count >= 2 * TransferSender.ChunksPerRequest)
+            if (wanted is null || wanted.Id != chunk.Transfer || wanted.Leader != from || arrived.Count >= 2 * TransferSender.WindowChunks)
                 return;
             heardMillis = nowMillis;
             arrived.Enqueue(chunk);
@@ -97,6 +96,20 @@ internal sealed class TransferReceiver(IFiles files, TransferEvents events, stri
         events.Wake(this);
     }
 
+    /// <summary>Drops a transfer whose state the log has reached without it; false if there is none.</summary>
+    public bool ForgetUpTo(LogIndex committed)
+    {
+        lock (gate)
+        {
+            if (wanted is null || wanted.Position.Index > committed)
+                return false;
+            wanted = null;
+        }
+
+        events.Wake(this);
+        return true;
+    }
+
     /// <summary>Repeats the request after a silence, because a chunk may have been dropped.</summary>
     public void Tick(long nowMillis)
     {
@@ -122,9 +135,12 @@ internal sealed class TransferReceiver(IFiles files, TransferEvents events, stri
         lock (gate)
         {
             target = wanted;
+            if (target is null)
+                arrived.Clear();
             if (current?.Phase != IncomingPhase.Verifying || !ReferenceEquals(current, target))
                 arrived.TryDequeue(out chunk);
-            ask = askAgain;
+            // With chunks at hand the silence was caused by this node's disk.
+            ask = askAgain && chunk is null;
             askAgain = false;
         }
 
@@ -171,7 +187,6 @@ internal sealed class TransferReceiver(IFiles files, TransferEvents events, stri
     private void Write(IncomingTransfer transfer, TransferChunkFrame chunk)
     {
         var file = transfer.Files[transfer.File];
-        transfer.ChunksToCome = Math.Max(0, transfer.ChunksToCome - 1);
         if (chunk.Transfer != transfer.Id || chunk.File != transfer.File || chunk.OffsetBytes != transfer.OffsetBytes
             || chunk.Bytes.Length > file.LengthBytes - transfer.OffsetBytes)
         {
@@ -179,6 +194,7 @@ internal sealed class TransferReceiver(IFiles files, TransferEvents events, stri
             return; // Sent before a connection broke, and again after it.
         }
 
+        transfer.ChunksToCome--;
         transfer.Open ??= files.Create(transfer.CurrentPath);
         transfer.Open.Write(chunk.Bytes.Span, transfer.OffsetBytes);
         transfer.OffsetBytes += chunk.Bytes.Length;

@@ -7,12 +7,19 @@ namespace Lutra.Node.Transfer;
 
 /// <summary>
 /// Sends the state to followers that need entries no longer in the log. Tables are immutable, so writes continue meanwhile. Files are read
-/// on a background stage; everything else is loop only.
+/// on a stage of its own; everything else is loop only.
 /// </summary>
 internal sealed class TransferSender(
-    TableStore tables, RaftNode raft, ConfigurationHistory configurations, Random random, int chunkBytes, TransferEvents events) : IStage, IDisposable
+    TableStore tables, RaftNode raft, PeerConnections peers, ConfigurationHistory configurations, Random random, NodeTuning tuning, TransferEvents events)
+    : IStage, IDisposable
 {
+    /// <summary>The receiver acknowledges after this many chunks.</summary>
     public const int ChunksPerRequest = 4;
+
+    /// <summary>The chunks in flight. They fit into <see cref="PeerOptions.BulkQueueBytesMax"/>.</summary>
+    public const int WindowChunks = 16;
+
+    // For a transfer that has nothing to resume.
     private const long PatienceMillis = 15_000;
 
     private readonly SortedDictionary<NodeId, OutgoingTransfer> transfers = [];
@@ -20,11 +27,18 @@ internal sealed class TransferSender(
     private readonly SortedDictionary<NodeId, OutgoingTransfer> given = [];
     private readonly SortedDictionary<NodeId, (ulong Transfer, LogIndex Commit)> asked = [];
     private readonly Lock gate = new();
-    private readonly Queue<(OutgoingTransfer Transfer, int File, long OffsetBytes)> toRead = new();
+    private readonly Queue<OutgoingTransfer> toRead = new();
 
     public string Name => "transfer sender";
 
     public StageKind Kind => StageKind.Dedicated;
+
+    /// <summary>The transfer that the core requested for a follower, or null.</summary>
+    public OutgoingTransfer? To(NodeId follower) => transfers.GetValueOrDefault(follower);
+
+    /// <summary>Whether there is a transfer that the follower has not installed yet.</summary>
+    public bool IsNeededBy(NodeId follower) =>
+        To(follower) is { } transfer && raft.Status.Followers.Any(each => each.Node == follower && each.Matched < transfer.Tables.Applied.Index);
 
     /// <summary>
     /// The core wants <paramref name="follower"/> to have the state. A useful transfer continues, but this does not count as progress: the
@@ -32,15 +46,16 @@ internal sealed class TransferSender(
     /// </summary>
     public void Start(NodeId follower, LogPosition logStart, long nowMillis)
     {
-        if (transfers.TryGetValue(follower, out var transfer) && transfer.Tables.Applied.Index < logStart.Index)
+        if (To(follower)?.Tables.Applied.Index < logStart.Index)
         {
             CoveragePoints.TransferOvertakenByCut.Hit();
             End(follower);
         }
-        if (!transfers.TryGetValue(follower, out transfer))
+
+        if (!transfers.TryGetValue(follower, out var transfer))
         {
             var set = tables.PinTables();
-            transfer = new OutgoingTransfer((ulong)random.NextInt64(), follower, set, configurations.At(set.Applied.Index), nowMillis);
+            transfer = new OutgoingTransfer((ulong)random.NextInt64(), follower, set, configurations.At(set.Applied.Index), tuning.TransferChunkBytes, nowMillis);
             transfers.Add(follower, transfer);
         }
 
@@ -70,7 +85,7 @@ internal sealed class TransferSender(
         CoveragePoints.StateGiven.Hit();
         transfer?.Dispose();
         var set = tables.PinTables();
-        given[member] = transfer = new OutgoingTransfer(wanted.Transfer, member, set, configurations.At(set.Applied.Index), nowMillis);
+        given[member] = transfer = new OutgoingTransfer(wanted.Transfer, member, set, configurations.At(set.Applied.Index), tuning.TransferChunkBytes, nowMillis);
         events.Send(member, transfer.Begin(raft.Term));
     }
 
@@ -83,16 +98,18 @@ internal sealed class TransferSender(
             return;
         }
 
-        transfer.ProgressMillis = nowMillis;
-        if (wanted.File < 0 || wanted.File >= transfer.Tables.Files.Count || wanted.OffsetBytes < 0
-            || wanted.OffsetBytes > transfer.Tables.Files[wanted.File].LengthBytes)
-        {
-            CoveragePoints.TransferHasEverything.Hit();
-            return; // It has everything; the core hears of it when it is installed.
-        }
-        lock (gate)
-            toRead.Enqueue((transfer, wanted.File, wanted.OffsetBytes));
+        CoveragePoints.TransferHasEverything.HitIf(wanted.File == transfer.Tables.Files.Count);
+        var windowChunks = peers.HelloOf(from) is { ProtocolMax: >= PeerProtocol.PipelinesTransfers } ? WindowChunks : ChunksPerRequest;
+        transfer.Window.Acknowledge(wanted.File, wanted.OffsetBytes, windowChunks, peers.QueuedChunkBytes(from) > 0, nowMillis);
+        Schedule(transfer);
         events.Wake(this);
+    }
+
+    /// <summary>The connection with a member ended, and with it the chunks in flight.</summary>
+    public void Lost(NodeId member)
+    {
+        transfers.GetValueOrDefault(member)?.Window.Interrupt();
+        given.GetValueOrDefault(member)?.Window.Interrupt();
     }
 
     public void Receive(NodeId from, TransferEndedFrame ended)
@@ -103,8 +120,8 @@ internal sealed class TransferSender(
             EndGiven(from);
     }
 
-    /// <summary>Ends transfers without progress, and all of them if this node no longer leads.</summary>
-    public void Tick(long nowMillis)
+    /// <summary>Ends transfers that are installed, useless or without progress, and all of them if this node no longer leads.</summary>
+    public void Tick(LogPosition logStart, long nowMillis)
     {
         foreach (var (follower, transfer) in transfers.ToArray())
         {
@@ -113,7 +130,11 @@ internal sealed class TransferSender(
                 CoveragePoints.TransferEndedWithLeadership.Hit();
                 End(follower);
             }
-            else if (nowMillis - transfer.ProgressMillis > PatienceMillis)
+            else if (!IsNeededBy(follower))
+                End(follower);
+            else if (transfer.Window.HasStarted && transfer.Tables.Applied.Index < logStart.Index)
+                Fail(follower);
+            else if (nowMillis - transfer.Window.ProgressMillis > (transfer.Window.HasStarted ? tuning.CatchUpIdleMillisMax : PatienceMillis))
             {
                 CoveragePoints.TransferMadeNoProgress.Hit();
                 Fail(follower);
@@ -122,52 +143,36 @@ internal sealed class TransferSender(
 
         foreach (var (member, transfer) in given.ToArray())
         {
-            if (nowMillis - transfer.ProgressMillis > PatienceMillis)
+            if (nowMillis - transfer.Window.ProgressMillis > PatienceMillis)
                 EndGiven(member);
         }
     }
 
+    /// <summary>Reads one chunk. Transfers take turns.</summary>
     public bool Step()
     {
-        OutgoingTransfer transfer;
-        int file;
-        long offsetBytes;
+        OutgoingTransfer? transfer;
         lock (gate)
         {
-            if (!toRead.TryDequeue(out var next))
+            if (!toRead.TryDequeue(out transfer))
                 return false;
-            (transfer, file, offsetBytes) = next;
         }
 
-        if (!transfer.TryBeginReading())
-            return true; // It ended while this waited.
+        if (transfer.Window.TakeChunk() is not { } chunk || !transfer.TryBeginReading())
+            return true;
+        var bytes = new byte[chunk.LengthBytes];
         try
         {
-            SendChunks(transfer, file, offsetBytes);
+            transfer.Tables.Read(transfer.Tables.Files[chunk.File], bytes, chunk.OffsetBytes);
         }
         finally
         {
             transfer.EndReading();
         }
 
+        events.SendLater(transfer.Follower, new TransferChunkFrame(transfer.Id, chunk.File, chunk.OffsetBytes, bytes));
+        Schedule(transfer);
         return true;
-    }
-
-    private void SendChunks(OutgoingTransfer transfer, int file, long offsetBytes)
-    {
-        for (var chunk = 0; chunk < ChunksPerRequest; chunk++)
-        {
-            var source = transfer.Tables.Files[file];
-            var bytes = new byte[Math.Min(chunkBytes, source.LengthBytes - offsetBytes)];
-            transfer.Tables.Read(source, bytes, offsetBytes);
-            events.SendLater(transfer.Follower, new TransferChunkFrame(transfer.Id, file, offsetBytes, bytes));
-            offsetBytes += bytes.Length;
-            if (offsetBytes < source.LengthBytes)
-                continue;
-            if (++file == transfer.Tables.Files.Count)
-                break;
-            offsetBytes = 0;
-        }
     }
 
     public void Dispose()
@@ -192,6 +197,15 @@ internal sealed class TransferSender(
         transfers.TryGetValue(member, out var transfer) && transfer.Id == id ? transfer
         : given.TryGetValue(member, out transfer) && transfer.Id == id ? transfer
         : null;
+
+    private void Schedule(OutgoingTransfer transfer)
+    {
+        lock (gate)
+        {
+            if (!toRead.Contains(transfer))
+                toRead.Enqueue(transfer);
+        }
+    }
 
     private void EndGiven(NodeId member)
     {

@@ -27,30 +27,42 @@ internal sealed class Transfers : IDisposable
     public Transfers(ReplicaContext replica, RaftNode raft, ReplicaStorage storage, Action<StateToInstall> install)
     {
         (context, this.raft, log, this.install) = (replica.Node, raft, storage.Log, install);
-        var (peers, chunkBytes) = (replica.Peers, replica.Options.Tuning.TransferChunkBytes);
+        var peers = replica.Peers;
         configurations = new ConfigurationHistory(storage.Recovered.Applied.Index, storage.Recovered.Configuration);
         var events = new TransferEvents(
             context.Scheduler.Ready,
             (to, frame) => peers.Send(to, frame),
             (to, frame) => replica.OnLoop(() => peers.Send(to, frame)),
             transfer => replica.OnLoop(() => Complete(transfer)));
-        sender = new TransferSender(storage.Tables, raft, configurations, context.Random, chunkBytes, events);
+        sender = new TransferSender(storage.Tables, raft, peers, configurations, context.Random, replica.Options.Tuning, events);
         receiver = new TransferReceiver(context.Files, events);
     }
 
+    /// <inheritdoc cref="TransferSender.To"/>
+    public OutgoingTransfer? To(NodeId follower) => sender.To(follower);
+
     public void Start(NodeId follower)
     {
-        context.Tell(new NodeEvent(NodeEventLevel.Information,
-            $"Node {follower} is too far behind to catch up from the log; sending a snapshot."));
+        if (sender.To(follower) is null)
+            context.Tell(new NodeEvent(NodeEventLevel.Information, $"Node {follower} is too far behind to catch up from the log; sending a snapshot."));
         sender.Start(follower, log.Start, context.Clock.NowMillis);
     }
+
+    /// <summary>Repeats the offer at once, because the peer may have restarted.</summary>
+    public void HelloReceived(NodeId peer)
+    {
+        if (sender.IsNeededBy(peer))
+            Start(peer);
+    }
+
+    public void Lost(NodeId peer) => sender.Lost(peer);
 
     public void Receive(NodeId from, PeerFrame frame)
     {
         var nowMillis = context.Clock.NowMillis;
         switch (frame)
         {
-            case TransferBeginFrame begin when installing is null:
+            case TransferBeginFrame begin when installing is null && begin.Position.Index > raft.Commit:
                 receiver.Receive(from, begin, nowMillis);
                 break;
             case TransferChunkFrame chunk:
@@ -80,14 +92,12 @@ internal sealed class Transfers : IDisposable
 
     public void Tick(long nowMillis)
     {
-        sender.Tick(nowMillis);
+        sender.Tick(log.Start, nowMillis);
         receiver.Tick(nowMillis);
-        if (received is not null && installing is null && received.Position.Index <= raft.Commit)
+        if (installing is null && receiver.ForgetUpTo(raft.Commit))
         {
             CoveragePoints.TransferNotNeededAnyMore.Hit();
-            // The log has caught up without the state.
-            receiver.Forget(received);
-            (offered, received) = (null, null);
+            received = null;
         }
     }
 

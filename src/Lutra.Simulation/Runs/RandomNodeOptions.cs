@@ -61,6 +61,8 @@ internal static class RandomNodeOptions
             {
                 Raft = drawn.Tuning.Raft with { UncommittedBytesMax = uncommittedBytesMax },
                 ScrubPauseMillisMin = 2000,
+                // Released within the time allowed for recovery.
+                CatchUpIdleMillisMax = 15_000,
                 StuckDiskStopsAfterMillis = Or(random, 20_000, 6000, 20_000),
                 Watches = new WatchTuning
                 {

@@ -78,7 +78,7 @@ public sealed class InstallTests
             keyspace.Apply(PutAt(index), wantResult: false);
         keyspace.Publish();
         scheduler.RunUntilIdle();
-        var transfer = new OutgoingTransfer(1, new NodeId(2), tables.PinTables(), members, 0);
+        var transfer = new OutgoingTransfer(1, new NodeId(2), tables.PinTables(), members, chunkBytes: 1024, 0);
         Assert.True(transfer.TryBeginReading());
         transfer.Dispose();
         Assert.True(transfer.Tables.Read(transfer.Tables.Files[0], new byte[8], 0) > 0);

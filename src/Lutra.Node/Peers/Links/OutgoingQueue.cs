@@ -31,6 +31,12 @@ internal sealed class OutgoingQueue(PeerOptions options)
 
     public bool IsEmpty => QueuedBytes == 0;
 
+    public long BytesIn(Lane lane)
+    {
+        lock (gate)
+            return lanes[(int)lane].Bytes;
+    }
+
     public void Attach(IConnection opened)
     {
         lock (gate)

@@ -14,7 +14,7 @@ internal sealed class AppendQueue
     private long gatheringBytes;
     private HardState? hardState;
     private QueuedReset? reset;
-    private LogPosition? cut;
+    private LogIndex? cut;
     // Writer only.
     private List<Entry> taken = [];
     private int takenCount;
@@ -43,10 +43,10 @@ internal sealed class AppendQueue
         }
     }
 
-    public void AddCut(LogPosition upTo)
+    public void AddCut(LogIndex upTo)
     {
         lock (gate)
-            cut = cut is { } earlier && earlier.Index >= upTo.Index ? earlier : upTo;
+            cut = cut is { } earlier && earlier >= upTo ? earlier : upTo;
     }
 
     /// <summary>Drops queued entries and cuts; keeps a queued hard state.</summary>
@@ -71,7 +71,7 @@ internal sealed class AppendQueue
         }
     }
 
-    public LogPosition? TakeCut()
+    public LogIndex? TakeCut()
     {
         lock (gate)
         {

@@ -115,7 +115,7 @@ internal sealed class LogWriter
 
     private bool TrySubmitCut()
     {
-        if (queue.TakeCut() is not { } upTo || durable.FindCut(upTo.Index) is not { } cut || termAt(cut.Start, epoch) is not { } term)
+        if (queue.TakeCut() is not { } upTo || durable.FindCut(upTo) is not { } cut || termAt(cut.Start, epoch) is not { } term)
             return false;
         SubmitStart(
             new LogStart(cut.First.Number, cut.FirstEntry?.Offset ?? 0, new LogPosition(cut.Start, term), cut.First.FirstBatch - 1), OnCutWritten);
