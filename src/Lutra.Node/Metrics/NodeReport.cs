@@ -49,6 +49,12 @@ public sealed record ConsensusReport(
 
     /// <summary>Leader only: the labels of members whose data differs although no majority tells who is right.</summary>
     public ImmutableArray<string> DifferentMembers { get; init; } = [];
+
+    /// <summary>How long committed entries have waited without any progress of the applier.</summary>
+    internal TimeSpan ApplyStalledFor { get; init; }
+
+    /// <summary>How long client requests wait for the thread pool. Measured while there are leases.</summary>
+    internal TimeSpan RequestDelay { get; init; }
 }
 
 /// <summary>Another member of the cluster.</summary>
@@ -62,7 +68,14 @@ public sealed record PeerReport(
 {
     /// <summary>The member id.</summary>
     public ulong Member { get; init; }
+
+    /// <summary>Leader only: the snapshot that is being sent to the connected peer, or null.</summary>
+    internal TransferReport? Transfer { get; init; }
 }
+
+/// <param name="StalledFor">The time since the receiver last acknowledged data.</param>
+/// <param name="Attempts">The snapshots that the receiver has begun since it last caught up.</param>
+internal sealed record TransferReport(long ReceivedBytes, long TotalBytes, TimeSpan StalledFor, int Attempts);
 
 /// <summary>The state that a node stores.</summary>
 /// <param name="ApplyBacklogBytes">Committed entries that wait to be applied.</param>

@@ -45,6 +45,7 @@ internal static class NodeReporter
                 member.Label, traffic.IsConnected, traffic.RoundTrips, traffic.SentBytes, traffic.ReceivedBytes, traffic.QueuedBytes, traffic.DroppedFrames, lag)
             {
                 Member = member.Id.Value,
+                Transfer = traffic.IsConnected ? replica.Replication.TransferTo(node) : null,
             });
         }
 
@@ -55,6 +56,8 @@ internal static class NodeReporter
         {
             IsQuotaReached = replica.Maintenance.Space.IsQuotaReached,
             DifferentMembers = [.. replica.Maintenance.DifferentMembers],
+            ApplyStalledFor = replica.State.Watchdog.StalledFor,
+            RequestDelay = replica.State.RequestDelay,
         };
     }
 

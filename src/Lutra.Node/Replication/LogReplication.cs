@@ -37,8 +37,8 @@ internal sealed class LogReplication : IDisposable
 
     public RaftNode Raft { get; }
 
-    /// <inheritdoc cref="Transfers.To"/>
-    public OutgoingTransfer? TransferTo(NodeId follower) => transfers.To(follower);
+    /// <inheritdoc cref="Transfers.ReportOf"/>
+    public TransferReport? TransferTo(NodeId follower) => transfers.ReportOf(follower);
 
     public void HelloReceived(NodeId peer) => transfers.HelloReceived(peer);
 

@@ -51,6 +51,9 @@ internal sealed class StateMachine
 
     public ApplyWatchdog Watchdog { get; }
 
+    /// <summary>How long client requests wait for the thread pool; zero while it keeps up.</summary>
+    public TimeSpan RequestDelay => TimeSpan.FromMilliseconds(pool.DelayMillis);
+
     /// <summary>The writes of this node's clients that complete when they are applied. Thread-safe, like the next four members.</summary>
     public PendingWrites Pending { get; } = new();
 

@@ -26,6 +26,7 @@ internal sealed class TransferSender(
     // To members that asked for the state themselves; the core knows nothing of them.
     private readonly SortedDictionary<NodeId, OutgoingTransfer> given = [];
     private readonly SortedDictionary<NodeId, (ulong Transfer, LogIndex Commit)> asked = [];
+    private readonly Dictionary<NodeId, int> attempts = [];
     private readonly Lock gate = new();
     private readonly Queue<OutgoingTransfer> toRead = new();
 
@@ -36,9 +37,11 @@ internal sealed class TransferSender(
     /// <summary>The transfer that the core requested for a follower, or null.</summary>
     public OutgoingTransfer? To(NodeId follower) => transfers.GetValueOrDefault(follower);
 
+    /// <summary>The transfers that a follower has begun since it last had everything that the tables contain.</summary>
+    public int AttemptsOf(NodeId follower) => attempts.GetValueOrDefault(follower);
+
     /// <summary>Whether there is a transfer that the follower has not installed yet.</summary>
-    public bool IsNeededBy(NodeId follower) =>
-        To(follower) is { } transfer && raft.Status.Followers.Any(each => each.Node == follower && each.Matched < transfer.Tables.Applied.Index);
+    public bool IsNeededBy(NodeId follower) => To(follower) is { } transfer && IsBehind(follower, transfer.Tables.Applied.Index);
 
     /// <summary>
     /// The core wants <paramref name="follower"/> to have the state. A useful transfer continues, but this does not count as progress: the
@@ -99,6 +102,8 @@ internal sealed class TransferSender(
         }
 
         CoveragePoints.TransferHasEverything.HitIf(wanted.File == transfer.Tables.Files.Count);
+        if (!transfer.Window.HasStarted && transfer == To(from))
+            attempts[from] = AttemptsOf(from) + 1;
         var windowChunks = peers.HelloOf(from) is { ProtocolMax: >= PeerProtocol.PipelinesTransfers } ? WindowChunks : ChunksPerRequest;
         transfer.Window.Acknowledge(wanted.File, wanted.OffsetBytes, windowChunks, peers.QueuedChunkBytes(from) > 0, nowMillis);
         Schedule(transfer);
@@ -139,6 +144,12 @@ internal sealed class TransferSender(
                 CoveragePoints.TransferMadeNoProgress.Hit();
                 Fail(follower);
             }
+        }
+
+        foreach (var follower in attempts.Keys)
+        {
+            if (!IsBehind(follower, tables.Durable.Index))
+                attempts.Remove(follower);
         }
 
         foreach (var (member, transfer) in given.ToArray())
@@ -197,6 +208,8 @@ internal sealed class TransferSender(
         transfers.TryGetValue(member, out var transfer) && transfer.Id == id ? transfer
         : given.TryGetValue(member, out transfer) && transfer.Id == id ? transfer
         : null;
+
+    private bool IsBehind(NodeId follower, LogIndex index) => raft.Status.Followers.Any(each => each.Node == follower && each.Matched < index);
 
     private void Schedule(OutgoingTransfer transfer)
     {

@@ -41,6 +41,11 @@ internal sealed class Transfers : IDisposable
     /// <inheritdoc cref="TransferSender.To"/>
     public OutgoingTransfer? To(NodeId follower) => sender.To(follower);
 
+    /// <summary>The progress of the state that is being sent to a follower, or null.</summary>
+    public TransferReport? ReportOf(NodeId follower) => To(follower)?.Window is { } window
+        ? new(window.AcknowledgedBytes, window.TotalBytes, TimeSpan.FromMilliseconds(context.Clock.NowMillis - window.ProgressMillis), sender.AttemptsOf(follower))
+        : null;
+
     public void Start(NodeId follower)
     {
         if (sender.To(follower) is null)

@@ -41,6 +41,7 @@ internal sealed class ClusterCheck
         foreach (var member in members.Where(member => member.Report is not null))
         {
             check.CheckNode(member);
+            check.found.AddRange(ProgressCheck.Of(member));
             check.CheckDisk(member);
             check.CheckHistory(member);
             check.CheckCertificate(member);

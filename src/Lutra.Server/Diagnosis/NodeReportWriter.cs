@@ -79,6 +79,7 @@ internal static class NodeReportWriter
     private static void WriteMeasured(Utf8JsonWriter json, NodeReport measured)
     {
         json.WriteBoolean("hangs", !measured.LoopAnswered);
+        json.WriteNumber("apply_stalled", (long)(measured.Consensus?.ApplyStalledFor.TotalMilliseconds ?? 0));
         json.WriteNumber("quota", measured.QuotaBytes);
         json.WriteBoolean("quota_reached", measured.Consensus is { IsQuotaReached: true });
         json.WriteStartArray("different");
@@ -107,6 +108,14 @@ internal static class NodeReportWriter
             json.WriteBoolean("connected", peer.IsConnected);
             if (peer.LagEntries is { } lag)
                 json.WriteNumber("lag", lag);
+            if (peer.Transfer is { } transfer)
+            {
+                json.WriteNumber("transfer_received", transfer.ReceivedBytes);
+                json.WriteNumber("transfer_total", transfer.TotalBytes);
+                json.WriteNumber("transfer_stalled", (long)transfer.StalledFor.TotalMilliseconds);
+                json.WriteNumber("transfer_attempts", transfer.Attempts);
+            }
+
             json.WriteEndObject();
         }
 

@@ -35,6 +35,12 @@ internal static class ConsensusMetrics
         text.One(
             "lutra_apply_lag_entries", MetricKind.Gauge, "Committed entries that this node has not applied.",
             now is not null && report.State is { } state ? Math.Max(0, (long)now.CommitIndex - (long)state.AppliedIndex) : null);
+        text.One(
+            "lutra_apply_stalled_seconds", MetricKind.Gauge, "Time for which committed entries have waited without progress.",
+            now?.ApplyStalledFor.TotalSeconds);
+        text.One(
+            "lutra_thread_pool_delay_seconds", MetricKind.Gauge, "Time that requests wait for a thread, by which lease expiry is postponed.",
+            now?.RequestDelay.TotalSeconds);
         text.One("lutra_log_last_index", MetricKind.Gauge,
             "Index of the last log entry, including entries not yet synced.", now?.LastIndex);
         text.One("lutra_log_durable_index", MetricKind.Gauge, "Index of the last log entry synced to disk.", now?.DurableIndex);
@@ -81,6 +87,12 @@ internal static class ConsensusMetrics
                 text.Sample(lag, "peer", peer.Label);
         }
 
+        text.Family("lutra_peer_snapshot_remaining_bytes", MetricKind.Gauge, "Bytes of a snapshot that the peer has yet to receive.");
+        foreach (var peer in peers)
+            text.Sample(peer.Transfer is { } transfer ? transfer.TotalBytes - transfer.ReceivedBytes : 0, "peer", peer.Label);
+        text.Family("lutra_peer_snapshot_stalled_seconds", MetricKind.Gauge, "Time since the peer last acknowledged a part of its snapshot.");
+        foreach (var peer in peers)
+            text.Sample(peer.Transfer?.StalledFor.TotalSeconds ?? 0, "peer", peer.Label);
         text.One(
             "lutra_peer_handshakes_rejected_total", MetricKind.Counter, "Peer connections refused during the handshake.",
             now?.HandshakesRejected);

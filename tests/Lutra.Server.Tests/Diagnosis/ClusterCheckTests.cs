@@ -25,6 +25,16 @@ public sealed class ClusterCheckTests
     [InlineData("\"version\":\"0.1.0\"", "The nodes run different versions: 0.1.0, 0.2.0.")]
     [InlineData("\"now\":1000000010000", "The clocks of the nodes are 10 seconds apart.")]
     [InlineData("\"samples\":{\"sync_slowest\":[200,200,200,200,200,200]}", "The disk of node 2 is slow, which can delay writes.")]
+    [InlineData("\"apply_stalled\":30000", "Node 2 has not applied committed entries for 30 s.")]
+    [InlineData("""
+        "peers":[{"name":"3","transfer_received":1024,"transfer_total":4096,"transfer_stalled":100,"transfer_attempts":1}]
+        """, "Node 3 is receiving a snapshot: 1 KiB of 4 KiB.")]
+    [InlineData("""
+        "peers":[{"name":"3","transfer_received":1024,"transfer_total":4096,"transfer_stalled":9000,"transfer_attempts":1}]
+        """, "The snapshot for node 3 has been stuck at 1 KiB of 4 KiB for 9 s.")]
+    [InlineData("""
+        "peers":[{"name":"3","transfer_received":1024,"transfer_total":4096,"transfer_stalled":100,"transfer_attempts":3}]
+        """, "Node 3 has begun 3 snapshots without catching up.")]
     public void Each_fault_is_named_with_advice(string fault, string text)
     {
         // Of two properties with the same name the last one counts.

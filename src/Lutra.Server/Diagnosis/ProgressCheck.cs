@@ -1,0 +1,47 @@
+using System.Text.Json;
+
+namespace Lutra.Server.Diagnosis;
+
+/// <summary>Finds a member's applier or snapshot transfers that make no progress.</summary>
+internal static class ProgressCheck
+{
+    private const long StalledMillis = 5000;
+    private const int AttemptsMax = 2;
+
+    public static IEnumerable<Finding> Of(ReportedMember member)
+    {
+        if (member.Number("apply_stalled") is >= StalledMillis and var millis)
+        {
+            yield return new Finding(
+                FindingLevel.Problem, $"Node {member.Name} has not applied committed entries for {Duration(millis)}.",
+                "Requests to it time out. Check whether the disk of its data directory is hanging or full.")
+            {
+                Over = $"Node {member.Name} applies entries again.",
+            };
+        }
+
+        foreach (var peer in member.List("peers").Where(peer => Number(peer, "transfer_total") > 0))
+            yield return OfTransfer(peer);
+    }
+
+    private static Finding OfTransfer(JsonElement peer)
+    {
+        var name = peer.GetProperty("name").GetString();
+        var share = $"{Figures.Size(Number(peer, "transfer_received"))} of {Figures.Size(Number(peer, "transfer_total"))}";
+        var (stalledMillis, attempts) = (Number(peer, "transfer_stalled"), Number(peer, "transfer_attempts"));
+        if (stalledMillis < StalledMillis && attempts <= AttemptsMax)
+            return new Finding(FindingLevel.Note, $"Node {name} is receiving a snapshot: {share}.", "It serves requests again once it has caught up.");
+        var text = attempts > AttemptsMax
+            ? $"Node {name} has begun {attempts} snapshots without catching up."
+            : $"The snapshot for node {name} has been stuck at {share} for {Duration(stalledMillis)}.";
+        return new Finding(FindingLevel.Problem, text, "Check its disk and its link to the leader. Both must be faster than the writes.")
+        {
+            Over = $"The snapshot for node {name} is no longer stuck.",
+        };
+    }
+
+    private static long Number(JsonElement peer, string name) =>
+        peer.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var number) ? number : 0;
+
+    private static string Duration(long millis) => Figures.Duration(TimeSpan.FromMilliseconds(Math.Min(millis, uint.MaxValue)));
+}
