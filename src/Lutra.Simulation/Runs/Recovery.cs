@@ -72,12 +72,19 @@ internal sealed class Recovery
     public void Run()
     {
         context.Note(null, $"healed; the core is {string.Join(' ', Core.Select(node => node.Label))}");
-        if (!Demand("healing"))
+        if (!Demand("healing") || !CatchesUpUnderWrites())
             return;
         context.Note(null, "the core loses power");
         foreach (var node in Core)
             node.PowerCut();
         Demand("the last power cut");
+    }
+
+    private bool CatchesUpUnderWrites()
+    {
+        if (Leader is not { } leader || Core.FirstOrDefault(node => node != leader && CanRecover([.. Core.Except([node])])) is not { } follower)
+            return true;
+        return CatchUpCheck.Run(context, leader, follower, until) is not { } violation || Fail($"{violation}: {Describe()}");
     }
 
     private bool Demand(string after)

@@ -13,6 +13,7 @@ public sealed class SimulatedProcess : IScheduler
     private readonly Queue<Action> held = new();
     // Only for lookups, because its order differs between processes.
     private readonly Dictionary<IStage, StageState> stages = new(ReferenceEqualityComparer.Instance);
+    private readonly List<(Predicate<IStage> Slows, TimeSpan Delay, TimeSpan Until)> slowdowns = [];
     private TimeSpan localTimeAtChange;
     private TimeSpan changedAt;
 
@@ -87,9 +88,24 @@ public sealed class SimulatedProcess : IScheduler
     /// <summary>Runs <paramref name="action"/> after <paramref name="delay"/>, unless the process has ended by then.</summary>
     public void After(TimeSpan delay, Action action) => scheduler.After(ClockRate == 1 ? delay : delay / ClockRate, () => Run(action));
 
+    /// <summary>For <paramref name="duration"/>, each step of the matching stages waits for <paramref name="delay"/> or that time's end.</summary>
+    internal void Slow(Predicate<IStage> slows, TimeSpan delay, TimeSpan duration)
+    {
+        slowdowns.RemoveAll(slowdown => slowdown.Until <= scheduler.Now);
+        slowdowns.Add((slows, delay, scheduler.Now + duration));
+    }
+
     private void Queue(IStage stage, StageState state)
     {
         state.IsQueued = true;
+        foreach (var (slows, delay, until) in slowdowns)
+        {
+            if (until <= scheduler.Now || !slows(stage))
+                continue;
+            scheduler.After(delay < until - scheduler.Now ? delay : until - scheduler.Now, () => Run(() => Step(stage, state)));
+            return;
+        }
+
         scheduler.AfterStepTime(() => Run(() => Step(stage, state)));
     }
 

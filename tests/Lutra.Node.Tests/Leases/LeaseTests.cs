@@ -1,8 +1,10 @@
 using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Leases;
+using Lutra.Node.Loop;
 using Lutra.Node.Tests.Cluster;
 using Lutra.Simulation.Cluster;
+using Lutra.Simulation.Runs.Faults;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Leases;
@@ -153,6 +155,118 @@ public sealed class LeaseTests
         Assert.Null(cluster.Get(cluster.Leader!, "held"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Renewals_are_answered_while_no_node_applies(bool isCheckpointed)
+    {
+        var cluster = Started(seed: 9, nodes: 3);
+        Grant(cluster, lease: 7, ttlSeconds: 5);
+        PutWithLease(cluster, "held", lease: 7);
+        if (isCheckpointed)
+            HandOver(cluster, TimeSpan.FromSeconds(2));
+        foreach (var node in cluster.Nodes)
+            node.Process!.Slow(SlowStageFault.IsApplier, Long, Long);
+        cluster.Leader!.Requests.Write(new GrantLeaseCommand(8, 5), idempotencyKey: null, _ => { });
+        for (var round = 0; round < 16; round++)
+        {
+            // This one waits for the applier, in the same batch.
+            cluster.Nodes[round % 3].Loop!.Post(new Question(8, renews: true, _ => { }));
+            var asked = cluster.Scheduler.Now;
+            Assert.Equal(LeaseAnswer.Left(5, 5), Ask(cluster, cluster.Nodes[round % 3], 7, renews: true));
+            Assert.InRange((cluster.Scheduler.Now - asked).TotalMilliseconds, 0, 500);
+            cluster.Scheduler.RunFor(TimeSpan.FromSeconds(2));
+        }
+
+        Assert.Equal("x", cluster.Get(cluster.Leader!, "held"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_renewal_sees_a_grant_or_revocation_that_the_leader_has_not_applied(bool isRevoked)
+    {
+        var cluster = Started(seed: 10, nodes: 3);
+        if (isRevoked)
+            Grant(cluster, lease: 7, ttlSeconds: 20);
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
+        cluster.Leader!.Process!.Slow(SlowStageFault.IsApplier, Long, TimeSpan.FromSeconds(2));
+        var follower = cluster.Nodes.First(node => node != cluster.Leader);
+        Assert.True(Write(cluster, isRevoked ? new RevokeLeaseCommand(7) : new GrantLeaseCommand(7, 20), follower).IsDone);
+        Assert.Equal(isRevoked ? LeaseAnswer.NotFound(7) : LeaseAnswer.Left(20, 20), Ask(cluster, follower, 7, renews: true));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Expiry_waits_for_a_renewal_behind_a_blocked_thread_pool_but_not_forever(bool onLeader)
+    {
+        var cluster = Started(seed: 11, nodes: 3);
+        Grant(cluster, lease: 7, ttlSeconds: 3);
+        PutWithLease(cluster, "held", lease: 7);
+        var blocked = cluster.Nodes.First(node => node == cluster.Leader == onLeader);
+        blocked.Process!.Slow(SlowStageFault.IsOnPool, Long, TimeSpan.FromSeconds(10));
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(10.5));
+        Assert.Equal(LeaseAnswer.Left(3, 3), Ask(cluster, blocked, 7, renews: true));
+
+        blocked.Process.Slow(SlowStageFault.IsOnPool, TimeSpan.FromHours(1), TimeSpan.FromHours(1));
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(64));
+        Assert.Null(cluster.Get(cluster.Leader!, "held"));
+    }
+
+    [Theory]
+    [InlineData(600)]
+    [InlineData(4000)]
+    public void With_short_terms_an_abandoned_lease_expires_and_a_renewed_one_does_not(int termMillis)
+    {
+        var cluster = Started(seed: 12, nodes: 3);
+        Grant(cluster, lease: 7, ttlSeconds: 6);
+        Grant(cluster, lease: 8, ttlSeconds: 6);
+        for (var millis = termMillis; millis <= 20_000; millis += termMillis)
+        {
+            HandOver(cluster, TimeSpan.FromMilliseconds(termMillis));
+            Assert.Equal(LeaseAnswer.Left(6, 6), Ask(cluster, cluster.Leader!, 8, renews: true));
+            if (millis is < 5500 or >= 8000)
+                Assert.Equal(millis >= 8000, Ask(cluster, cluster.Leader!, 7, renews: false).Error == LutraError.LeaseNotFound);
+        }
+    }
+
+    [Fact]
+    public void An_abandoned_lease_expires_on_a_node_that_keeps_restarting()
+    {
+        var cluster = Started(seed: 13, nodes: 1);
+        Grant(cluster, lease: 7, ttlSeconds: 6);
+        for (var restart = 0; restart < 4; restart++)
+        {
+            cluster.Nodes[0].Kill();
+            cluster.Nodes[0].Start();
+            cluster.Scheduler.RunFor(TimeSpan.FromSeconds(3));
+        }
+
+        Assert.Equal(LeaseAnswer.NotFound(7), Ask(cluster, cluster.Leader!, 7, renews: false));
+    }
+
+    [Fact]
+    public void A_new_leader_does_not_count_from_a_checkpoint_whose_reset_it_has_not_applied()
+    {
+        var cluster = Started(seed: 14, nodes: 3);
+        Grant(cluster, lease: 7, ttlSeconds: 10);
+        HandOver(cluster, TimeSpan.FromSeconds(9));
+        foreach (var node in cluster.Nodes)
+            node.Process!.Slow(SlowStageFault.IsApplier, Long, TimeSpan.FromSeconds(4));
+        Assert.Equal(LeaseAnswer.Left(10, 10), Ask(cluster, cluster.Leader!, 7, renews: true));
+        HandOver(cluster, TimeSpan.FromSeconds(9));
+        Assert.Equal(LeaseAnswer.Left(10, 10), Ask(cluster, cluster.Leader!, 7, renews: true));
+    }
+
+    private static void HandOver(SimulatedCluster cluster, TimeSpan term)
+    {
+        var old = cluster.Leader!;
+        old.Loop!.Post(new ActionInput(loop => loop.Replica!.Raft.TransferLeadership(null)));
+        cluster.Scheduler.RunFor(term);
+        Assert.NotSame(old, cluster.Leader);
+    }
+
     private static void ChangeLeader(SimulatedCluster cluster)
     {
         var old = cluster.Leader!;
@@ -169,10 +283,10 @@ public sealed class LeaseTests
     private static void PutWithLease(SimulatedCluster cluster, string key, long lease) =>
         Assert.True(Write(cluster, new WriteCommand(new PutOperation(Bytes(key), Bytes("x"), lease))).IsDone);
 
-    private static Response Write(SimulatedCluster cluster, Command command)
+    private static Response Write(SimulatedCluster cluster, Command command, SimulatedNode? through = null)
     {
         Response? ended = null;
-        cluster.Leader!.Requests.Write(command, idempotencyKey: null, response => ended = response);
+        (through ?? cluster.Leader!).Requests.Write(command, idempotencyKey: null, response => ended = response);
         Assert.True(cluster.Scheduler.RunUntil(() => ended is not null, Long));
         return ended!;
     }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Lutra.Server.Auth;
 using Lutra.Server.Tls;
+using Lutra.Tls;
 
 namespace Lutra.Server.Tests.Support;
 
@@ -36,6 +37,7 @@ internal sealed class ServedNode : IAsyncDisposable
             Etcd = etcd ?? new(),
             Auth = auth ?? new(),
             Tls = tls,
+            DetachesPeers = true,
             Rest = new Server.Rest.RestFaceOptions
             {
                 PeerDoor = (stream, remote, proof) => door.Node?.AcceptPeerAsync(stream, remote, proof) ?? Task.CompletedTask,
@@ -49,7 +51,7 @@ internal sealed class ServedNode : IAsyncDisposable
     /// <param name="peerAddress">The address for its peers; null: the address for clients.</param>
     public async Task StartAsync(
         string directory, string label = "1", IReadOnlyList<string>? peers = null, int bcryptCost = 4, int requestTimeoutMillis = PatientMillis, string? peerAddress = null,
-        bool join = false, long? requestBytesMax = null) => door.Node = await LutraNode.StartAsync(new()
+        bool join = false, long? requestBytesMax = null, PeerTlsOptions? peerTls = null) => door.Node = await LutraNode.StartAsync(new()
         {
             Label = label,
             LabelGiven = peers is not null,
@@ -58,6 +60,7 @@ internal sealed class ServedNode : IAsyncDisposable
             PeerAddress = peerAddress,
             Peers = peers ?? [],
             Join = join,
+            PeerTls = peerTls,
             SegmentSizeBytes = 4 * 1024 * 1024,
             BcryptCost = bcryptCost,
             RequestTimeoutMillis = requestTimeoutMillis,

@@ -17,6 +17,8 @@ internal static class FaultCatalogue
         (SwizzleFault.Title, context => new SwizzleFault(context)),
         (SlowLinkFault.Title, context => new SlowLinkFault(context)),
         (SlowNodeFault.Title, context => new SlowNodeFault(context)),
+        (SlowStageFault.ApplierTitle, context => new SlowStageFault(context, SlowStageFault.ApplierTitle, SlowStageFault.IsApplier)),
+        (SlowStageFault.PoolTitle, context => new SlowStageFault(context, SlowStageFault.PoolTitle, SlowStageFault.IsOnPool)),
         (BrokenConnectionsFault.Title, context => new BrokenConnectionsFault(context)),
         (SlowDiskFault.Title, context => new SlowDiskFault(context)),
         (StuckDiskFault.Title, context => new StuckDiskFault(context)),

@@ -1,0 +1,38 @@
+using Lutra.Simulation.Cluster;
+using Lutra.Simulation.Runs.Faults;
+
+namespace Lutra.Simulation.Runs;
+
+/// <summary>
+/// Liveness under continuing writes: a follower that needs a snapshot must catch up over a slow link, while writes go on at a third of the
+/// link's bandwidth.
+/// </summary>
+internal static class CatchUpCheck
+{
+    // The writes during the transfer must exceed what the log keeps anyway. With larger segments that would make runs slow.
+    private const int KeptBytesMax = 48 * 1024;
+    private const int TransferMillis = 4000;
+
+    private static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
+
+    /// <summary>The violation, or null.</summary>
+    public static string? Run(FaultContext context, SimulatedNode leader, SimulatedNode follower, Func<Func<bool>, TimeSpan, bool> until)
+    {
+        var keptBytes = leader.Options.SegmentSizeBytes + leader.Options.MemtableBytes;
+        if (keptBytes > KeptBytesMax)
+            return null;
+        context.Note(follower, "is killed, and returns over a slow link while writes continue");
+        follower.Kill();
+        using var writes = new SteadyWrites(context.Scheduler, leader);
+        until(() => writes.SentBytes >= 5 * keptBytes, Within);
+        var bandwidth = Math.Max(writes.SentBytes, leader.Loop?.Replica?.Tables.Sizes.TableBytes ?? 0) / TransferMillis;
+        // At most twenty writes a second, which even a window of one entry can replicate.
+        writes.BytesPerMillisecond = Math.Min(bandwidth / 3.0, SteadyWrites.ValueBytes / 50.0);
+        foreach (var node in context.Cluster.Nodes)
+            context.Network.Slow(node.Host, follower.Host, Within, TimeSpan.Zero, bandwidth);
+        context.Supervisor.Start(follower);
+        var hasCaughtUp = until(() => follower.Loop?.Replica?.Keyspace.Applied.Index >= leader.Loop?.Replica?.Raft.Commit, Within);
+        context.Network.ClearSlowness();
+        return hasCaughtUp ? null : $"node {follower.Label} has not caught up at {bandwidth} KB/s within {Within} of continuing writes";
+    }
+}
