@@ -20,7 +20,8 @@ internal sealed class CheckpointClock(RaftNode raft, NodeClock clock, int tickMi
     /// <summary>How long the previous leader led, as far as this process saw it.</summary>
     public long PreviousTermMillis { get; private set; }
 
-    public void Tick()
+    /// <summary>Called at least once a tick.</summary>
+    public void Advance()
     {
         var nowMillis = clock.NowMillis;
         // Nothing is known about the leader while this process was paused.

@@ -43,17 +43,24 @@ internal sealed class LeaseExpiry(
         horizonMillis = renewedUntilMillis;
         if (!Leads)
             Rest();
-        if (raft.Role != RoleName.Leader || !unapplied.HasAppliedTermsBefore(raft.Term))
-            return;
-        if (stage == Stage.Resting)
-            (stage, term, termStartMillis, loadedUpTo) = (Stage.Loading, raft.Term, clock.NowMillis, 0);
         if (stage == Stage.Loading)
             Load();
+        StartIfLeading();
         if (stage != Stage.Counting)
             return;
         RevokeExpired();
         Checkpoint();
         DropEndedFromQueue();
+    }
+
+    /// <summary>A new leader starts counting once it has applied what its predecessors did to leases.</summary>
+    public void StartIfLeading()
+    {
+        if (stage != Stage.Resting || raft.Role != RoleName.Leader || !unapplied.HasAppliedTermsBefore(raft.Term))
+            return;
+        checkpoints.Advance();
+        (stage, term, termStartMillis, loadedUpTo) = (Stage.Loading, raft.Term, clock.NowMillis, 0);
+        Load();
     }
 
     /// <summary>A reset takes effect when it is committed, so that renewals do not wait for the applier.</summary>

@@ -70,6 +70,7 @@ internal sealed class Lessor
     public void Applied(LogIndex upTo)
     {
         unapplied.Applied(upTo);
+        expiry.StartIfLeading();
         AnswerWaiting();
     }
 
@@ -78,13 +79,13 @@ internal sealed class Lessor
     {
         checkpoints.Clear();
         expiry.Rest();
-        Applied(index);
+        unapplied.Applied(index);
     }
 
     /// <param name="drainedUntilMillis">Renewals that reached any member before this time have been passed to <see cref="Ask"/>.</param>
     public void Tick(long drainedUntilMillis)
     {
-        checkpoints.Tick();
+        checkpoints.Advance();
         foreach (var batch in confirming.Values.Concat(waiting))
             drainedUntilMillis = Math.Min(drainedUntilMillis, batch.ArrivedMillis);
         expiry.Tick(Math.Max(drainedUntilMillis, clock.NowMillis - tuning.PostponedMillisMax));
