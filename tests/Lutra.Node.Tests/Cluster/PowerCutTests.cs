@@ -145,6 +145,8 @@ public sealed class PowerCutTests
     private static void OutrunLogOf(SimulatedNode away, SimulatedCluster cluster, Ledger ledger)
     {
         Assert.True(cluster.ElectLeader(Long));
+        // The log is retained for a follower until it has been silent for an election timeout.
+        cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(away.Options.ElectionTimeoutMillis));
         var last = cluster.Leader!.Loop!.Replica!.Raft.Last.Index;
         for (var write = 0; cluster.Leader?.Loop?.Replica?.Log.Start.Index is not { } start || start <= last; write++)
         {

@@ -38,7 +38,7 @@ public sealed class HandshakeTests
     }
 
     [Theory]
-    [InlineData(3, 4)]
+    [InlineData(4, 5)]
     [InlineData(0, 0)]
     public void N01_a_node_that_speaks_no_common_protocol_is_refused(ushort min, ushort max)
     {
@@ -48,7 +48,7 @@ public sealed class HandshakeTests
         two.SetTargets(PeerWorld.To(1));
         world.RunFor(2);
         Assert.Equal(0, one.Count("heard"));
-        Assert.Contains(two.Events, line => line.Contains($"supports peer protocol versions 1 to 2, not {min} to {max}", StringComparison.Ordinal));
+        Assert.Contains(two.Events, line => line.Contains($"supports peer protocol versions 1 to 3, not {min} to {max}", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -5,8 +5,7 @@ using Lutra.Tls;
 namespace Lutra.Server.Tests.Port;
 
 /// <summary>Consensus on a port shared with clients, while the application blocks every thread of the pool.</summary>
-[CollectionDefinition(nameof(BlockedPoolTests), DisableParallelization = true)]
-[Collection(nameof(BlockedPoolTests))]
+[Collection(nameof(RunsAlone))]
 public sealed class BlockedPoolTests : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
