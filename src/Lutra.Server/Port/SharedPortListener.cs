@@ -1,9 +1,11 @@
+using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Threading.Channels;
 using Lutra.Node.Hosting.Network;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Lutra.Server.Port;
@@ -12,7 +14,7 @@ namespace Lutra.Server.Port;
 /// Separates peers from clients before Kestrel reads their sockets, because Kestrel's connections depend on the thread pool. One thread
 /// accepts connections and peeks at their first bytes. A peer that it does not recognise is upgraded by Kestrel.
 /// </summary>
-internal sealed class SharedPortListener : IConnectionListener
+internal sealed class SharedPortListener : IConnectionListener, IMemoryPoolFeature
 {
     // Both count against the files that OpenFileLimit keeps free.
     private const int SilentMax = 32;
@@ -31,15 +33,18 @@ internal sealed class SharedPortListener : IConnectionListener
     private readonly Channel<Socket> queued = Channel.CreateBounded<Socket>(QueuedMax);
     private volatile bool isUnbound;
 
-    public SharedPortListener(Socket listening, bool speaksTls, PeerAcceptor peers, SocketConnectionContextFactory clients)
+    public SharedPortListener(Socket listening, bool speaksTls, PeerAcceptor peers, SocketConnectionContextFactory clients, MemoryPool<byte> memory)
     {
         (this.listening, this.speaksTls, this.peers, this.clients) = (listening, speaksTls, peers, clients);
-        EndPoint = listening.LocalEndPoint!;
+        (EndPoint, MemoryPool) = (listening.LocalEndPoint!, memory);
         listening.Blocking = false;
         PeerSockets.StartThread("lutra accept", Run);
     }
 
     public EndPoint EndPoint { get; }
+
+    /// <summary>Kestrel's own pool. Its HTTP layer cannot use the factory's default, which returns empty buffers for a size of 0.</summary>
+    public MemoryPool<byte> MemoryPool { get; }
 
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
     {
@@ -48,7 +53,9 @@ internal sealed class SharedPortListener : IConnectionListener
             try
             {
                 socket.NoDelay = true;
-                return clients.Create(socket);
+                var connection = clients.Create(socket);
+                connection.Features.Set<IMemoryPoolFeature>(this);
+                return connection;
             }
             catch (SocketException)
             {
@@ -74,6 +81,7 @@ internal sealed class SharedPortListener : IConnectionListener
     {
         await UnbindAsync();
         clients.Dispose();
+        MemoryPool.Dispose();
     }
 
     private void Run()

@@ -30,7 +30,7 @@ internal sealed class SharedPortTransport(IServiceProvider services, LutraServer
         var clients = new SocketConnectionContextFactory(
             new SocketConnectionFactoryOptions { MaxReadBufferSize = sockets.MaxReadBufferSize, MaxWriteBufferSize = sockets.MaxWriteBufferSize },
             loggers.CreateLogger(typeof(SocketTransportFactory).Namespace!));
-        return new(new SharedPortListener(listening, options.Tls is not null, peers, clients));
+        return new(new SharedPortListener(listening, options.Tls is not null, peers, clients, services.GetRequiredService<IMemoryPoolFactory<byte>>().Create()));
     }
 
     private static Socket Listen(EndPoint endpoint, SocketTransportOptions sockets)
