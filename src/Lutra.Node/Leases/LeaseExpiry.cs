@@ -15,6 +15,9 @@ internal sealed class LeaseExpiry(
 {
     private const int CheckpointedAtOnce = 1000;
 
+    // Earlier releases may count from a checkpoint before they have applied its reset, which would end a short lease early.
+    private const uint EarlyCheckpointsFeatureLevel = 4;
+
     private readonly Dictionary<long, ActiveLease> held = [];
     private readonly PriorityQueue<long, (long DueMillis, long Lease)> due = new();
     private readonly PriorityQueue<long, (long DueMillis, long Lease)> toCheckpoint = new();
@@ -158,7 +161,7 @@ internal sealed class LeaseExpiry(
             loadedUpTo = lease.Lease;
             var outlivesTerms = checkpoints.PreviousTermMillis <= Math.Min(lease.TtlSeconds * 1000, tuning.CheckpointedAboveMillis) + 1000;
             if (!held.ContainsKey(lease.Lease) && !endedWhileLoading.Contains(lease.Lease))
-                Track(lease, mayBeAbandoned: outlivesTerms);
+                Track(lease, mayBeAbandoned: outlivesTerms && keyspace.FeatureLevel >= EarlyCheckpointsFeatureLevel);
         }
 
         if (leases.Count < tuning.LoadedPerTick)

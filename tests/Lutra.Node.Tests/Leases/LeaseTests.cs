@@ -160,7 +160,7 @@ public sealed class LeaseTests
     [InlineData(true)]
     public void Renewals_are_answered_while_no_node_applies(bool isCheckpointed)
     {
-        var cluster = Started(seed: 9, nodes: 3);
+        var cluster = AtCurrentLevel(seed: 9, nodes: 3);
         Grant(cluster, lease: 7, ttlSeconds: 5);
         PutWithLease(cluster, "held", lease: 7);
         if (isCheckpointed)
@@ -219,7 +219,7 @@ public sealed class LeaseTests
     [InlineData(4000)]
     public void With_short_terms_an_abandoned_lease_expires_and_a_renewed_one_does_not(int termMillis)
     {
-        var cluster = Started(seed: 12, nodes: 3);
+        var cluster = AtCurrentLevel(seed: 12, nodes: 3);
         Grant(cluster, lease: 7, ttlSeconds: 6);
         Grant(cluster, lease: 8, ttlSeconds: 6);
         for (var millis = termMillis; millis <= 20_000; millis += termMillis)
@@ -234,7 +234,7 @@ public sealed class LeaseTests
     [Fact]
     public void An_abandoned_lease_expires_on_a_node_that_keeps_restarting()
     {
-        var cluster = Started(seed: 13, nodes: 1);
+        var cluster = AtCurrentLevel(seed: 13, nodes: 1);
         Grant(cluster, lease: 7, ttlSeconds: 6);
         for (var restart = 0; restart < 4; restart++)
         {
@@ -249,7 +249,7 @@ public sealed class LeaseTests
     [Fact]
     public void A_new_leader_does_not_count_from_a_checkpoint_whose_reset_it_has_not_applied()
     {
-        var cluster = Started(seed: 14, nodes: 3);
+        var cluster = AtCurrentLevel(seed: 14, nodes: 3);
         Grant(cluster, lease: 7, ttlSeconds: 10);
         HandOver(cluster, TimeSpan.FromSeconds(9));
         foreach (var node in cluster.Nodes)
@@ -257,6 +257,13 @@ public sealed class LeaseTests
         Assert.Equal(LeaseAnswer.Left(10, 10), Ask(cluster, cluster.Leader!, 7, renews: true));
         HandOver(cluster, TimeSpan.FromSeconds(9));
         Assert.Equal(LeaseAnswer.Left(10, 10), Ask(cluster, cluster.Leader!, 7, renews: true));
+    }
+
+    private static SimulatedCluster AtCurrentLevel(ulong seed, int nodes)
+    {
+        var cluster = Started(seed, nodes);
+        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Leader!.Loop!.Replica!.Keyspace.FeatureLevel == Keyspace.KeyspaceLimits.FeatureLevel, Long));
+        return cluster;
     }
 
     private static void HandOver(SimulatedCluster cluster, TimeSpan term)

@@ -162,6 +162,19 @@ public sealed class SocketNetworkTests : IDisposable
     }
 
     [Fact]
+    public async Task Closing_ends_a_connection_that_can_neither_read_nor_write()
+    {
+        network.Dial(Address, dialled);
+        IConnection[] ends = [await dialled.Opened, await accepted.Opened];
+        Array.ForEach(ends, end => end.Pause());
+        Array.ForEach(ends, end => end.Send(new byte[16 * 1024 * 1024]));
+        ends[0].Close();
+        Assert.Equal(CloseReason.Closed, (await dialled.Closed).Reason);
+        ends[1].Resume();
+        await accepted.Closed;
+    }
+
+    [Fact]
     public async Task Stopping_closes_what_is_open_and_what_is_dialled_later()
     {
         network.Dial(Address, dialled);
