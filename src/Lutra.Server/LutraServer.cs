@@ -5,6 +5,7 @@ using Lutra.Server.Etcd;
 using Lutra.Server.Etcd.Gateway;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Hosting;
+using Lutra.Server.Http2.AspNet;
 using Lutra.Server.Port;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Replies;
@@ -58,8 +59,7 @@ public sealed class LutraServer : IAsyncDisposable
         SetUpLogging(builder, options);
         if (options.Tls is not null)
             builder.WebHost.UseKestrelHttpsConfiguration();
-        var handoff = new HandoffTransport();
-        builder.Services.AddSingleton<IConnectionListenerFactory>(handoff);
+        AspNetServer.Register(builder.Services);
         var connectionsMax = options.ConnectionsMax ?? OpenFileLimit.ConnectionsFor(OpenFileLimit.Current());
         ServerTls? serverTls = null;
         builder.Services.AddSingleton<IConnectionListenerFactory>(services =>
@@ -74,12 +74,12 @@ public sealed class LutraServer : IAsyncDisposable
         builder.Services.AddSingleton(services => new ClusterReports(own, options, services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Node")));
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = options.StopTimeout);
         Http2Server? http2 = null;
-        var http2Limits = KestrelSetup.LimitsFor(options.Etcd, (own()?.Options ?? new()).RequestBytesMax);
+        var accounts = new ConnectionAccounts(own);
         builder.WebHost.ConfigureKestrel((_, kestrel) =>
         {
             var logger = kestrel.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server");
             serverTls = options.Tls is { } given ? new ServerTls(given, options.Rest.Time, line => logger.TlsStatus(line)) : null;
-            KestrelSetup.Apply(kestrel, addresses, options, new ConnectionAccounts(own), connectionsMax, http2Limits, connection => http2!.ServeAsync(connection), serverTls, logger);
+            KestrelSetup.Apply(kestrel, addresses, options, accounts, connectionsMax, connection => http2!.ServeAsync(connection), serverTls, logger);
         });
 
         var application = builder.Build();
@@ -101,10 +101,10 @@ public sealed class LutraServer : IAsyncDisposable
             var certificates = options.Tls is { } tls ? new CertificateCheck(tls.ClientCertificateRequired) : null;
             if (certificates is not null)
                 Guard(application, certificates);
-            http2 = new Http2Server(new GrpcServer(etcd, logger), handoff, http2Limits, certificates, options.Rest.Time);
+            var pipeline = (AspNetServer)application.Services.GetRequiredService<IServer>();
+            http2 = new Http2Server(new GrpcServer(etcd, logger), pipeline, KestrelSetup.LimitsFor(options.Etcd, accounts.All), certificates, options.Rest.Time);
             application.Run(http =>
             {
-                KestrelSetup.SetResponseRate(http);
                 if (!addresses.Serves(http.Connection.LocalPort, http.Request.Path.Value ?? ""))
                 {
                     ProblemWriter.Write(http, Problem.NoSuchPath);

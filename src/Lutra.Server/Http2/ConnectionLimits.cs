@@ -6,10 +6,7 @@ internal sealed record ConnectionLimits
     /// <summary>The requests of one connection that may be under way at once.</summary>
     public required int StreamsMax { get; init; }
 
-    /// <summary>How much data of a connection may wait to be read.</summary>
-    public required int WindowBytes { get; init; }
-
-    /// <summary>The same of one stream.</summary>
+    /// <summary>How much data of a stream may wait to be read.</summary>
     public required int StreamWindowBytes { get; init; }
 
     public required int HeadersSizeBytesMax { get; init; }

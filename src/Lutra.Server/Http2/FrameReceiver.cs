@@ -4,33 +4,46 @@ using Lutra.Server.Http2.Hpack;
 
 namespace Lutra.Server.Http2;
 
-/// <summary>Handles the frames that a client sends, and passes their content to its streams.</summary>
-internal sealed class FrameReceiver(Http2Connection connection, IHttp2Handler handler)
+/// <summary>Checks the frames that a client sends against RFC 9113, section 6, and passes their content to its streams.</summary>
+/// <param name="create">Creates the handler of a request.</param>
+internal sealed class FrameReceiver(Http2Connection connection, Func<Http2Connection, RequestHead, Http2Stream> create) : IDisposable
 {
     private const int PriorityBytes = 5;
+    private const int GoAwayBytesMin = 8;
 
-    private readonly HpackDecoder decoder = new(connection.Limits.HeadersSizeBytesMax);
-    private readonly List<HeaderField> fields = [];
+    private static readonly HeaderField[] FieldsTooLarge = [new(":status", "431")];
 
-    // A header block that continues in the next frame, and the frame that began it.
-    private readonly ArrayBufferWriter<byte> block = new();
+    private readonly HeaderReceiver headers = new(connection);
+    private readonly List<Http2Stream> opened = [];
+
+    // The HEADERS frame of the block that is being received.
     private FrameHeader? unfinished;
+    private bool dependsOnItself;
+    private bool hasSettings;
 
-    // The highest stream that the client has used, refused ones included.
-    private int lastStream;
+    private StreamTable Streams => connection.Streams;
 
-    private Http2Writer Writer => connection.Writer;
+    private FlowControl Flow => connection.Flow;
 
     /// <summary>Handles all complete frames and leaves the rest.</summary>
     /// <exception cref="Http2Exception">The connection must end.</exception>
     public void Receive(ref ReadOnlySequence<byte> bytes)
     {
-        while (TryRead(ref bytes, out var frame, out var payload))
-            Handle(frame, payload);
-        handler.BatchEnded();
-        if (Writer.IsOverrun)
-            throw new Http2Exception(Http2Error.EnhanceYourCalm, "The client does not read the answers to its frames.");
+        try
+        {
+            lock (connection.Gate)
+                HandleAll(ref bytes);
+        }
+        finally
+        {
+            // Only now, because by then most requests are complete.
+            foreach (var stream in opened)
+                stream.Start();
+            opened.Clear();
+        }
     }
+
+    public void Dispose() => headers.Clear();
 
     /// <summary>Takes the next frame if all of it has arrived.</summary>
     public static bool TryRead(ref ReadOnlySequence<byte> rest, out FrameHeader frame, out ReadOnlySequence<byte> payload)
@@ -56,10 +69,25 @@ internal sealed class FrameReceiver(Http2Connection connection, IHttp2Handler ha
         return true;
     }
 
+    private void HandleAll(ref ReadOnlySequence<byte> bytes)
+    {
+        try
+        {
+            while (TryRead(ref bytes, out var frame, out var payload))
+                Handle(frame, payload);
+            Require(!connection.Output.IsOverrun, "The client does not read the responses to its frames.", Http2Error.EnhanceYourCalm);
+        }
+        catch (Http2Exception)
+        {
+            Streams.ResetAll();
+            throw;
+        }
+    }
+
     private void Handle(FrameHeader frame, in ReadOnlySequence<byte> payload)
     {
-        if (unfinished is not null && (frame.Type != FrameType.Continuation || frame.Stream != unfinished.Value.Stream))
-            throw Broken("A header block is not finished.");
+        Require(hasSettings || frame is { Type: FrameType.Settings, IsAcknowledgement: false }, "The first frame is not SETTINGS.");
+        Require(frame.Type == FrameType.Continuation ? frame.Stream == unfinished?.Stream : unfinished is null, "A header block is interrupted or has not begun.");
         switch (frame.Type)
         {
             case FrameType.Data:
@@ -69,188 +97,222 @@ internal sealed class FrameReceiver(Http2Connection connection, IHttp2Handler ha
                 HandleHeaders(frame, payload);
                 break;
             case FrameType.Continuation:
-                Continue(frame, payload);
+                Require(frame.Length > 0 || frame.EndsHeaders, "A header block continues without content.", Http2Error.EnhanceYourCalm);
+                HandleFragment(payload, frame.EndsHeaders);
+                break;
+            case FrameType.Priority:
+                HandlePriority(frame, payload);
                 break;
             case FrameType.ResetStream:
-                Require(frame.Length == sizeof(int) && frame.Stream != 0 && frame.Stream <= lastStream, "RST_STREAM");
-                if (connection.Streams.Find(frame.Stream) is { } reset)
-                    reset.End((Http2Error)Number(payload));
+                RequireForm(!Streams.Ids.IsIdle(frame.Stream), frame.Length == sizeof(int));
+                if (Streams.Find(frame.Stream) is { } reset)
+                    Streams.Reset(reset, error: null);
                 break;
             case FrameType.WindowUpdate:
-                HandleWindow(frame, payload);
+                HandleWindowUpdate(frame, payload);
                 break;
             case FrameType.Settings:
                 HandleSettings(frame, payload);
                 break;
             case FrameType.Ping:
-                Require(frame is { Length: sizeof(long), Stream: 0 }, "PING");
-                if (!frame.IsAcknowledgement)
-                    Writer.Acknowledge(FrameType.Ping, payload.ToArray());
+                RequireForm(frame.Stream == 0, frame.Length == sizeof(long));
+                if (frame.IsAcknowledgement)
+                    connection.PingAcknowledged(Number(payload));
+                else
+                    connection.Output.WriteAcknowledgement(FrameType.Ping, payload.ToArray());
                 break;
-            case FrameType.PushPromise:
-                throw Broken("Clients may not send PUSH_PROMISE.");
-            case FrameType.Priority or FrameType.GoAway:
+            case FrameType.GoAway:
+                RequireForm(frame.Stream == 0, frame.Length >= GoAwayBytesMin);
+                break;
             default:
+                Require(frame.Type != FrameType.PushPromise, "A client cannot push.");
                 break;
         }
     }
 
     private void HandleData(FrameHeader frame, ReadOnlySequence<byte> payload)
     {
-        Require(frame.Stream != 0 && frame.Stream <= lastStream, "DATA");
-        connection.Window.Take(frame.Length);
+        RequireForm(!Streams.Ids.IsIdle(frame.Stream));
         payload = WithoutPadding(frame, payload);
-        if (connection.Streams.Find(frame.Stream) is not { HasRequestEnded: false } stream)
+        Flow.Received(frame.Length);
+        if (Streams.Find(frame.Stream) is not { } stream)
         {
-            // The stream was reset while they were under way.
-            connection.Read(frame.Length);
+            if (!Streams.Ids.MayBeReset(frame.Stream))
+                Streams.Reset(frame.Stream, Http2Error.StreamClosed);
+        }
+        else if (stream.Body.IsComplete)
+            Streams.Reset(stream, Http2Error.StreamClosed);
+        else if (!Flow.TryReceive(stream.Windows, frame.Length))
+            Streams.Reset(stream, Http2Error.FlowControlError);
+        else
+            Deliver(stream, payload, frame.EndsStream);
+    }
+
+    private void Deliver(Http2Stream stream, in ReadOnlySequence<byte> data, bool isLast)
+    {
+        var bytes = stream.Body.ReceivedBytes + data.Length;
+        if (stream.Head.ContentLength is { } announced && (isLast ? bytes != announced : bytes > announced))
+        {
+            Streams.Reset(stream, Http2Error.ProtocolError);
             return;
         }
 
-        stream.HasRequestEnded = frame.EndsStream;
-        stream.Receive(payload, frame.Length, frame.EndsStream);
+        stream.Body.Add(data, isLast);
+        Streams.Advance(stream);
     }
 
     private void HandleHeaders(FrameHeader frame, ReadOnlySequence<byte> payload)
     {
-        Require((frame.Stream & 1) == 1, "HEADERS");
         payload = WithoutPadding(frame, payload);
-        if ((frame.Flags & FrameFlags.Priority) != 0)
-        {
-            Require(payload.Length >= PriorityBytes, "HEADERS");
-            payload = payload.Slice(PriorityBytes);
-        }
-
-        if (frame.EndsHeaders && payload.IsSingleSegment)
-        {
-            Open(frame, payload.FirstSpan);
-            return;
-        }
-
-        block.ResetWrittenCount();
+        var priorityBytes = (frame.Flags & FrameFlags.Priority) == 0 ? 0 : PriorityBytes;
+        RequireForm(int.IsOddInteger(frame.Stream), payload.Length >= priorityBytes);
+        dependsOnItself = priorityBytes > 0 && Number(payload) == frame.Stream;
         unfinished = frame;
-        Continue(frame, payload);
+        HandleFragment(priorityBytes > 0 ? payload.Slice(priorityBytes) : payload, frame.EndsHeaders);
     }
 
-    private void Continue(FrameHeader frame, in ReadOnlySequence<byte> payload)
+    // Every block is decoded, whatever the state of its stream, because it changes the compression table.
+    private void HandleFragment(in ReadOnlySequence<byte> fragment, bool isLast)
     {
-        if (unfinished is not { } began)
-            throw Broken("CONTINUATION follows no HEADERS.");
-
-        // Empty parts are counted, too.
-        if (block.WrittenCount + payload.Length > connection.Limits.HeadersSizeBytesMax || (payload.IsEmpty && !frame.EndsHeaders))
-            throw new Http2Exception(Http2Error.EnhanceYourCalm, "The header block is too long.");
-        foreach (var part in payload)
-            block.Write(part.Span);
-        if (!frame.EndsHeaders)
+        headers.Add(fragment, isLast);
+        if (!isLast)
             return;
+        var frame = unfinished!.Value;
         unfinished = null;
-        Open(began, block.WrittenSpan);
-    }
-
-    private void Open(FrameHeader frame, ReadOnlySpan<byte> headers)
-    {
-        // Even those of a refused stream change the table.
-        fields.Clear();
-        decoder.Decode(headers, fields);
-        if (frame.Stream <= lastStream)
+        if (Streams.Ids.IsIdle(frame.Stream))
+            Open(frame);
+        else if (Streams.Find(frame.Stream) is { } stream)
+            HandleTrailers(stream, frame);
+        else
         {
-            if (connection.Streams.Find(frame.Stream) is not { HasRequestEnded: false } open)
-                return;
-            Require(frame.EndsStream, "HEADERS");
-            open.HasRequestEnded = true;
-            open.ReceiveTrailers(fields);
-            return;
+            Require(!Streams.Ids.WasSkipped(frame.Stream), "A new stream has a lower identifier than an earlier one.");
+            Require(Streams.Ids.MayBeReset(frame.Stream), "HEADERS on a closed stream.", Http2Error.StreamClosed);
         }
 
-        lastStream = frame.Stream;
-        if (!connection.Streams.TryOpen(frame.Stream))
-        {
-            Writer.Reset(frame.Stream, Http2Error.RefusedStream);
-            return;
-        }
-
-        var stream = handler.Open(connection, frame.Stream, fields);
-        stream.HasRequestEnded = frame.EndsStream;
-        connection.Streams.Add(stream);
-        stream.Begin(fields);
+        headers.Clear();
     }
 
-    private void HandleWindow(FrameHeader frame, in ReadOnlySequence<byte> payload)
+    private void Open(FrameHeader frame)
     {
-        Require(frame.Length == sizeof(int) && frame.Stream <= lastStream, "WINDOW_UPDATE");
-        var bytes = Number(payload) & int.MaxValue;
+        Streams.Ids.NoteOpened(frame.Stream);
+        if (headers.IsTooLarge)
+        {
+            connection.Output.WriteHeaders(frame.Stream, FieldsTooLarge, isLast: true);
+            if (!frame.EndsStream)
+                Streams.Reset(frame.Stream, Http2Error.None);
+        }
+        else if (dependsOnItself || RequestHead.Parse(frame.Stream, headers.Fields) is not { } head)
+            Streams.Reset(frame.Stream, Http2Error.ProtocolError);
+        else if (Streams.TryOpen(head, create) is not { } stream)
+            Streams.Reset(frame.Stream, Http2Error.RefusedStream);
+        else
+        {
+            opened.Add(stream);
+            if (frame.EndsStream)
+                Deliver(stream, default, isLast: true);
+        }
+    }
+
+    private void HandleTrailers(Http2Stream stream, FrameHeader frame)
+    {
+        if (stream.Body.IsComplete)
+            Streams.Reset(stream, Http2Error.StreamClosed);
+        else if (!frame.EndsStream || dependsOnItself || headers.IsTooLarge || headers.Fields.Exists(static field => !field.IsValid || field.IsPseudo))
+            Streams.Reset(stream, Http2Error.ProtocolError);
+        else
+            Deliver(stream, default, isLast: true);
+    }
+
+    // Priorities are checked and otherwise ignored (section 5.3.2). A stream that is not open cannot be reset.
+    private void HandlePriority(FrameHeader frame, in ReadOnlySequence<byte> payload)
+    {
+        RequireForm(frame.Stream != 0);
+        var error = frame.Length != PriorityBytes ? Http2Error.FrameSizeError : Number(payload) == frame.Stream ? Http2Error.ProtocolError : Http2Error.None;
+        if (error != Http2Error.None)
+            Streams.Reset(Streams.Find(frame.Stream) ?? throw new Http2Exception(error, "A PRIORITY frame is malformed."), error);
+    }
+
+    private void HandleWindowUpdate(FrameHeader frame, in ReadOnlySequence<byte> payload)
+    {
+        RequireForm(frame.Stream == 0 || !Streams.Ids.IsIdle(frame.Stream), frame.Length == sizeof(int));
+        var bytes = Number(payload);
         if (frame.Stream == 0)
         {
-            Require(bytes > 0, "WINDOW_UPDATE");
-            Writer.WindowWidened(bytes);
+            Require(bytes > 0, "A window is widened by 0.");
+            Require(Flow.TryWiden(bytes), "The connection's window overflows.", Http2Error.FlowControlError);
+            connection.Queue.Resume();
         }
-        else if (connection.Streams.Find(frame.Stream) is { } stream)
+        else if (Streams.Find(frame.Stream) is { } stream)
         {
-            if (bytes == 0)
-                throw Broken("WINDOW_UPDATE by nothing.");
-            stream.WindowWidened(bytes);
+            connection.Queue.Remove(stream);
+            if (bytes > 0 && Flow.TryWiden(stream.Windows, bytes))
+                connection.Queue.Send(stream);
+            else
+                Streams.Reset(stream, bytes == 0 ? Http2Error.ProtocolError : Http2Error.FlowControlError);
         }
     }
 
     private void HandleSettings(FrameHeader frame, in ReadOnlySequence<byte> payload)
     {
-        Require(frame.Stream == 0 && frame.Length % FrameWriter.SettingBytes == 0 && (frame.Length == 0 || !frame.IsAcknowledgement), "SETTINGS");
+        RequireForm(frame.Stream == 0, frame.IsAcknowledgement ? frame.Length == 0 : frame.Length % FrameWriter.SettingBytes == 0);
         if (frame.IsAcknowledgement)
-            return;
-        var settings = payload.ToArray().AsSpan();
-        for (; settings.Length > 0; settings = settings[FrameWriter.SettingBytes..])
         {
-            var value = BinaryPrimitives.ReadUInt32BigEndian(settings[sizeof(ushort)..]);
-            switch ((SettingId)BinaryPrimitives.ReadUInt16BigEndian(settings))
-            {
-                case SettingId.HeaderTableSize:
-                    Writer.SetTableSize(value);
-                    break;
-                case SettingId.InitialWindowSize:
-                    if (value > int.MaxValue)
-                        throw new Http2Exception(Http2Error.FlowControlError, "The window is too large.");
-                    Writer.SetStreamWindow((int)value, connection.Streams.All);
-                    handler.SetStreamWindow((int)value);
-                    break;
-                case SettingId.EnablePush:
-                    Require(value <= 1, "SETTINGS");
-                    break;
-                case SettingId.MaxFrameSize:
-                    Require(value is >= FrameHeader.PayloadBytesMax and < 1 << 24, "SETTINGS");
-                    break;
-                case SettingId.MaxConcurrentStreams or SettingId.MaxHeaderListSize:
-                default:
-                    break;
-            }
+            Flow.SettingsAcknowledged();
+            return;
         }
 
-        Writer.Acknowledge(FrameType.Settings, []);
+        for (var rest = payload.ToArray().AsSpan(); rest.Length > 0; rest = rest[FrameWriter.SettingBytes..])
+            Apply((SettingId)BinaryPrimitives.ReadUInt16BigEndian(rest), BinaryPrimitives.ReadUInt32BigEndian(rest[sizeof(ushort)..]));
+        hasSettings = true;
+        connection.Output.WriteAcknowledgement(FrameType.Settings, []);
+        connection.Queue.Resume();
+    }
+
+    private void Apply(SettingId setting, uint value)
+    {
+        switch (setting)
+        {
+            case SettingId.HeaderTableSize:
+                connection.Output.SetTableSize(value);
+                break;
+            case SettingId.InitialWindowSize:
+                Require(Flow.TrySetInitialSendWindow(value), "The window of a stream overflows.", Http2Error.FlowControlError);
+                break;
+            case SettingId.EnablePush:
+                Require(value <= 1, "SETTINGS_ENABLE_PUSH is out of range.");
+                break;
+            case SettingId.MaxFrameSize:
+                Require(value is >= FrameHeader.PayloadBytesMax and < 1 << 24, "SETTINGS_MAX_FRAME_SIZE is out of range.");
+                break;
+        }
     }
 
     private static ReadOnlySequence<byte> WithoutPadding(FrameHeader frame, in ReadOnlySequence<byte> payload)
     {
         if ((frame.Flags & FrameFlags.Padded) == 0)
             return payload;
-        Require(payload.Length > 0, "padding");
-        var padding = payload.FirstSpan[0];
-        Require(payload.Length > padding, "padding");
+        Require(new SequenceReader<byte>(payload).TryPeek(out var padding), "A padded frame is empty.", Http2Error.FrameSizeError);
+        Require(payload.Length > padding, "The padding is longer than its frame.");
         return payload.Slice(1, payload.Length - 1 - padding);
     }
 
-    /// <summary>Reads the first four bytes.</summary>
-    public static int Number(in ReadOnlySequence<byte> payload)
+    /// <summary>Reads the first four bytes, without the reserved bit.</summary>
+    private static int Number(in ReadOnlySequence<byte> payload)
     {
         Span<byte> bytes = stackalloc byte[sizeof(int)];
         payload.Slice(0, sizeof(int)).CopyTo(bytes);
-        return BinaryPrimitives.ReadInt32BigEndian(bytes);
+        return BinaryPrimitives.ReadInt32BigEndian(bytes) & int.MaxValue;
     }
 
-    private static void Require(bool isRight, string what)
+    private static void RequireForm(bool isStreamValid, bool isLengthValid = true)
     {
-        if (!isRight)
-            throw Broken($"The client sent invalid {what}.");
+        Require(isStreamValid, "The frame is not allowed on its stream.");
+        Require(isLengthValid, "The frame has the wrong length.", Http2Error.FrameSizeError);
     }
 
-    private static Http2Exception Broken(string message) => new(Http2Error.ProtocolError, message);
+    private static void Require(bool holds, string otherwise, Http2Error error = Http2Error.ProtocolError)
+    {
+        if (!holds)
+            throw new Http2Exception(error, otherwise);
+    }
 }

@@ -22,14 +22,6 @@ internal static class FrameWriter
         return End(target, length);
     }
 
-    /// <summary>Writes a frame whose payload is one number: RST_STREAM or WINDOW_UPDATE.</summary>
-    public static int Write(IBufferWriter<byte> target, FrameType type, int stream, int number)
-    {
-        Span<byte> payload = stackalloc byte[sizeof(int)];
-        BinaryPrimitives.WriteInt32BigEndian(payload, number);
-        return Write(target, type, FrameFlags.None, stream, payload);
-    }
-
     public static int WriteSettings(IBufferWriter<byte> target, params ReadOnlySpan<(SettingId Id, int Value)> settings)
     {
         Span<byte> payload = stackalloc byte[settings.Length * SettingBytes];

@@ -1,147 +1,173 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Lutra.Node.Hosting.Clients;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
 namespace Lutra.Server.Http2;
 
-/// <summary>One HTTP/2 connection of a client (RFC 9113), from its first bytes to its end.</summary>
+/// <summary>One HTTP/2 connection of a client (RFC 9113), from its first bytes to its end. One lock guards all of its state.</summary>
 internal sealed class Http2Connection
 {
-    // After this time a client that reads nothing more is cut off.
+    private const int KeepAlivePing = 0, DrainPing = 1;
+
+    // After this time a client that reads nothing more is disconnected.
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
-    // How long a client may take to close a connection that has ended. If the server closed it at once, some clients would drop answers that
-    // they have not handled yet.
-    private static readonly TimeSpan HangUpTimeout = TimeSpan.FromSeconds(1);
+    // How long a client may take to acknowledge the first GOAWAY, and to close a connection that has ended. If the server closed it at once,
+    // some clients would drop responses that they have not handled yet.
+    private static readonly TimeSpan GraceTimeout = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider time;
-    private readonly IHttp2Handler handler;
-    private readonly FrameReceiver receiver;
+    private readonly Func<Http2Connection, RequestHead, Http2Stream> create;
+    private readonly TaskCompletionSource drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long lastReceived;
-    private long? pinged;
+    private long? pingedAt;
+    private long? drainingSince;
+    private bool hasEnded;
 
-    /// <param name="handler">Answers the requests.</param>
-    public Http2Connection(ConnectionContext transport, ConnectionLimits limits, IHttp2Handler handler, TimeProvider time)
+    /// <param name="create">Creates the handler of a request. Called under the lock.</param>
+    public Http2Connection(
+        ConnectionContext transport, ClientAccount client, ConnectionLimits limits, Func<Http2Connection, RequestHead, Http2Stream> create, TimeProvider time)
     {
-        (Transport, Limits, this.handler, this.time) = (transport, limits, handler, time);
-        Writer = new Http2Writer(transport.Transport.Output);
-        Streams = new StreamTable(limits.StreamsMax);
-        Window = new ReceiveWindow(limits.WindowBytes);
-        receiver = new FrameReceiver(this, handler);
+        (Transport, Client, Limits, this.create, this.time) = (transport, client, limits, create, time);
+        Output = new FrameOutput(transport.Transport.Output, Gate, client, () => Queue!.Resume());
+        Flow = new FlowControl(Output, limits.StreamWindowBytes);
+        Streams = new StreamTable(this, time);
+        Queue = new SendQueue(Output, Flow, Streams.ResponseEnded);
         lastReceived = time.GetTimestamp();
     }
 
     public ConnectionContext Transport { get; }
 
+    public ClientAccount Client { get; }
+
     public ConnectionLimits Limits { get; }
 
-    public Http2Writer Writer { get; }
+    public Lock Gate { get; } = new();
+
+    public FrameOutput Output { get; }
+
+    public FlowControl Flow { get; }
 
     public StreamTable Streams { get; }
 
-    /// <summary>How much data the client may send on all streams together.</summary>
-    public ReceiveWindow Window { get; }
+    public SendQueue Queue { get; }
 
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
     /// <summary>Returns when the connection has ended and none of its handlers runs any more.</summary>
     public async Task RunAsync()
     {
-        Writer.SendSettings(
-            (SettingId.MaxConcurrentStreams, Limits.StreamsMax), (SettingId.InitialWindowSize, Limits.StreamWindowBytes), (SettingId.MaxHeaderListSize, Limits.HeadersSizeBytesMax));
-        if (Limits.WindowBytes > FrameHeader.FirstWindowBytes)
-            Writer.WidenWindow(0, Limits.WindowBytes - FrameHeader.FirstWindowBytes);
-        Transport.Features.Get<IConnectionHeartbeatFeature>()?.OnHeartbeat(static connection => ((Http2Connection)connection).CheckClient(), this);
+        lock (Gate)
+        {
+            Output.WriteSettings(
+                (SettingId.MaxConcurrentStreams, Limits.StreamsMax), (SettingId.InitialWindowSize, Limits.StreamWindowBytes), (SettingId.MaxHeaderListSize, Limits.HeadersSizeBytesMax));
+            Flow.Start();
+        }
+
+        Client.Shed = Shed;
+        Transport.Features.Get<IConnectionHeartbeatFeature>()?.OnHeartbeat(static connection => ((Http2Connection)connection).CheckTimeouts(), this);
         var stopping = Transport.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
-        await using var registration = stopping.UnsafeRegister(static connection => ((Http2Connection)connection!).BeginClose(), this);
-        var error = Http2Error.None;
+        await using var registration = stopping.UnsafeRegister(static connection => ((Http2Connection)connection!).Drain(), this);
+        var error = Http2Error.InternalError;
         try
         {
             await ReadAsync(Transport.Transport.Input);
+            error = Http2Error.None;
         }
         catch (Http2Exception broken)
         {
             error = broken.Error;
         }
-        catch (Exception ended) when (ended is IOException or ConnectionAbortedException or OperationCanceledException)
+        catch (Exception gone) when (gone is IOException or OperationCanceledException)
         {
-            // The client has disconnected.
+            error = Http2Error.None;
         }
-
-        await EndAsync(error);
+        finally
+        {
+            await EndAsync(error);
+        }
     }
 
-    /// <summary>Counts data that were read, so that the client may send as much again.</summary>
-    public void Read(int bytes)
+    /// <summary>
+    /// Tells the client to start no more requests here. Those that are on their way are still accepted, until a ping has come back
+    /// (section 6.8). The connection then ends with its last stream.
+    /// </summary>
+    public void Drain()
     {
-        if (Window.Read(bytes) is > 0 and var due)
-            Writer.WidenWindow(0, due);
+        lock (Gate)
+        {
+            if (drainingSince is not null)
+                return;
+            drainingSince = time.GetTimestamp();
+            Output.WriteGoAway(int.MaxValue, Http2Error.None);
+            Output.WritePing(DrainPing);
+        }
     }
 
-    /// <summary>Forgets a stream whose response has ended.</summary>
-    public void Close(Http2Stream stream)
+    /// <summary>Needs the lock, as does the next method.</summary>
+    public void PingAcknowledged(int mark)
     {
-        Streams.Remove(stream);
-        if (!stream.HasRequestEnded)
-            Writer.Reset(stream.Id, Http2Error.None);
-        if (Streams.HasClosed)
+        if (mark == DrainPing && drainingSince is not null)
+            RefuseNewStreams(Http2Error.None);
+    }
+
+    public void EndIfDrained()
+    {
+        if (Streams is { RefusesNew: true, Count: 0 } && drained.TrySetResult() && !hasEnded)
             Transport.Transport.Input.CancelPendingRead();
     }
 
-    // New streams are refused from now on, and the connection ends with the last open one.
-    private void BeginClose()
+    private void RefuseNewStreams(Http2Error error)
     {
-        Writer.GoAway(Streams.Close(), Http2Error.None);
-        if (Streams.HasClosed)
-            Transport.Transport.Input.CancelPendingRead();
+        if (!Streams.RefusesNew || error != Http2Error.None)
+            Output.WriteGoAway(Streams.LastAccepted, error);
+        Streams.RefusesNew = true;
+        EndIfDrained();
     }
 
-    private async Task EndAsync(Http2Error error)
+    private void Shed(long bytes)
     {
-        var last = Streams.Close();
-        foreach (var stream in Streams.All)
-            stream.End(Http2Error.Cancel);
-        handler.ConnectionEnded();
-        Writer.GoAway(last, error);
-        try
+        lock (Gate)
         {
-            await Writer.CloseAsync().WaitAsync(CloseTimeout, time);
-        }
-        catch (TimeoutException)
-        {
-            Transport.Abort(new ConnectionAbortedException("The client does not read."));
+            if (Streams.TryShed(bytes))
+                return;
         }
 
-        await Streams.HandlersEndedAsync();
+        Transport.Abort(new ConnectionAbortedException("The connection holds too much memory."));
     }
 
     // Kestrel calls it every second.
-    private void CheckClient()
+    private void CheckTimeouts()
     {
         var silent = time.GetElapsedTime(Volatile.Read(ref lastReceived));
-        if (pinged is { } at)
+        if (pingedAt is { } sent && silent < time.GetElapsedTime(sent))
+            pingedAt = null;
+        if (pingedAt is { } unanswered && time.GetElapsedTime(unanswered) > Limits.PingTimeout)
+            Transport.Abort(new ConnectionAbortedException("The client did not acknowledge a ping."));
+        lock (Gate)
         {
-            if (silent < time.GetElapsedTime(at))
-                pinged = null;
-            else if (time.GetElapsedTime(at) > Limits.PingTimeout)
-                Transport.Abort(new ConnectionAbortedException("The client did not answer a ping."));
-        }
-        else if (silent > Limits.PingInterval)
-        {
-            pinged = time.GetTimestamp();
-            Writer.Ping();
-        }
+            if (pingedAt is null && silent > Limits.PingInterval)
+            {
+                pingedAt = time.GetTimestamp();
+                Output.WritePing(KeepAlivePing);
+            }
 
-        if (silent > Limits.IdleTimeout && Streams.IsEmpty && !Streams.HasClosed)
-            BeginClose();
+            Streams.ResetLingering();
+            if (drainingSince is { } since && time.GetElapsedTime(since) > GraceTimeout)
+                RefuseNewStreams(Http2Error.None);
+            if (silent > Limits.IdleTimeout && Streams.Count == 0)
+                Drain();
+        }
     }
 
     private async Task ReadAsync(PipeReader input)
     {
         if (!await ReadPrefaceAsync(input))
             return;
-        while (!Streams.HasClosed)
+        using var receiver = new FrameReceiver(this, create);
+        while (!drained.Task.IsCompleted)
         {
             var read = await input.ReadAsync();
             Volatile.Write(ref lastReceived, time.GetTimestamp());
@@ -159,21 +185,9 @@ internal sealed class Http2Connection
                 return;
         }
 
-        await HungUpAsync(input);
-    }
-
-    private async Task HungUpAsync(PipeReader input)
-    {
-        using var timeout = new CancellationTokenSource(HangUpTimeout, time);
-        try
-        {
-            while (await input.ReadAsync(timeout.Token) is { IsCompleted: false } read)
-                input.AdvanceTo(read.Buffer.End);
-        }
-        catch (OperationCanceledException)
-        {
-            // It had its time.
-        }
+        using var timeout = new CancellationTokenSource(GraceTimeout, time);
+        while (await input.ReadAsync(timeout.Token) is { IsCompleted: false } ignored)
+            input.AdvanceTo(ignored.Buffer.End);
     }
 
     private static async Task<bool> ReadPrefaceAsync(PipeReader input)
@@ -184,6 +198,29 @@ internal sealed class Http2Connection
         var preface = read.Buffer.Slice(0, Preface.Length);
         var isRight = preface.ToArray().AsSpan().SequenceEqual(Preface);
         input.AdvanceTo(preface.End);
-        return isRight ? true : throw new Http2Exception(Http2Error.ProtocolError, "The connection begins with no HTTP/2 preface.");
+        return isRight ? true : throw new Http2Exception(Http2Error.ProtocolError, "The connection does not begin with the HTTP/2 preface.");
+    }
+
+    private async Task EndAsync(Http2Error error)
+    {
+        Task flushed;
+        lock (Gate)
+        {
+            hasEnded = true;
+            RefuseNewStreams(error);
+            Streams.ResetAll();
+            flushed = Output.Close();
+        }
+
+        try
+        {
+            await flushed.WaitAsync(CloseTimeout, time);
+        }
+        catch (TimeoutException)
+        {
+            Transport.Abort(new ConnectionAbortedException("The client does not read."));
+        }
+
+        await drained.Task;
     }
 }

@@ -1,56 +1,138 @@
-using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Http2.Hpack;
 
 namespace Lutra.Server.Http2;
 
-/// <summary>One request and its response on a connection.</summary>
-internal abstract class Http2Stream
+/// <summary>One request and its response. A subclass is its handler.</summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "A token source without timer or link holds nothing to dispose of.")]
+internal abstract class Http2Stream : IThreadPoolWorkItem
 {
-    protected Http2Stream(Http2Connection connection, int id)
+    // The objects of a stream and its handler, and buffers of less than one step.
+    private const int OverheadBytes = 4 * 1024;
+    private const int ChargeStepBytes = 1024;
+
+    private readonly CancellationTokenSource aborted = new();
+
+    protected Http2Stream(Http2Connection connection, RequestHead head)
     {
-        Connection = connection;
-        Id = id;
-        Output = connection.Writer.Open(this);
+        (Connection, Head) = (connection, head);
+        Windows = connection.Flow.Open(head.Stream);
+        Body = new RequestBody(connection, this);
+        ChargedBytes = ChargeFor(head);
     }
 
-    public int Id { get; }
+    public int Id => Head.Stream;
 
-    /// <summary>What is still to be sent.</summary>
-    public StreamOutput Output { get; }
+    public Http2Connection Connection { get; }
 
-    /// <summary>Whether the client has sent its last frame.</summary>
-    public bool HasRequestEnded { get; set; }
+    public RequestHead Head { get; }
 
-    protected Http2Connection Connection { get; }
+    public RequestBody Body { get; }
 
-    /// <summary>Called once the stream is open.</summary>
-    public abstract void Begin(List<HeaderField> fields);
+    public StreamOutput Response { get; } = new();
 
-    /// <summary>Called with each part of the request's body, in order.</summary>
-    /// <param name="sizeBytes">What it takes of the client's window; more than the data if they were padded.</param>
-    public abstract void Receive(in ReadOnlySequence<byte> data, int sizeBytes, bool isLast);
+    public FlowControl.StreamWindows Windows { get; }
 
-    /// <summary>Called with fields that follow the body. The request ends with them.</summary>
-    public abstract void ReceiveTrailers(List<HeaderField> fields);
+    /// <summary>Cancelled when either side has reset the stream, or the connection has ended.</summary>
+    public CancellationToken Aborted => aborted.Token;
 
-    /// <summary>Called when the client has reset the stream or disconnected. Nothing more is sent.</summary>
-    protected abstract void Aborted(Http2Error error);
+    /// <summary>Whether the client may finish its request after the response has ended. Otherwise the stream is reset at once.</summary>
+    public virtual bool Lingers => false;
 
-    /// <summary>Called when the client accepts more data on this stream.</summary>
-    public virtual void WindowWidened(int bytes) => Connection.Writer.WindowWidened(Output, bytes);
+    /// <summary>What the client's account is charged for it. This and the next two properties are guarded by the connection's lock.</summary>
+    public int ChargedBytes { get; private set; }
 
-    /// <summary>Called when this much data of the response was written or dropped.</summary>
-    public virtual void Sent(int bytes)
+    public bool IsClosed { get; set; }
+
+    public bool HasHandlerEnded { get; set; }
+
+    /// <summary>Whether the handler does so little before it waits that it may start on the thread that reads the connection.</summary>
+    protected virtual bool StartsInline => false;
+
+    public static int ChargeFor(RequestHead head) => OverheadBytes + (sizeof(char) * head.SizeBytes);
+
+    /// <summary>Starts the handler. Called once, without the lock.</summary>
+    public void Start()
     {
+        if (aborted.IsCancellationRequested || (StartsInline && Body.IsComplete))
+            _ = RunAsync();
+        else
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
-    /// <summary>The client has reset the stream or disconnected.</summary>
-    public void End(Http2Error error)
+    /// <summary>Sends a part of the response, and waits while the client is too slow. Returns false if the stream was reset.</summary>
+    /// <param name="headers">Given with the first part.</param>
+    /// <param name="data">Emptied. The caller has reserved its memory if it is large.</param>
+    public ValueTask<bool> SendAsync(HeaderField[]? headers, SegmentedBuffer data, CancellationToken cancellationToken)
     {
-        Connection.Writer.Reset(Output, error: null);
-        Aborted(error);
+        lock (Connection.Gate)
+        {
+            Send(headers, data);
+            return Response.DrainAsync(cancellationToken);
+        }
     }
 
-    /// <summary>Called when the last frame of the response was written, or the stream was reset.</summary>
-    public void ReplyEnded() => Connection.Close(this);
+    /// <summary>Sends the rest of the response.</summary>
+    public void End(HeaderField[]? headers, SegmentedBuffer? data = null, HeaderField[]? trailers = null)
+    {
+        lock (Connection.Gate)
+        {
+            (Response.Trailers, Response.IsComplete) = (trailers, true);
+            Send(headers, data);
+        }
+    }
+
+    /// <summary>Resets the stream and drops what was not sent.</summary>
+    public void Abort()
+    {
+        lock (Connection.Gate)
+            Connection.Streams.Reset(this, Http2Error.InternalError);
+    }
+
+    /// <summary>Cancels <see cref="Aborted"/>. Its callbacks run on the thread pool, and so not under the lock.</summary>
+    public void CancelHandler() => _ = aborted.CancelAsync();
+
+    /// <summary>Makes the charge match what the stream holds now. Needs the lock.</summary>
+    public void UpdateCharge()
+    {
+        var buffered = Body.UnreservedBytes + (HasHandlerEnded ? Response.Data.Length : Math.Min(Response.Data.Length, ClientAccount.SmallBytes));
+        var bytes = IsClosed && HasHandlerEnded ? 0 : ChargeFor(Head) + (buffered & -ChargeStepBytes);
+        if (bytes != ChargedBytes)
+            Connection.Client.Charge(bytes - ChargedBytes);
+        ChargedBytes = bytes;
+    }
+
+    void IThreadPoolWorkItem.Execute() => _ = RunAsync();
+
+    /// <summary>Reads the request and sends the response. If it does not end the response, the stream is reset.</summary>
+    protected abstract Task HandleAsync();
+
+    private async Task RunAsync()
+    {
+        try
+        {
+            if (!aborted.IsCancellationRequested)
+                await HandleAsync();
+        }
+        finally
+        {
+            lock (Connection.Gate)
+                Connection.Streams.HandlerEnded(this);
+        }
+    }
+
+    private void Send(HeaderField[]? headers, SegmentedBuffer? data)
+    {
+        if (Response.HasEnded)
+        {
+            data?.Clear();
+            return;
+        }
+
+        Response.Headers ??= headers;
+        data?.MoveTo(Response.Data);
+        Connection.Queue.Send(this);
+        UpdateCharge();
+    }
 }

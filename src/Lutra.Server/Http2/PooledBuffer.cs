@@ -40,21 +40,6 @@ internal sealed class PooledBuffer : IBufferWriter<byte>
             Clear();
     }
 
-    /// <summary>Moves all bytes to the end of another buffer; without a copy if that one is empty.</summary>
-    public void MoveTo(PooledBuffer other)
-    {
-        if (other.Length == 0)
-        {
-            other.Clear();
-            (other.bytes, other.start, other.end) = (bytes, start, end);
-            (bytes, start, end) = ([], 0, 0);
-            return;
-        }
-
-        other.Write(Unread);
-        Clear();
-    }
-
     public void Clear()
     {
         if (bytes.Length > 0)

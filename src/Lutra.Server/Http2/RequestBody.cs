@@ -3,86 +3,109 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Lutra.Server.Http2;
 
-/// <summary>The body of a request: one thread adds what arrives, another takes it. Its size is bounded by the client's window.</summary>
-internal sealed class RequestBody
+/// <summary>What a stream has received and its handler has not read yet. Members outside the interface need the connection's lock.</summary>
+internal sealed class RequestBody(Http2Connection connection, Http2Stream stream) : IRequestBody
 {
-    private readonly Lock gate = new();
-    private readonly PooledBuffer arrived = new();
-    private bool isComplete;
+    private readonly SegmentedBuffer arrived = new();
+    private TaskCompletionSource? waiting;
+    private int awaitedBytes;
+    private int expectedBytes;
     private bool isClosed;
-    private Http2Error? failure;
-    private TaskCompletionSource? more;
 
-    /// <returns>False if nobody will take it.</returns>
-    public bool Add(in ReadOnlySequence<byte> data, bool isLast)
+    /// <summary>Whether the client has sent its last frame.</summary>
+    public bool IsComplete { get; private set; }
+
+    public long ReceivedBytes { get; private set; }
+
+    /// <summary>Buffered bytes for which the reader has no reservation.</summary>
+    public int UnreservedBytes => Math.Max(0, arrived.Length - expectedBytes);
+
+    public void Add(in ReadOnlySequence<byte> data, bool isLast)
     {
-        lock (gate)
+        ReceivedBytes += data.Length;
+        IsComplete = isLast;
+        if (isClosed)
+            return;
+        foreach (var part in data)
         {
-            isComplete |= isLast;
-            if (!isClosed)
-            {
-                foreach (var part in data)
-                    arrived.Write(part.Span);
-            }
+            part.Span.CopyTo(arrived.GetSpan(part.Length));
+            arrived.Advance(part.Length);
+        }
 
+        if (isLast || arrived.Length >= awaitedBytes)
             Wake();
-            return !isClosed;
+        Changed();
+    }
+
+    /// <summary>Discards what has arrived and what still arrives.</summary>
+    public void Close()
+    {
+        isClosed = true;
+        arrived.Clear();
+        Wake();
+    }
+
+    public ValueTask<int> WaitAsync(int bytes, CancellationToken cancellationToken)
+    {
+        Task more;
+        lock (connection.Gate)
+        {
+            ThrowIfClosed();
+            if (IsComplete || arrived.Length >= bytes)
+                return new(arrived.Length);
+            awaitedBytes = bytes;
+            more = (waiting ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            Changed();
+        }
+
+        return WaitAsync(more, bytes, cancellationToken);
+    }
+
+    public void Read(Span<byte> target)
+    {
+        lock (connection.Gate)
+        {
+            ThrowIfClosed();
+            arrived.Read(target);
+            expectedBytes = Math.Max(0, expectedBytes - target.Length);
+            Changed();
         }
     }
 
-    /// <summary>The client has reset the stream or disconnected.</summary>
-    public void Abort(Http2Error error)
+    public void Expect(int bytes)
     {
-        lock (gate)
+        lock (connection.Gate)
         {
-            failure ??= error;
-            Wake();
+            ThrowIfClosed();
+            expectedBytes = bytes;
+            Changed();
         }
     }
 
-    /// <summary>Moves everything that has arrived to the end of a buffer.</summary>
-    /// <returns>Whether the body is complete.</returns>
-    /// <exception cref="ConnectionResetException">The client has gone.</exception>
-    public bool Take(PooledBuffer into)
+    public void Abort() => stream.Abort();
+
+    private async ValueTask<int> WaitAsync(Task more, int bytes, CancellationToken cancellationToken)
     {
-        lock (gate)
-        {
-            if (failure is { } error && !isComplete)
-                throw new ConnectionResetException($"The client reset the stream ({error}).");
-            if (arrived.Length > 0)
-                arrived.MoveTo(into);
-            return isComplete;
-        }
+        await more.WaitAsync(cancellationToken);
+        return await WaitAsync(bytes, cancellationToken);
     }
 
-    /// <summary>Waits until something has arrived, or the body has ended.</summary>
-    public Task WaitAsync(CancellationToken cancellationToken)
+    private void Changed()
     {
-        lock (gate)
-        {
-            if (arrived.Length > 0 || isComplete || failure is not null)
-                return Task.CompletedTask;
-            more ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
-            return more.Task.WaitAsync(cancellationToken);
-        }
-    }
-
-    /// <summary>Nothing more will be taken.</summary>
-    /// <returns>The number of bytes that were not.</returns>
-    public int Close()
-    {
-        lock (gate)
-        {
-            isClosed = true;
-            var left = arrived.Length;
-            arrived.Clear();
-            return left;
-        }
+        if (!IsComplete)
+            connection.Flow.Replenish(stream.Windows, arrived.Length, Math.Max(awaitedBytes, expectedBytes));
+        stream.UpdateCharge();
     }
 
     private void Wake()
     {
-        more?.TrySetResult();
-        more = null;
+        waiting?.TrySetResult();
+        (waiting, awaitedBytes) = (null, 0);
+    }
+
+    private void ThrowIfClosed()
+    {
+        if (isClosed)
+            throw new ConnectionResetException("The stream was reset.");
     }
 }

@@ -2,13 +2,13 @@ using Lutra.Server.Http2.Hpack;
 
 namespace Lutra.Server.Http2;
 
-/// <summary>What one stream has still to send. It belongs to <see cref="Http2Writer"/>, which guards it.</summary>
-internal sealed class StreamOutput(Http2Stream stream, long window)
+/// <summary>What one stream has still to send. Guarded by the connection's lock.</summary>
+internal sealed class StreamOutput
 {
-    public Http2Stream Stream => stream;
+    // A flush completes with this much unsent.
+    private const int UnsentBytesMax = 4 * 1024;
 
-    /// <summary>How many more bytes of data the client accepts on this stream.</summary>
-    public long Window { get; set; } = window;
+    private TaskCompletionSource<bool>? drained;
 
     public HeaderField[]? Headers { get; set; }
 
@@ -17,14 +17,35 @@ internal sealed class StreamOutput(Http2Stream stream, long window)
     public HeaderField[]? Trailers { get; set; }
 
     /// <summary>Whether nothing follows what is here.</summary>
-    public bool IsLast { get; set; }
+    public bool IsComplete { get; set; }
 
     /// <summary>Whether the last frame was written, or the stream was reset.</summary>
-    public bool HasEnded { get; set; }
+    public bool HasEnded { get; private set; }
 
-    /// <summary>Whether it waits for its turn.</summary>
+    public bool HasFrames => !HasEnded && (Headers is not null || Data.Length > 0 || IsComplete);
+
+    /// <summary>Whether it waits in the <see cref="SendQueue"/>.</summary>
     public bool IsQueued { get; set; }
 
-    /// <summary>Completed when little data is left to send. Its result is false if the client no longer reads.</summary>
-    public TaskCompletionSource<bool>? Drained { get; set; }
+    public LinkedListNode<Http2Stream>? Place { get; set; }
+
+    /// <summary>Completes when little is left to send, or with false when the rest was dropped.</summary>
+    public ValueTask<bool> DrainAsync(CancellationToken cancellationToken) => HasEnded || Data.Length <= UnsentBytesMax
+        ? new(!HasEnded)
+        : new((drained ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task.WaitAsync(cancellationToken));
+
+    public void DataWasSent()
+    {
+        if (Data.Length > UnsentBytesMax)
+            return;
+        drained?.TrySetResult(true);
+        drained = null;
+    }
+
+    public void End()
+    {
+        HasEnded = true;
+        Data.Clear();
+        drained?.TrySetResult(false);
+    }
 }

@@ -1,109 +1,129 @@
 namespace Lutra.Server.Http2;
 
-/// <summary>The streams of one connection, and the number of handlers that still run. Thread-safe.</summary>
-/// <remarks>Its lock may be taken while the writer's is held, but not the other way round.</remarks>
-internal sealed class StreamTable(int streamsMax)
+/// <summary>
+/// The streams of a connection from their opening to their end (RFC 9113, section 5.1). However a stream ends, <see cref="Close"/> frees
+/// what it holds. Guarded by the connection's lock.
+/// </summary>
+internal sealed class StreamTable(Http2Connection connection, TimeProvider time)
 {
-    private readonly Lock gate = new();
+    // Some clients discard a complete response if its stream is reset while they still send.
+    private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(1);
+
     private readonly Dictionary<int, Http2Stream> open = [];
-    private int running;
-    private TaskCompletionSource? ended;
-    private int last;
-    private bool isClosing;
+    private readonly Dictionary<Http2Stream, long> lingering = [];
 
-    /// <summary>Whether the connection takes no new streams and has no open ones.</summary>
-    public bool HasClosed
+    public StreamIds Ids { get; } = new();
+
+    /// <summary>The streams that are open, or whose handler still runs. A client that resets streams cannot start more handlers.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>The highest stream that was passed to a handler.</summary>
+    public int LastAccepted { get; private set; }
+
+    public bool RefusesNew { get; set; }
+
+    public Http2Stream? Find(int id) => open.GetValueOrDefault(id);
+
+    /// <returns>Null if the stream is refused.</returns>
+    public Http2Stream? TryOpen(RequestHead head, Func<Http2Connection, RequestHead, Http2Stream> create)
     {
-        get
+        if (RefusesNew || Count >= connection.Limits.StreamsMax || !connection.Client.TryCharge(Http2Stream.ChargeFor(head)))
+            return null;
+        Count++;
+        LastAccepted = head.Stream;
+        return open[head.Stream] = create(connection, head);
+    }
+
+    /// <summary>Resets a stream that is not open.</summary>
+    public void Reset(int id, Http2Error error)
+    {
+        connection.Output.WriteReset(id, error);
+        Ids.NoteReset(id);
+    }
+
+    /// <param name="error">Null if the client has reset the stream or is gone.</param>
+    public void Reset(Http2Stream stream, Http2Error? error)
+    {
+        if (stream.IsClosed)
+            return;
+        if (error is { } code)
+            Reset(stream.Id, code);
+        stream.CancelHandler();
+        Close(stream);
+    }
+
+    public void ResetAll()
+    {
+        foreach (var stream in open.Values)
+            Reset(stream, error: null);
+    }
+
+    /// <summary>Resets the heaviest streams. Returns false if they are charged less than this in all.</summary>
+    public bool TryShed(long bytes)
+    {
+        foreach (var stream in open.Values.OrderByDescending(static stream => (stream.ChargedBytes, stream.Id)).TakeWhile(_ => bytes > 0))
         {
-            lock (gate)
-                return isClosing && open.Count == 0;
+            bytes -= stream.ChargedBytes;
+            Reset(stream, Http2Error.EnhanceYourCalm);
+        }
+
+        return bytes <= 0;
+    }
+
+    public void ResponseEnded(Http2Stream stream)
+    {
+        stream.Response.End();
+        Advance(stream);
+    }
+
+    /// <summary>Called after each part of a request, and after the response. Closes the stream if both sides are done.</summary>
+    public void Advance(Http2Stream stream)
+    {
+        if (!stream.Response.HasEnded)
+            return;
+        if (stream.Body.IsComplete)
+            Close(stream);
+        else if (stream.Lingers && stream.Windows.Receive > 0)
+            lingering.TryAdd(stream, time.GetTimestamp());
+        else
+            Reset(stream, Http2Error.None);
+    }
+
+    public void ResetLingering()
+    {
+        foreach (var (stream, since) in lingering)
+        {
+            if (time.GetElapsedTime(since) > LingerTimeout)
+                Reset(stream, Http2Error.None);
         }
     }
 
-    public bool IsEmpty
+    public void HandlerEnded(Http2Stream stream)
     {
-        get
-        {
-            lock (gate)
-                return open.Count == 0;
-        }
+        if (!stream.Response.IsComplete)
+            Reset(stream, Http2Error.InternalError);
+        stream.HasHandlerEnded = true;
+        Release(stream);
     }
 
-    public Http2Stream[] All
+    private void Close(Http2Stream stream)
     {
-        get
-        {
-            lock (gate)
-                return [.. open.Values];
-        }
+        stream.IsClosed = true;
+        open.Remove(stream.Id);
+        if (stream.Lingers)
+            lingering.Remove(stream);
+        connection.Queue.Remove(stream);
+        connection.Flow.Close(stream.Windows);
+        stream.Response.End();
+        Release(stream);
     }
 
-    public Http2Stream? Find(int id)
+    // Called twice: when the stream closes and when its handler ends, in either order.
+    private void Release(Http2Stream stream)
     {
-        lock (gate)
-            return open.GetValueOrDefault(id);
-    }
-
-    public void Add(Http2Stream stream)
-    {
-        lock (gate)
-            open.Add(stream.Id, stream);
-    }
-
-    public void Remove(Http2Stream stream)
-    {
-        lock (gate)
-            open.Remove(stream.Id);
-    }
-
-    /// <summary>Whether a new stream may be opened, which then is the last one.</summary>
-    public bool TryOpen(int id)
-    {
-        lock (gate)
-        {
-            // A handler may outlive a stream that its client has reset. It counts, too.
-            if (isClosing || Math.Max(open.Count, running) >= streamsMax)
-                return false;
-            last = id;
-            return true;
-        }
-    }
-
-    /// <summary>Takes no new streams from now on.</summary>
-    /// <returns>The last one. The client may repeat what it sent on later ones.</returns>
-    public int Close()
-    {
-        lock (gate)
-        {
-            isClosing = true;
-            return last;
-        }
-    }
-
-    /// <summary>Called before a handler begins, which calls <see cref="HandlerEnded"/> later.</summary>
-    public void HandlerBegan()
-    {
-        lock (gate)
-            running++;
-    }
-
-    public void HandlerEnded()
-    {
-        lock (gate)
-        {
-            if (--running == 0)
-                ended?.TrySetResult();
-        }
-    }
-
-    /// <summary>Returns when no handler runs any more. None may begin by then.</summary>
-    public Task HandlersEndedAsync()
-    {
-        lock (gate)
-        {
-            ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            return running == 0 ? Task.CompletedTask : ended.Task;
-        }
+        stream.Body.Close();
+        stream.UpdateCharge();
+        if (stream is { IsClosed: true, HasHandlerEnded: true } && --Count == 0)
+            connection.EndIfDrained();
     }
 }

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Lutra.Server.Port;
 
-/// <summary>Tells which hosts Kestrel accepts in a request.</summary>
+/// <summary>Checks the host of an HTTP/2 request as Kestrel checks that of an HTTP/1.1 request.</summary>
 internal static class HostName
 {
     private static readonly SearchValues<char> nameLetters =

@@ -1,7 +1,7 @@
-using System.Buffers;
 using System.IO.Compression;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Etcd;
 using Lutra.Server.Etcd.Cluster;
 using Lutra.Server.Etcd.Grpc;
@@ -18,7 +18,7 @@ namespace Lutra.Fuzz.Targets;
 /// method, the form, and a message or body. The hand-written reader must agree with protobuf, and what protobuf reads must be written as
 /// bytes that read the same.
 /// </summary>
-internal sealed class EtcdRequestTarget : FuzzTarget, IMessageSource
+internal sealed class EtcdRequestTarget : FuzzTarget
 {
     // Small, so that the size of decompressed messages is bounded as strictly as everything else.
     private const int MessageBytesMax = 128 * 1024;
@@ -57,6 +57,8 @@ internal sealed class EtcdRequestTarget : FuzzTarget, IMessageSource
         Generated(Pb.LeaderRequest.Parser), Generated(Pb.ResignRequest.Parser), Generated(Pb.HealthCheckRequest.Parser), Generated(Pb.ServerReflectionRequest.Parser),
     ];
 
+    private readonly ClientAccounts accounts = new(new LutraNodeOptions());
+
     public override string Name => "etcd.request";
 
     public override byte[] Example(Random random)
@@ -74,7 +76,7 @@ internal sealed class EtcdRequestTarget : FuzzTarget, IMessageSource
             return;
         var form = input[1] % Forms;
         var body = Bed(() => Body(input.AsSpan(2), form));
-        using var requests = new GrpcMessageReader(body, this, form % 4 is 1 or 2 ? GrpcEncoding.Gzip : GrpcEncoding.Identity, MessageBytesMax, counters: null, memory: null);
+        using var requests = new GrpcMessageReader(body, accounts.Embedded, form % 4 is 1 or 2 ? GrpcEncoding.Gzip : GrpcEncoding.Identity, MessageBytesMax, counters: null, isShort: input[0] % 2 == 0);
         var read = methods[input[0] % methods.Length].Read;
         if (input[0] % 2 == 0)
         {
@@ -91,17 +93,6 @@ internal sealed class EtcdRequestTarget : FuzzTarget, IMessageSource
     }
 
     public override bool IsDeclared(Exception exception) => exception is GrpcException;
-
-    void IMessageSource.Read(int bytes)
-    {
-        // The whole body is there.
-    }
-
-    void IMessageSource.Uncount() => throw new InvalidOperationException("No memory is reserved.");
-
-    void IMessageSource.Expect(int bytes) => throw new InvalidOperationException("No memory is reserved.");
-
-    void IMessageSource.Reset() => throw new InvalidOperationException("Nobody waits for memory.");
 
     private static (MessageDescriptor Shape, Action<EtcdRequestTarget, ReadOnlyMemory<byte>> Read) Generated<T>(MessageParser<T> parser, Action<T>? then = null)
         where T : IMessage<T>, new()
@@ -179,15 +170,10 @@ internal sealed class EtcdRequestTarget : FuzzTarget, IMessageSource
         return read.Result;
     }
 
-    private static RequestBody Body(ReadOnlySpan<byte> rest, int form)
+    private static CompleteBody Body(ReadOnlySpan<byte> rest, int form)
     {
         var bytes = (form % 4) switch { 0 => Frame(rest, isCompressed: false), 1 => Frame(Compressed(rest), isCompressed: true), _ => rest.ToArray() };
-        var body = new RequestBody();
-        var pieceBytes = form < 4 ? Math.Max(bytes.Length, 1) : 16;
-        for (var at = 0; at < bytes.Length; at += pieceBytes)
-            body.Add(new ReadOnlySequence<byte>(bytes.AsMemory(at, Math.Min(pieceBytes, bytes.Length - at))), isLast: false);
-        body.Add(default, isLast: true);
-        return body;
+        return new CompleteBody(bytes, pieceBytes: form < 4 ? int.MaxValue : 16);
     }
 
     private static byte[] Compressed(ReadOnlySpan<byte> message)
@@ -205,5 +191,22 @@ internal sealed class EtcdRequestTarget : FuzzTarget, IMessageSource
         System.Buffers.Binary.BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), message.Length);
         message.CopyTo(frame.AsSpan(5));
         return frame;
+    }
+
+    private sealed class CompleteBody(ReadOnlyMemory<byte> rest, int pieceBytes) : IRequestBody
+    {
+        public ValueTask<int> WaitAsync(int bytes, CancellationToken cancellationToken) => new(Math.Min(rest.Length, Math.Max(bytes, pieceBytes)));
+
+        public void Read(Span<byte> target)
+        {
+            rest.Span[..target.Length].CopyTo(target);
+            rest = rest[target.Length..];
+        }
+
+        public void Expect(int bytes)
+        {
+        }
+
+        public void Abort() => throw new InvalidOperationException("Nobody waits for memory.");
     }
 }

@@ -1,27 +1,28 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Http2;
 using Lutra.Server.Http2.Hpack;
-using Lutra.Server.Port;
 using Microsoft.AspNetCore.Connections;
 
 namespace Lutra.Fuzz.Targets;
 
-/// <summary>The frames that an HTTP/2 client sends after the preface. Every request is read whole and answered with its own headers.</summary>
-internal sealed class Http2Target : FuzzTarget, IHttp2Handler
+/// <summary>The frames that an HTTP/2 client sends after the preface. Every request is answered with its own headers.</summary>
+internal sealed class Http2Target : FuzzTarget
 {
     private const byte EndStream = 1, EndHeaders = 4, Padded = 8, HasPriority = 0x20;
 
     private static readonly ConnectionLimits limits = new()
     {
         StreamsMax = 100,
-        WindowBytes = 65_535,
         StreamWindowBytes = 65_535,
         HeadersSizeBytesMax = 32 * 1024,
         IdleTimeout = TimeSpan.FromDays(1),
         PingInterval = TimeSpan.FromDays(1),
         PingTimeout = TimeSpan.FromDays(1),
     };
+
+    private readonly ClientAccounts accounts = new(new LutraNodeOptions());
 
     public override string Name => "http2";
 
@@ -30,7 +31,7 @@ internal sealed class Http2Target : FuzzTarget, IHttp2Handler
 
     public override byte[] Example(Random random)
     {
-        var frames = new List<byte>();
+        var frames = new List<byte>(Frame(FrameType.Settings, 0, 0, []));
         var stream = 1;
         for (var count = random.Next(1, 8); count > 0; count--)
         {
@@ -53,23 +54,25 @@ internal sealed class Http2Target : FuzzTarget, IHttp2Handler
     public override void Parse(byte[] input)
     {
         var connection = Bed(() => new Http2Connection(
-            new DefaultConnectionContext("1", new DuplexPipe(new Pipe().Reader, PipeWriter.Create(Stream.Null)), new DuplexPipe(new Pipe().Reader, new Pipe().Writer)), limits, this, TimeProvider.System));
-        var receiver = Bed(() => new FrameReceiver(connection, this));
+            new DefaultConnectionContext("1") { Transport = new Discarding() }, accounts.Embedded, limits, Echo, TimeProvider.System));
+        using var receiver = Bed(() => new FrameReceiver(connection, Echo));
         var rest = new ReadOnlySequence<byte>(input);
         receiver.Receive(ref rest);
+        lock (connection.Gate)
+            connection.Streams.ResetAll();
         Require(rest.Length < FrameHeader.SizeBytes + FrameHeader.PayloadBytesMax, "a whole frame is left");
     }
 
     public override bool IsDeclared(Exception exception) => exception is Http2Exception;
 
-    Http2Stream IHttp2Handler.Open(Http2Connection connection, int id, List<HeaderField> fields) => new EchoStream(connection, id);
+    private static Http2Stream Echo(Http2Connection connection, RequestHead head) => new EchoStream(connection, head);
 
     private static byte[] Block(Random random)
     {
         var (encoder, block) = (new HpackEncoder(), new ArrayBufferWriter<byte>());
         encoder.Write(block, new HeaderField(":method", random.Next(2) == 0 ? "POST" : "GET"));
         encoder.Write(block, new HeaderField("content-type", "application/grpc") { IsShared = random.Next(2) == 0 });
-        return [0x82, .. block.WrittenSpan];
+        return [0x84, 0x86, .. block.WrittenSpan];
     }
 
     private static byte[] Frame(FrameType type, byte flags, int stream, byte[] payload)
@@ -80,35 +83,23 @@ internal sealed class Http2Target : FuzzTarget, IHttp2Handler
         return frame;
     }
 
-    private sealed class EchoStream(Http2Connection connection, int id) : Http2Stream(connection, id)
+    private sealed class Discarding : IDuplexPipe
     {
-        private HeaderField[] headers = [];
+        public PipeReader Input { get; } = new Pipe().Reader;
 
-        public override void Begin(List<HeaderField> fields)
-        {
-            headers = [.. fields];
-            if (HasRequestEnded)
-                Answer();
-        }
+        public PipeWriter Output { get; } = PipeWriter.Create(Stream.Null);
+    }
 
-        public override void Receive(in ReadOnlySequence<byte> data, int sizeBytes, bool isLast)
-        {
-            Connection.Read(sizeBytes);
-            if (isLast)
-                Answer();
-        }
+    private sealed class EchoStream(Http2Connection connection, RequestHead head) : Http2Stream(connection, head)
+    {
+        protected override bool StartsInline => true;
 
-        public override void ReceiveTrailers(List<HeaderField> fields) => Answer();
-
-        protected override void Aborted(Http2Error error)
-        {
-        }
-
-        private void Answer()
+        protected override Task HandleAsync()
         {
             var data = new SegmentedBuffer();
-            data.Write("answer"u8);
-            Connection.Writer.End(Output, headers, data, headers);
+            data.Write("response"u8);
+            End(Head.Fields, data, Head.Fields);
+            return Task.CompletedTask;
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using Lutra.Server.Http2;
 
 namespace Lutra.Server.Tests.Etcd;
 
@@ -19,7 +20,7 @@ internal sealed class RawHttp2 : IDisposable
     /// <summary>Connects and sends the HTTP/2 preface.</summary>
     public static async Task<RawHttp2> ConnectAsync(string address)
     {
-        var tcp = new TcpClient();
+        var tcp = new TcpClient { NoDelay = true };
         await tcp.ConnectAsync(IPEndPoint.Parse(address));
         var connection = new RawHttp2(tcp);
         await connection.stream.WriteAsync("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray());
@@ -42,17 +43,25 @@ internal sealed class RawHttp2 : IDisposable
     /// <summary>The next frame of this type, skipping others. Null: the connection was closed.</summary>
     public async Task<(byte Flags, int Stream, byte[] Payload)?> NextAsync(byte type)
     {
+        while (await NextAsync() is var (frame, payload))
+        {
+            if (frame.Type == (FrameType)type)
+                return ((byte)frame.Flags, frame.Stream, payload);
+        }
+
+        return null;
+    }
+
+    public async Task<(FrameHeader Frame, byte[] Payload)?> NextAsync()
+    {
         using var limit = new CancellationTokenSource(Patience);
         var header = new byte[FrameHeaderBytes];
-        while (true)
-        {
-            if (await stream.ReadAtLeastAsync(header, FrameHeaderBytes, throwOnEndOfStream: false, limit.Token) < FrameHeaderBytes)
-                return null;
-            var payload = new byte[BinaryPrimitives.ReadInt32BigEndian(header) >> 8];
-            await stream.ReadExactlyAsync(payload, limit.Token);
-            if (header[3] == type)
-                return (header[4], BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(5)), payload);
-        }
+        if (await stream.ReadAtLeastAsync(header, FrameHeaderBytes, throwOnEndOfStream: false, limit.Token) < FrameHeaderBytes)
+            return null;
+        var frame = FrameHeader.Read(header);
+        var payload = new byte[frame.Length];
+        await stream.ReadExactlyAsync(payload, limit.Token);
+        return (frame, payload);
     }
 
     public void Dispose() => tcp.Dispose();

@@ -1,8 +1,6 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 using Lutra.Server.Http2;
-using Lutra.Server.Http2.Hpack;
 using Lutra.Server.Tests.Etcd;
 
 namespace Lutra.Server.Tests.Http2;
@@ -24,18 +22,18 @@ public sealed class FrameTests(EtcdNode node) : IClassFixture<EtcdNode>
         { Data, Padded, 0, [], 1 },
         { RawHttp2.Headers, EndHeaders, 0, [], 1 },
         { RawHttp2.Headers, EndHeaders, 2, [], 1 },
-        { RawHttp2.Headers, EndHeaders | HasPriority, 1, [1, 2, 3], 1 },
+        { RawHttp2.Headers, EndHeaders | HasPriority, 1, [1, 2, 3], 6 },
         { RawHttp2.Headers, EndHeaders | Padded, 1, [9, 0x82], 1 },
         { RawHttp2.Headers, EndHeaders, 1, [0x80], 9 },
         { RawHttp2.Reset, 0, 1, [0, 0, 0, 0], 1 },
         { RawHttp2.Reset, 0, 0, [0, 0, 0], 1 },
-        { RawHttp2.Settings, 0, 0, [1], 1 },
+        { RawHttp2.Settings, 0, 0, [1], 6 },
         { RawHttp2.Settings, 0, 1, [], 1 },
-        { RawHttp2.Settings, 1, 0, [0, 1, 0, 0, 0, 0], 1 },
+        { RawHttp2.Settings, 1, 0, [0, 1, 0, 0, 0, 0], 6 },
         { RawHttp2.Settings, 0, 0, [0, 4, 0x80, 0, 0, 0], 3 },
         { RawHttp2.Settings, 0, 0, [0, 5, 0, 0, 0, 1], 1 },
         { PushPromise, 0, 1, [], 1 },
-        { RawHttp2.Ping, 0, 0, [1], 1 },
+        { RawHttp2.Ping, 0, 0, [1], 6 },
         { WindowUpdate, 0, 0, [0, 0, 0, 0], 1 },
         { WindowUpdate, 0, 0, [0x7f, 0xff, 0xff, 0xff], 3 },
         { WindowUpdate, 0, 1, [0, 0, 0, 1], 1 },
@@ -84,7 +82,7 @@ public sealed class FrameTests(EtcdNode node) : IClassFixture<EtcdNode>
         using var connection = await RawHttp2.ConnectAsync(node.Served.Address);
         await connection.SendAsync(RawHttp2.Headers, EndHeaders, 1, HealthCheck());
         await connection.SendAsync(Data, 0, 1, emptyMessage);
-        await connection.SendAsync(RawHttp2.Headers, EndHeaders | EndStream, 1, Fields(("a", "b")));
+        await connection.SendAsync(RawHttp2.Headers, EndHeaders | EndStream, 1, Frames.Fields(("a", "b")));
         Assert.Equal(serving, (await connection.NextAsync(Data))!.Value.Payload);
     }
 
@@ -131,7 +129,7 @@ public sealed class FrameTests(EtcdNode node) : IClassFixture<EtcdNode>
         using var connection = await RawHttp2.ConnectAsync(node.Served.Address);
         for (var stream = 1; stream < 40; stream += 4)
         {
-            await connection.SendAsync(RawHttp2.Headers, EndHeaders | EndStream, stream, Fields(
+            await connection.SendAsync(RawHttp2.Headers, EndHeaders | EndStream, stream, Frames.Fields(
                 (":method", "GET"), (":scheme", "http"), (":path", "/livez"), (":authority", "no host, but a list")));
             await connection.SendAsync(RawHttp2.Headers, EndHeaders, stream + 2, HealthCheck());
             await connection.SendAsync(Data, EndStream, stream + 2, emptyMessage);
@@ -163,7 +161,7 @@ public sealed class FrameTests(EtcdNode node) : IClassFixture<EtcdNode>
         await node.Served.Node.PutAsync(new PutOperation("large"u8.ToArray(), new byte[ValueBytes]));
         using var connection = await RawHttp2.ConnectAsync(node.Served.Address);
         await connection.SendAsync(RawHttp2.Settings, 0, 0, [0, (byte)SettingId.InitialWindowSize, 0x7f, 0, 0, 0]);
-        var download = Fields((":method", "GET"), (":scheme", "http"), (":path", "/key/large"), (":authority", "x"), ("accept", "application/octet-stream"));
+        var download = Frames.Fields((":method", "GET"), (":scheme", "http"), (":path", "/key/large"), (":authority", "x"), ("accept", "application/octet-stream"));
 
         // The connection's window is soon full. What waits behind it is dropped.
         for (var stream = 1; stream < 20; stream += 2)
@@ -183,14 +181,6 @@ public sealed class FrameTests(EtcdNode node) : IClassFixture<EtcdNode>
         }
     }
 
-    private static byte[] HealthCheck() => Fields(
+    private static byte[] HealthCheck() => Frames.Fields(
         (":method", "POST"), (":scheme", "http"), (":path", "/grpc.health.v1.Health/Check"), (":authority", "x"), ("content-type", "application/grpc"), ("te", "trailers"));
-
-    private static byte[] Fields(params (string Name, string Value)[] fields)
-    {
-        var (encoder, block) = (new HpackEncoder(), new ArrayBufferWriter<byte>());
-        foreach (var (name, value) in fields)
-            encoder.Write(block, new HeaderField(name, value));
-        return block.WrittenSpan.ToArray();
-    }
 }

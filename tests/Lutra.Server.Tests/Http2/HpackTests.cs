@@ -86,8 +86,10 @@ public sealed class HpackTests
         var decoder = new HpackDecoder(ListBytesMax);
         var value = new string('a', 4000);
         Decode(decoder, "400161" + "7fa11e" + Convert.ToHexString(System.Text.Encoding.ASCII.GetBytes(value)));
-        var refused = Assert.Throws<Http2Exception>(() => Decode(decoder, string.Concat(Enumerable.Repeat("be", 20))));
-        Assert.Equal(Http2Error.EnhanceYourCalm, refused.Error);
+        List<HeaderField> fields = [];
+        Assert.False(decoder.Decode(Convert.FromHexString(string.Concat(Enumerable.Repeat("be", 20)) + "4001620163"), fields));
+        Assert.InRange(fields.Sum(field => field.SizeBytes), 0, ListBytesMax);
+        Assert.Equal("b=c", Decode(decoder, "be"));
     }
 
     [Fact]

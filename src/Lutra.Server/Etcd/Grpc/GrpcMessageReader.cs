@@ -6,146 +6,111 @@ namespace Lutra.Server.Etcd.Grpc;
 
 /// <summary>
 /// Reads messages from a request's body: u8 compressed flag, u32 big-endian length, message (gRPC over HTTP/2, "Length-Prefixed-Message").
-/// Memory for a large message is reserved before more than its beginning is read.
+/// A small message is admitted when it has arrived, a large one before the client may send it.
 /// </summary>
 /// <param name="encoding">The value of <c>grpc-encoding</c>.</param>
 /// <param name="messageSizeBytesMax">The size limit before and after decompression, checked before memory is allocated.</param>
-/// <param name="memory">The memory for large messages; null: unlimited.</param>
+/// <param name="isShort">Whether the call ends soon. Otherwise its messages are charged, because nobody can wait for their memory.</param>
 internal sealed class GrpcMessageReader(
-    RequestBody body, IMessageSource source, GrpcEncoding encoding, int messageSizeBytesMax, GrpcMethodCounters? counters, ClientAccount? memory) : MessageReader, IDisposable
+    IRequestBody body, ClientAccount client, GrpcEncoding encoding, int messageSizeBytesMax, GrpcMethodCounters? counters, bool isShort) : MessageReader, IDisposable
 {
     private const int PrefixBytes = 5;
 
-    private readonly PooledBuffer received = new();
-    private PooledBuffer? decompressed;
-    private bool isComplete;
+    private PooledBuffer received = new();
+    private Reservation? reserved;
+    private int chargedBytes;
 
-    // The length of the current message, with its prefix.
-    private int takenBytes;
+    public override ValueTask<bool> ReadAsync(CancellationToken cancellationToken) => ReadAsync(isOnly: false, cancellationToken);
 
-    // How many of the next bytes do not count as read, because the client was allowed to send them beyond its window.
-    private int expectedBytes;
-    private Reservation? share;
+    /// <summary>Reads the only message of a call and the end of the body, so that a malformed request is never executed.</summary>
+    public ValueTask<bool> ReadOnlyMessageAsync(CancellationToken cancellationToken) => ReadAsync(isOnly: true, cancellationToken);
 
-    public override async ValueTask<bool> ReadAsync(CancellationToken cancellationToken)
+    public override void Release()
     {
-        Release();
-        while (true)
-        {
-            isComplete = body.Take(received);
-            if (TryTake())
-                return true;
-            if (isComplete)
-                return received.Length == 0 ? false : throw Broken();
-            await WaitAsync(cancellationToken);
-        }
-    }
-
-    /// <summary>Reads the only message of a call and the end of the body: an unread body would reset the stream.</summary>
-    public ValueTask ReadOnlyMessageAsync(CancellationToken cancellationToken) =>
-        TryTakeOnly() ? ValueTask.CompletedTask : ReadRestAsync(cancellationToken);
-
-    public void Dispose()
-    {
-        Release();
-        Read(received.Length);
+        Message = default;
         received.Clear();
+        reserved?.Dispose();
+        if (chargedBytes > 0)
+            client.Release(chargedBytes);
+        (reserved, chargedBytes) = (null, 0);
     }
+
+    public void Dispose() => Release();
 
     public static GrpcException TooLarge(long sizeBytes, int limitBytes) =>
         new(GrpcStatusCode.ResourceExhausted, $"grpc: received message larger than max ({sizeBytes} vs. {limitBytes})");
 
-    private async ValueTask ReadRestAsync(CancellationToken cancellationToken)
+    private async ValueTask<bool> ReadAsync(bool isOnly, CancellationToken cancellationToken)
     {
-        do
-            await WaitAsync(cancellationToken);
-        while (!TryTakeOnly());
-    }
-
-    private bool TryTakeOnly()
-    {
-        isComplete = body.Take(received);
-
-        // Refuse a second or oversized message without waiting for the rest of it.
-        if (TryReadPrefix(out var length, out _) && received.Length > PrefixBytes + length)
+        Release();
+        var available = await body.WaitAsync(PrefixBytes, cancellationToken);
+        if (available < PrefixBytes)
+            return available == 0 && !isOnly ? false : throw Truncated();
+        var length = ReadPrefix(out var isCompressed);
+        var missing = length <= ClientAccount.SmallBytes ? length : await ReceiveLargeAsync(length, isCompressed, cancellationToken);
+        available = await body.WaitAsync(missing + (isOnly ? 1 : 0), cancellationToken);
+        if (available < missing)
+            throw Truncated();
+        if (isOnly && available > missing)
             throw new GrpcException(GrpcStatusCode.Internal, "grpc: received more than one message for a unary call");
-        return isComplete && (TryTake() ? true : throw Broken());
-    }
-
-    private async ValueTask WaitAsync(CancellationToken cancellationToken)
-    {
-        if (share is null && memory is not null && TryReadPrefix(out var length, out var isCompressed) && length > 0)
-            await ReserveAsync(memory, length, isCompressed ? messageSizeBytesMax : length, cancellationToken);
-        await body.WaitAsync(cancellationToken);
-    }
-
-    private async ValueTask ReserveAsync(ClientAccount from, int length, int sizeBytes, CancellationToken cancellationToken)
-    {
-        if (sizeBytes <= ClientAccount.SmallBytes)
-            return;
-        source.Uncount();
-        share = await from.ReserveRequestAsync(sizeBytes, cancellationToken);
-        share.BeginTransfer(source.Reset);
-        source.Expect(length);
-        expectedBytes = length;
-    }
-
-    private void Read(int bytes)
-    {
-        var expected = Math.Min(expectedBytes, bytes);
-        expectedBytes -= expected;
-        if (bytes > expected)
-            source.Read(bytes - expected);
-    }
-
-    private static GrpcException Broken() => new(GrpcStatusCode.Internal, "grpc: the body ends within a message");
-
-    private bool TryTake()
-    {
-        if (!TryReadPrefix(out var length, out var isCompressed) || received.Length < PrefixBytes + length)
-            return false;
-        takenBytes = PrefixBytes + length;
-        share?.EndTransfer();
+        reserved?.EndTransfer();
+        if (reserved is null && (isShort || isCompressed))
+            reserved = await client.ReserveRequestAsync(isCompressed ? GzipMessage.SizeBytesMax(length, messageSizeBytesMax) : length, cancellationToken);
+        Take(missing, missing);
         counters?.Received(length);
-        Message = received.UnreadMemory.Slice(PrefixBytes, length);
-        if (!isCompressed)
+        if (isCompressed)
+            Decompress();
+        Message = received.UnreadMemory;
+        if (isShort)
             return true;
-        decompressed ??= new();
-        GzipMessage.Decompress(Message, decompressed, messageSizeBytesMax);
-        Message = decompressed.UnreadMemory;
+        client.Charge(chargedBytes = Message.Length);
+        reserved?.Dispose();
         return true;
     }
 
-    private bool TryReadPrefix(out int length, out bool isCompressed)
+    /// <returns>The number of bytes that are missing at the end of the body.</returns>
+    private async ValueTask<int> ReceiveLargeAsync(int length, bool isCompressed, CancellationToken cancellationToken)
     {
-        (length, isCompressed) = (0, false);
-        if (received.Length < PrefixBytes)
-            return false;
-        var prefix = received.Unread;
+        reserved = await client.ReserveRequestAsync(isCompressed ? messageSizeBytesMax : length, cancellationToken);
+        reserved.BeginTransfer(body.Abort);
+        body.Expect(length);
+        while (length > 0 && Math.Min(length, await body.WaitAsync(1, cancellationToken)) is > 0 and var count)
+        {
+            Take(count, length);
+            length -= count;
+        }
+
+        return length;
+    }
+
+    private void Take(int count, int missing)
+    {
+        if (count == 0)
+            return;
+        body.Read(received.GetSpan(missing)[..count]);
+        received.Advance(count);
+    }
+
+    private void Decompress()
+    {
+        var compressed = received;
+        received = new PooledBuffer();
+        GzipMessage.Decompress(compressed.UnreadMemory, received, messageSizeBytesMax);
+        compressed.Clear();
+    }
+
+    private int ReadPrefix(out bool isCompressed)
+    {
+        Span<byte> prefix = stackalloc byte[PrefixBytes];
+        body.Read(prefix);
         if (prefix[0] > 1)
             throw new GrpcException(GrpcStatusCode.Internal, $"grpc: invalid compressed flag {prefix[0]}");
         isCompressed = prefix[0] == 1;
         if (isCompressed && encoding != GrpcEncoding.Gzip)
             throw new GrpcException(GrpcStatusCode.Internal, "grpc: compressed flag set with identity or empty encoding");
         var announced = BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]);
-        if (announced > messageSizeBytesMax)
-            throw TooLarge(announced, messageSizeBytesMax);
-        length = (int)announced;
-        return true;
+        return announced <= messageSizeBytesMax ? (int)announced : throw TooLarge(announced, messageSizeBytesMax);
     }
 
-    public override void Release()
-    {
-        Message = default;
-        decompressed?.Clear();
-        if (takenBytes > 0)
-        {
-            received.Skip(takenBytes);
-            Read(takenBytes);
-            takenBytes = 0;
-        }
-
-        share?.Dispose();
-        share = null;
-    }
+    private static GrpcException Truncated() => new(GrpcStatusCode.Internal, "grpc: the body ends within a message");
 }

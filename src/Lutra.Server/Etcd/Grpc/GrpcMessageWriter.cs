@@ -10,7 +10,6 @@ internal sealed class GrpcMessageWriter(GrpcStream stream, HeaderField[] headers
 {
     private const int PrefixBytes = 5;
 
-    private readonly Http2Writer connection = stream.Writer;
     private readonly SegmentedBuffer unsent = new();
     private bool hasSentHeaders;
 
@@ -28,26 +27,20 @@ internal sealed class GrpcMessageWriter(GrpcStream stream, HeaderField[] headers
 
     public override ValueTask<bool> FlushAsync(CancellationToken cancellationToken)
     {
-        if (!hasSentHeaders)
-        {
-            hasSentHeaders = true;
-            connection.Begin(stream.Output, Headers);
-        }
-
-        if (unsent.Length > 0)
-            connection.Write(stream.Output, unsent);
-        return connection.FlushAsync(stream.Output, cancellationToken);
+        var first = hasSentHeaders ? null : Headers;
+        hasSentHeaders = true;
+        return stream.SendAsync(first, unsent, cancellationToken);
     }
 
-    public override void Abort() => stream.Reset();
+    public override void Abort() => stream.Abort();
 
     /// <summary>Sends the status in the trailers, or with the headers if there is no message ("Trailers-Only").</summary>
     public void End(HeaderField[] status)
     {
         if (hasSentHeaders || unsent.Length > 0)
-            connection.End(stream.Output, hasSentHeaders ? null : Headers, unsent, status);
+            stream.End(hasSentHeaders ? null : Headers, unsent, status);
         else
-            connection.Begin(stream.Output, [.. Headers, .. status], isLast: true);
+            stream.End([.. Headers, .. status]);
     }
 
     /// <summary>Releases the memory of what was not sent.</summary>

@@ -1,6 +1,8 @@
+using System.Globalization;
 using Lutra.Protocol;
 using Lutra.Server.Diagnostics;
 using Lutra.Server.Etcd.Errors;
+using Lutra.Server.Http2;
 using Lutra.Server.Http2.Hpack;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -21,16 +23,7 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
     private static readonly HeaderField[] lutraHeaders = [.. headers, new(LutraHeaders.GrpcServer, LutraVersion.Text) { IsShared = true }];
     private static readonly HeaderField[] encodingHeaders = [.. headers, new("grpc-accept-encoding", "identity,gzip")];
 
-    public static bool IsCall(List<HeaderField> fields)
-    {
-        foreach (var field in fields)
-        {
-            if (field.Name == "content-type")
-                return field.Value.StartsWith(MediaType, StringComparison.OrdinalIgnoreCase);
-        }
-
-        return false;
-    }
+    public static bool IsCall(RequestHead head) => head.Find("content-type")?.StartsWith(MediaType, StringComparison.OrdinalIgnoreCase) == true;
 
     public EtcdMethod? Find(string path) => api.Methods.GetValueOrDefault(path);
 
@@ -39,8 +32,7 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
     {
         if (RefusalOf(call) is { } status)
         {
-            call.Refuse(status);
-            call.Close();
+            call.End([new(":status", status.ToString(CultureInfo.InvariantCulture))]);
             return;
         }
 
@@ -50,11 +42,10 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
         var ended = await EndAsync(call, counters);
         GrpcTrace.End(span, ended);
         counters?.End(began, ended ?? GrpcStatusCode.Cancelled);
-        call.Close();
     }
 
     private static int? RefusalOf(GrpcStream call) =>
-        call.Find(":method") != "POST" ? StatusCodes.Status405MethodNotAllowed
+        call.Head.Method != "POST" ? StatusCodes.Status405MethodNotAllowed
         : !IsProtobuf(call.Find("content-type")!) ? StatusCodes.Status415UnsupportedMediaType
         : null;
 
@@ -79,7 +70,7 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
             var ended = EtcdErrorMap.Of(refused, writes: false);
             (code, message, refusal) = (ended.Code, ended.Message, refused);
         }
-        catch (Exception) when (call.IsAborted)
+        catch (Exception) when (call.Aborted.IsCancellationRequested)
         {
             // The client disconnected or cancelled the call.
             reply.Drop();
@@ -99,17 +90,17 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
     {
         var encoding = EncodingOf(call, reply);
         using var deadline = DeadlineOf(call, method);
-        using var requests = new GrpcMessageReader(call.Body, call, encoding, api.Options.MessageSizeBytesMax, counters, call.Client);
+        using var requests = new GrpcMessageReader(call.Body, call.Connection.Client, encoding, api.Options.MessageSizeBytesMax, counters, method.IsShort);
         if (method is SingleRequestMethod)
-            await ReadOnlyMessageAsync(requests, deadline);
-        await new EtcdInvocation(api, call.Client, call.Find, call.User, reply, deadline, call.Cancellation).RunAsync(method, requests);
+            await ReadOnlyMessageAsync(requests, deadline, call.Aborted);
+        await new EtcdInvocation(api, call.Connection.Client, call.Find, call.User, reply, deadline, call.Aborted).RunAsync(method, requests);
     }
 
-    private static async ValueTask ReadOnlyMessageAsync(GrpcMessageReader requests, CancellationTokenSource? deadline)
+    private static async ValueTask ReadOnlyMessageAsync(GrpcMessageReader requests, CancellationTokenSource? deadline, CancellationToken aborted)
     {
         try
         {
-            await requests.ReadOnlyMessageAsync(deadline?.Token ?? CancellationToken.None);
+            await requests.ReadOnlyMessageAsync(deadline?.Token ?? aborted);
         }
         catch (OperationCanceledException) when (deadline is { IsCancellationRequested: true })
         {

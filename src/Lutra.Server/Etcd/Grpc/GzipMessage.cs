@@ -14,6 +14,11 @@ internal static class GzipMessage
     // Header, one empty block, checksum and length (RFC 1952).
     private const int GzipBytesMin = 20;
 
+    // The highest ratio that DEFLATE achieves.
+    private const int ExpansionMax = 1032;
+
+    public static long SizeBytesMax(int compressedBytes, int limitBytes) => Math.Min((long)compressedBytes * ExpansionMax, limitBytes);
+
     /// <summary>Appends the message to an empty buffer.</summary>
     public static void Decompress(ReadOnlyMemory<byte> compressed, PooledBuffer message, int sizeBytesMax)
     {

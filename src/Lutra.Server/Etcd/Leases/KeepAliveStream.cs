@@ -39,12 +39,13 @@ internal sealed class KeepAliveStream(EtcdCall call)
 
     private async Task AnswerAsync(StreamWaiter waiting, CancellationToken stop)
     {
+        var written = 0L;
         while (true)
         {
             if (inFlight.Reader.TryRead(out var one))
             {
                 Write(one.Header, one.Lease, await one.TtlSeconds);
-                if (!inFlight.Reader.TryPeek(out _) && !await call.Reply.FlushAsync(stop))
+                if ((++written % InFlightMax == 0 || !inFlight.Reader.TryPeek(out _)) && !await call.Reply.FlushAsync(stop))
                     return;
             }
             else if (inFlight.Reader.Completion.IsCompleted)

@@ -10,27 +10,29 @@ internal sealed class HpackDecoder(int listSizeBytesMax)
     private readonly HpackTable table = new();
 
     /// <summary>Adds the block's fields to the list.</summary>
-    /// <exception cref="Http2Exception">The block is malformed or its fields are too large.</exception>
-    public void Decode(ReadOnlySpan<byte> block, List<HeaderField> fields)
+    /// <returns>False if they are too large. The list is then incomplete, but the table is up to date.</returns>
+    /// <exception cref="Http2Exception">The block is malformed.</exception>
+    public bool Decode(ReadOnlySpan<byte> block, List<HeaderField> fields)
     {
-        var sizeBytes = 0;
+        long sizeBytes = 0;
         for (var at = 0; at < block.Length;)
         {
             var first = block[at];
             if ((first & 0xe0) == 0x20)
             {
                 // Only before the first field (section 4.2).
-                if (fields.Count > 0 || !table.TryResize(ReadNumber(block, ref at, 5)))
+                if (sizeBytes > 0 || !table.TryResize(ReadNumber(block, ref at, 5)))
                     throw Malformed();
                 continue;
             }
 
             var field = (first & 0x80) != 0 ? table.Find(ReadNumber(block, ref at, 7)) ?? throw Malformed() : ReadLiteral(block, ref at, first);
             sizeBytes += field.SizeBytes;
-            if (sizeBytes > listSizeBytesMax)
-                throw new Http2Exception(Http2Error.EnhanceYourCalm, "The header fields are too large.");
-            fields.Add(field);
+            if (sizeBytes <= listSizeBytesMax)
+                fields.Add(field);
         }
+
+        return sizeBytes <= listSizeBytesMax;
     }
 
     private HeaderField ReadLiteral(ReadOnlySpan<byte> block, ref int at, byte first)

@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
 
-namespace Lutra.Server.Port;
+namespace Lutra.Server.Tests.Support;
 
 internal sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;

@@ -1,0 +1,20 @@
+using Microsoft.AspNetCore.Connections;
+
+namespace Lutra.Server.Http2;
+
+/// <summary>The body of a request, for one reader. Its methods throw <see cref="ConnectionResetException"/> once the stream was reset.</summary>
+internal interface IRequestBody
+{
+    /// <summary>Waits until this many bytes can be read.</summary>
+    /// <returns>The number that can be read. It is lower only at the end of the body.</returns>
+    ValueTask<int> WaitAsync(int bytes, CancellationToken cancellationToken);
+
+    /// <summary>Fills the target with bytes that have arrived.</summary>
+    void Read(Span<byte> target);
+
+    /// <summary>Lets the client send the next bytes without a pause. The reader has reserved their memory.</summary>
+    void Expect(int bytes);
+
+    /// <summary>Resets the stream.</summary>
+    void Abort();
+}

@@ -1,0 +1,151 @@
+using Lutra.Node.Hosting.Clients;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Lutra.Server.Tests.Hosting;
+
+public sealed class ClientAccountTests
+{
+    private const int Part = 100 * 1024;
+    private const int MiB = 1024 * 1024;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    private readonly FakeTimeProvider time = new();
+    private readonly ClientAccounts accounts;
+
+    public ClientAccountTests() =>
+        accounts = new(new LutraNodeOptions { MemoryLimitBytes = 256 * MiB, RequestBytesMax = 5 * Part, RequestTimeoutMillis = 60_000 }, time);
+
+    [Fact]
+    public async Task A_large_request_waits_until_others_have_ended_and_a_small_one_passes_it()
+    {
+        var first = await RequestAsync(Part);
+        var second = RequestAsync(Part);
+        (await RequestAsync(1)).Dispose();
+        Assert.False(second.IsCompleted);
+        first.Dispose();
+        first.Dispose();
+        (await second).Dispose();
+        Assert.Equal(0, accounts.Requests.UsedBytes);
+    }
+
+    [Fact]
+    public async Task A_request_that_times_out_or_is_cancelled_leaves_nothing_behind()
+    {
+        using (await RequestAsync(Part))
+        {
+            var waiting = RequestAsync(Part);
+            time.Advance(TimeSpan.FromSeconds(61));
+            var refusal = await Assert.ThrowsAsync<LutraException>(() => waiting);
+            Assert.Equal(LutraError.Overloaded, refusal.Error);
+            Assert.Contains("memory limit", refusal.Message, StringComparison.Ordinal);
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => RequestAsync(Part, cancellationToken: new CancellationToken(canceled: true)));
+        }
+
+        Assert.Equal((0, 1), (accounts.Requests.UsedBytes, accounts.Refused.Value));
+    }
+
+    [Fact]
+    public async Task A_request_that_is_larger_than_the_pool_goes_alone()
+    {
+        var huge = await RequestAsync(100 * Part);
+        var next = RequestAsync(Part);
+        Assert.False(next.IsCompleted);
+        huge.Dispose();
+        (await next).Dispose();
+    }
+
+    [Fact]
+    public async Task A_stalled_call_is_aborted_only_when_others_wait()
+    {
+        var stalled = await RequestAsync(Part);
+        stalled.BeginTransfer(stalled.Dispose);
+        time.Advance(TimeSpan.FromMinutes(3));
+        Assert.Equal(0, accounts.Dropped.Value);
+        var next = RequestAsync(Part);
+        time.Advance(TimeSpan.FromSeconds(1));
+        (await next).Dispose();
+        Assert.Equal(1, accounts.Dropped.Value);
+    }
+
+    [Fact]
+    public async Task A_call_that_waits_for_the_cluster_is_not_aborted()
+    {
+        using var received = await RequestAsync(Part);
+        received.BeginTransfer(received.Dispose);
+        received.EndTransfer();
+        _ = RequestAsync(Part);
+        time.Advance(TimeSpan.FromSeconds(50));
+        Assert.Equal(0, accounts.Dropped.Value);
+    }
+
+    [Fact]
+    public async Task Waiting_connections_take_turns()
+    {
+        var greedy = accounts.Open("greedy");
+        var first = await RequestAsync(Part, greedy);
+        var (second, third, other) = (RequestAsync(Part, greedy), RequestAsync(Part, greedy), RequestAsync(Part));
+        first.Dispose();
+        (await second).Dispose();
+        using (await other)
+            Assert.False(third.IsCompleted);
+        (await third).Dispose();
+    }
+
+    [Fact]
+    public void One_connection_cannot_take_the_memory_of_the_others()
+    {
+        var frozen = accounts.Open("frozen");
+        var admitted = Enumerable.Range(0, 1000).Count(_ => frozen.ReserveResponseAsync(MiB, default).AsTask().IsCompleted);
+        Assert.InRange(admitted * (long)MiB, MiB, accounts.Responses.CapacityBytes / 2);
+        Assert.True(accounts.Open("quiet").ReserveResponseAsync(2 * MiB, default).AsTask().IsCompleted);
+    }
+
+    [Fact]
+    public void A_thousand_frozen_connections_leave_room_for_smaller_responses()
+    {
+        for (var number = 0; number < 1000; number++)
+            _ = accounts.Open("frozen").ReserveResponseAsync(MiB, default).AsTask();
+        Assert.InRange(accounts.Responses.UsedBytes, MiB, accounts.Responses.CapacityBytes);
+        Assert.True(accounts.Open("quiet").ReserveResponseAsync(Part, default).AsTask().IsCompleted);
+    }
+
+    [Fact]
+    public async Task The_heaviest_connection_is_refused_first_and_dropped_first()
+    {
+        var (heavy, light) = (accounts.Open("heavy"), accounts.Open("light"));
+        var shed = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        heavy.Shed = _ => shed.TrySetResult(heavy.Address);
+        light.Shed = _ => shed.TrySetResult(light.Address);
+        while (heavy.TryCharge(Part))
+            Assert.InRange(accounts.ChargedBytes, 0, accounts.ChargeCapacityBytes);
+        Assert.True(light.TryCharge(MiB));
+        light.Charge(accounts.ChargeCapacityBytes - accounts.ChargedBytes + 1);
+        Assert.Equal("heavy", await shed.Task.WaitAsync(Patience));
+    }
+
+    [Fact]
+    public async Task Slices_of_connections_alternate_and_a_cancelled_one_is_skipped()
+    {
+        var (slices, greedy) = (new SliceScheduler(runningMax: 1), accounts.Open("greedy"));
+        using var gone = new CancellationTokenSource();
+        List<string> order = [];
+        var running = await slices.TurnAsync(greedy, default);
+        var cancelled = SliceAsync(accounts.Open("gone"), gone.Token);
+        Task[] all = [SliceAsync(greedy, default), SliceAsync(greedy, default), SliceAsync(greedy, default), SliceAsync(accounts.Open("quiet"), default)];
+        await gone.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+        running.Dispose();
+        await Task.WhenAll(all).WaitAsync(Patience);
+        Assert.Equal(["greedy", "quiet", "greedy", "greedy"], order);
+
+        async Task SliceAsync(ClientAccount client, CancellationToken cancellationToken)
+        {
+            using (await slices.TurnAsync(client, cancellationToken))
+                order.Add(client.Address);
+        }
+    }
+
+    private Task<Reservation> RequestAsync(long bytes, ClientAccount? client = null, CancellationToken cancellationToken = default) =>
+        (client ?? accounts.Open("other")).ReserveRequestAsync(bytes, cancellationToken).AsTask().WaitAsync(Patience, CancellationToken.None);
+}
