@@ -80,7 +80,9 @@ public sealed class CallerNode : ILutraClient
     /// <summary>Requires write permission on all keys of the lease, because renewing the lease keeps them alive.</summary>
     public ValueTask<LeaseStatus> KeepAliveAsync(long lease, CancellationToken cancellationToken = default)
     {
-        CheckKeys(lease, writes: true);
+        // Not in slices, because a renewal must not wait for its turn.
+        if (IsRestricted)
+            ThrowIf(node.CheckLeaseKeys(Caller, lease, writes: true));
         return node.KeepAliveAsync(lease, cancellationToken);
     }
 
@@ -99,8 +101,7 @@ public sealed class CallerNode : ILutraClient
     {
         CheckUser();
         var leases = await node.LeasesAsync(cancellationToken);
-        foreach (var lease in leases)
-            CheckKeys(lease, writes: false);
+        await CheckAllLeasesAsync(cancellationToken);
         return leases;
     }
 
@@ -127,14 +128,14 @@ public sealed class CallerNode : ILutraClient
     public IAsyncEnumerable<ReadOnlyMemory<byte>> SnapshotAsync(ReadOptions options = default, CancellationToken cancellationToken = default)
     {
         CheckRoot();
-        return node.SnapshotAsync(options, cancellationToken);
+        return node.SnapshotHandler.StreamAsync(Client, options, cancellationToken);
     }
 
     /// <inheritdoc cref="LutraNode.EtcdSnapshotAsync"/>
     public IAsyncEnumerable<EtcdSnapshotPiece> EtcdSnapshotAsync(ReadOptions options = default, CancellationToken cancellationToken = default)
     {
         CheckRoot();
-        return node.EtcdSnapshotAsync(options, cancellationToken);
+        return node.SnapshotHandler.StreamEtcdAsync(Client, options, cancellationToken);
     }
 
     public ValueTask<NodeStatus> StatusAsync(CancellationToken cancellationToken = default)
@@ -259,9 +260,25 @@ public sealed class CallerNode : ILutraClient
         }
     }
 
-    private void CheckKeys(long lease, bool writes)
+    /// <summary>Like <see cref="LeasesAsync"/>, or the keys of one lease, to be read in slices. Dispose the result.</summary>
+    internal async ValueTask<ResultReader> OpenLeaseListAsync(long? lease, CancellationToken cancellationToken)
     {
-        if (node.Auth.CheckRoot(Caller) is not null)
-            ThrowIf(node.CheckLeaseKeys(Caller, lease, writes));
+        CheckUser();
+        if (lease is null)
+            await CheckAllLeasesAsync(cancellationToken);
+        var cursor = lease is null ? LeaseCursor.OfLeases() : LeaseCursor.OfKeys(lease, IsRestricted ? CheckRead : null);
+        return await node.LeasesFor(Client).OpenAsync(cursor, cancellationToken);
+    }
+
+    private bool IsRestricted => node.Auth.IsEnabled && node.Auth.CheckRoot(Caller) is not null;
+
+    private void CheckRead(KeyRange range) => ThrowIf(node.Auth.CheckRead(Caller, range));
+
+    private async ValueTask CheckAllLeasesAsync(CancellationToken cancellationToken)
+    {
+        if (!IsRestricted)
+            return;
+        await node.UpToDateAsync(cancellationToken);
+        await node.LeasesFor(Client).CheckAllKeysAsync(CheckRead, cancellationToken);
     }
 }

@@ -186,14 +186,14 @@ public sealed class LutraNode : ILutraClient
     }
 
     public IAsyncEnumerable<ReadOnlyMemory<byte>> SnapshotAsync(ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        Host.Snapshots.StreamAsync(options, cancellationToken);
+        Host.Snapshots.StreamAsync(Clients.Embedded, options, cancellationToken);
 
     /// <summary>
     /// The whole store at one revision, history included, as an etcd snapshot file. Reads everything twice; the first pass happens before
     /// the first piece. Does not block writes. Throws <see cref="LutraException"/>: overloaded, unavailable.
     /// </summary>
     public IAsyncEnumerable<EtcdSnapshotPiece> EtcdSnapshotAsync(ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        Host.Snapshots.StreamEtcdAsync(options, cancellationToken);
+        Host.Snapshots.StreamEtcdAsync(Clients.Embedded, options, cancellationToken);
 
     /// <summary>When this node last sent a whole snapshot; null: none is known.</summary>
     public DateTimeOffset? LastSnapshot => Host.Snapshots.Record.Whole;
@@ -328,6 +328,8 @@ public sealed class LutraNode : ILutraClient
 
     internal WatchHandler WatchHandler => Host.Watches;
 
+    internal SnapshotHandler SnapshotHandler => Host.Snapshots;
+
     internal AlarmHandler AlarmHandler => Host.Alarms;
 
     internal ValueTask<OperationResult> WriteAsync(Command command, WriteOptions options, in Caller caller, CancellationToken cancellationToken) =>
@@ -373,6 +375,8 @@ public sealed class LutraNode : ILutraClient
 
     internal Refusal? CheckLeaseKeys(Caller caller, long lease, bool writes) =>
         Host.Damage.Read((Host.Keyspace, caller, lease, writes), static asked => asked.Keyspace.CheckLeaseKeys(asked.caller, asked.lease, asked.writes));
+
+    internal LeaseListing LeasesFor(ClientAccount client) => new(Host, client);
 
     private async ValueTask<OperationResult> CollectAsync(OperationRequest request, Caller caller, CancellationToken cancellationToken)
     {

@@ -36,6 +36,9 @@ internal readonly record struct MemoryBudget(long LimitBytes)
     /// <summary>For encoded responses and events.</summary>
     public long SendBytes => DividedBytes / 10;
 
+    /// <summary>For the flushed memtables that snapshots keep in memory.</summary>
+    public long SnapshotBytes => DividedBytes / 10;
+
     /// <summary>For open streams and watches, with their headers and small messages.</summary>
     public long StreamBytes => DividedBytes / 5;
 

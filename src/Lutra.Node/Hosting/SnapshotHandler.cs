@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Lutra.Keyspace;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Keyspace.Snapshots.Etcd;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Node.Loop;
 
 namespace Lutra.Node.Hosting;
@@ -18,14 +19,14 @@ internal sealed class SnapshotHandler(NodeHost host, NodeLoop loop, ReadHandler 
 
     public BackupRecord Record { get; } = new(Path.Combine(host.Options.Directory, host.Options.Label));
 
-    public IAsyncEnumerable<ReadOnlyMemory<byte>> StreamAsync(ReadOptions options, CancellationToken cancellationToken) =>
-        AdmitAsync(options, Pieces, cancellationToken);
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> StreamAsync(ClientAccount client, ReadOptions options, CancellationToken cancellationToken) =>
+        AdmitAsync(client, options, Pieces, cancellationToken);
 
-    public IAsyncEnumerable<EtcdSnapshotPiece> StreamEtcdAsync(ReadOptions options, CancellationToken cancellationToken) =>
-        AdmitAsync(options, EtcdPieces, cancellationToken);
+    public IAsyncEnumerable<EtcdSnapshotPiece> StreamEtcdAsync(ClientAccount client, ReadOptions options, CancellationToken cancellationToken) =>
+        AdmitAsync(client, options, EtcdPieces, cancellationToken);
 
     private async IAsyncEnumerable<T> AdmitAsync<T>(
-        ReadOptions options, Func<KeyspaceView, IEnumerable<T?>> make, [EnumeratorCancellation] CancellationToken cancellationToken)
+        ClientAccount client, ReadOptions options, Func<KeyspaceView, IEnumerable<T?>> make, [EnumeratorCancellation] CancellationToken cancellationToken)
         where T : struct
     {
         if (Interlocked.Increment(ref count) > SnapshotsMax)
@@ -40,11 +41,11 @@ internal sealed class SnapshotHandler(NodeHost host, NodeLoop loop, ReadHandler 
                 await reads.UpToDate().AsTask().WaitAsync(cancellationToken);
             using var view = host.Pin();
             unfinished = view.Revision;
-            foreach (var piece in make(view))
+            using var pieces = make(view).GetEnumerator();
+            while (await MoveInTurnAsync(pieces, client, cancellationToken))
             {
-                if (piece is { } made)
+                if (pieces.Current is { } made)
                     yield return made;
-                cancellationToken.ThrowIfCancellationRequested();
             }
 
             Record.Sent(TimeProvider.System.GetUtcNow());
@@ -61,6 +62,12 @@ internal sealed class SnapshotHandler(NodeHost host, NodeLoop loop, ReadHandler 
 
             Interlocked.Decrement(ref count);
         }
+    }
+
+    private static async ValueTask<bool> MoveInTurnAsync<T>(IEnumerator<T> pieces, ClientAccount client, CancellationToken cancellationToken)
+    {
+        using var turn = await client.TurnAsync(cancellationToken).ConfigureAwait(false);
+        return pieces.MoveNext();
     }
 
     private IEnumerable<ReadOnlyMemory<byte>?> Pieces(KeyspaceView view)

@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using Lutra.Server.Tests.Http2;
 using Lutra.Server.Tests.Support;
 using Pb = Lutra.Protocol.Etcd;
 
@@ -41,17 +41,17 @@ public sealed class ConnectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_stopping_server_sends_goaway_and_closes_the_connection()
+    public async Task A_stopping_server_sends_goaway_in_two_steps_and_closes_the_connection()
     {
         using var connection = await RawHttp2.ConnectAsync(Served.Address);
         Assert.NotNull(await connection.NextAsync(RawHttp2.Settings));
         var stopping = Served.Server.StopAsync();
-        var last = (await connection.NextAsync(RawHttp2.GoAway))!.Value;
-        Assert.Equal(0, BinaryPrimitives.ReadInt32BigEndian(last.Payload.AsSpan(4)));
-        while (await connection.NextAsync(RawHttp2.GoAway) is not null)
-        {
-        }
-
+        var first = (await connection.NextAsync(RawHttp2.GoAway))!.Value.Payload;
+        Assert.Equal((int.MaxValue, 0), (Frames.NumberAt(first), Frames.NumberAt(first, 4)));
+        await connection.SendAsync(RawHttp2.Ping, 1, 0, (await connection.NextAsync(RawHttp2.Ping))!.Value.Payload);
+        var last = (await connection.NextAsync(RawHttp2.GoAway))!.Value.Payload;
+        Assert.Equal(new byte[8], last);
+        Assert.Null(await connection.NextAsync(RawHttp2.GoAway));
         await stopping;
     }
 

@@ -49,14 +49,35 @@ public sealed class StreamedResultTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         var name = node.Name();
         await node.PutAsync(name, "x");
-        var before = await node.Client.CallAsync<Pb.StatusResponse>("/etcdserverpb.Maintenance/Status", new Pb.StatusRequest());
+        var before = await WritesAsync();
         var response = await node.Client.CallAsync<Pb.TxnResponse>("/etcdserverpb.KV/Txn", new Pb.TxnRequest
         {
             Compare = { new Pb.Compare { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name), Version = 2 } },
             Failure = { new Pb.RequestOp { RequestRange = new() { Key = EtcdNode.Bytes(name) } } },
         });
         Assert.Equal((false, ByteString.CopyFromUtf8("x")), (response.Succeeded, response.Responses[0].ResponseRange.Kvs[0].Value));
-        Assert.Equal(before.RaftIndex, (await node.Client.CallAsync<Pb.StatusResponse>("/etcdserverpb.Maintenance/Status", new Pb.StatusRequest())).RaftIndex);
+        Assert.Equal(before, await WritesAsync());
+
+        async Task<long> WritesAsync() => (await node.Served.Node.ReportAsync(TimeSpan.FromMinutes(1))).Writes.Made;
+    }
+
+    [Fact]
+    public async Task Long_lists_of_leases_and_of_their_keys_are_streamed()
+    {
+        var (store, name) = (node.Served.Node, node.Name());
+        var leases = (await Task.WhenAll(Enumerable.Range(0, Keys).Select(_ => store.GrantLeaseAsync(3600).AsTask()))).Select(granted => granted.Lease).Order().ToArray();
+        var keys = Enumerable.Range(0, Keys).Select(number => $"{name}{number:d500}").ToArray();
+        await Task.WhenAll(keys.Select(key => store.PutAsync(new PutOperation(Encoding.UTF8.GetBytes(key), default, leases[0])).AsTask()));
+        using var scarce = await store.Clients.Embedded.ReserveResponseAsync(store.Clients.Responses.CapacityBytes / 2, default);
+
+        var attached = await node.Client.CallAsync<Pb.LeaseTimeToLiveResponse>("/etcdserverpb.Lease/LeaseTimeToLive", new Pb.LeaseTimeToLiveRequest { ID = leases[0], Keys = true });
+        Assert.Equal(keys, attached.Keys.Select(key => key.ToStringUtf8()));
+        var overRest = JsonSerializer.Deserialize(await HttpAsync("GET", $"/leases/{leases[0]}?keys=true"), LutraJson.Strict.LeaseReply)!;
+        Assert.Equal(keys, overRest.Keys!.Select(key => key.Key));
+        Assert.Equal((3600, 3600), (attached.GrantedTTL, overRest.GrantedTtl));
+        Assert.Equal(leases, (await node.Client.CallAsync<Pb.LeaseLeasesResponse>("/etcdserverpb.Lease/LeaseLeases", new Pb.LeaseLeasesRequest())).Leases.Select(lease => lease.ID));
+        Assert.Equal(leases, JsonSerializer.Deserialize(await HttpAsync("GET", "/leases"), LutraJson.Strict.LeasesReply)!.Leases);
+        await Task.WhenAll(leases.Select(lease => store.RevokeLeaseAsync(lease).AsTask()));
     }
 
     private static string ValueOf(int number) => string.Concat(Enumerable.Repeat("ö\"€🦦x", number == 7 ? 30_000 : 50));

@@ -19,6 +19,7 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
     private readonly ReservationPool.Holder requests;
     private readonly ReservationPool.Holder work;
     private readonly ReservationPool.Holder responses;
+    private readonly ReservationPool.Holder snapshots;
     private readonly Lock closing = new();
     private long chargedBytes;
 
@@ -28,6 +29,7 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
         requests = new(accounts.Requests, this);
         work = new(accounts.Work, this);
         responses = new(accounts.Responses, this);
+        snapshots = new(accounts.Snapshots, this);
     }
 
     public ClientAccounts Accounts { get; }
@@ -39,7 +41,7 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
 
     public long ChargedBytes => Volatile.Read(ref chargedBytes);
 
-    public long HeldBytes => ChargedBytes + requests.Bytes + work.Bytes + responses.Bytes;
+    public long HeldBytes => ChargedBytes + requests.Bytes + work.Bytes + responses.Bytes + snapshots.Bytes;
 
     /// <summary>Its slices that wait or run. Changed only by the scheduler, under its lock.</summary>
     public int Turns { get; set; }
@@ -74,6 +76,10 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
 
     public ValueTask<Reservation> ReserveWorkAsync(long sizeBytes, CancellationToken cancellationToken) =>
         Accounts.Work.ReserveAsync(work, sizeBytes, Timeout.InfiniteTimeSpan, cancellationToken);
+
+    /// <summary>A snapshot keeps the memtable of its revision in memory until its client has read all of it.</summary>
+    public ValueTask<Reservation> ReserveSnapshotAsync(CancellationToken cancellationToken) =>
+        Accounts.Snapshots.ReserveAsync(snapshots, Accounts.Options.MemtableBytes, Timeout.InfiniteTimeSpan, cancellationToken);
 
     /// <summary>Waits as long as the caller does. Returns null for a small response. A call holds one such reservation at a time.</summary>
     public async ValueTask<Reservation?> ReserveResponseAsync(long sizeBytes, CancellationToken cancellationToken) => sizeBytes <= UnreservedBytesMax

@@ -29,6 +29,7 @@ internal sealed class ClientAccounts
         Requests = new ReservationPool(options.RequestBytesMax, time);
         Work = new ReservationPool(budget.WorkBytes, time);
         Responses = new ReservationPool(budget.SendBytes, time);
+        Snapshots = new ReservationPool(budget.SnapshotBytes, time);
         ChargeCapacityBytes = budget.StreamBytes;
         Embedded = Open("in-process");
     }
@@ -45,6 +46,9 @@ internal sealed class ClientAccounts
 
     /// <summary>For encoded responses and events, until they have been sent.</summary>
     public ReservationPool Responses { get; }
+
+    /// <summary>For the views that snapshots pin while they are sent.</summary>
+    public ReservationPool Snapshots { get; }
 
     public SliceScheduler Slices { get; } = new(Environment.ProcessorCount);
 

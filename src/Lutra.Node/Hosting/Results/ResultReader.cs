@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Lutra.Keyspace;
 using Lutra.Node.Hosting.Clients;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Hosting.Results;
 
@@ -19,6 +20,7 @@ internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, 
 
     private long budget = client.IsBusy ? 0 : FreeBudget;
     private long collectedBytes;
+    private TableView? pinned;
 
     public OperationResult Result { get; set; } = null!;
 
@@ -29,6 +31,13 @@ internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, 
     public Reservation? Work { get; private set; }
 
     private long WorkBytesMax => client.Accounts.Options.Tuning.ResponseBytesMax;
+
+    /// <summary>Reads all further slices from one view, for data without history. That holds memtables, so it counts as the largest work.</summary>
+    public async ValueTask PinAsync(CancellationToken cancellationToken)
+    {
+        Work = await client.ReserveWorkAsync(WorkBytesMax, cancellationToken).ConfigureAwait(false);
+        pinned = damage.Read(history, static held => held.Pin());
+    }
 
     /// <summary>Reads one slice.</summary>
     public ValueTask ReadSliceAsync(ResultCursor cursor, IKeySink sink, CancellationToken cancellationToken)
@@ -70,6 +79,7 @@ internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, 
     public void Dispose()
     {
         Work?.Dispose();
+        pinned?.Dispose();
         history.Dispose();
     }
 
@@ -103,10 +113,10 @@ internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, 
     {
         try
         {
-            budget = damage.Read((history, cursor, sink, budget, WorkBytesMax), static slice =>
+            budget = damage.Read((history, pinned, cursor, sink, budget, WorkBytesMax), static slice =>
             {
-                using var view = slice.history.Pin();
-                slice.cursor.Read(view, slice.sink, ref slice.budget, slice.WorkBytesMax);
+                using var newest = slice.pinned is null ? slice.history.Pin() : null;
+                slice.cursor.Read(newest ?? slice.pinned!, slice.sink, ref slice.budget, slice.WorkBytesMax);
                 return slice.budget;
             });
         }

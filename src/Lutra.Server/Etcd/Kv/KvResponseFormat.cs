@@ -10,7 +10,6 @@ namespace Lutra.Server.Etcd.Kv;
 internal sealed class KvResponseFormat(MessageWriter reply, ReplyHeader header) : ResultFormat
 {
     private const int ResponsesField = 3;
-    private const int SizeBytesMax = int.MaxValue - 64;
 
     private IBufferWriter<byte> message = null!;
 
@@ -67,8 +66,6 @@ internal sealed class KvResponseFormat(MessageWriter reply, ReplyHeader header) 
             bytes += RangeProto.TotalsSizeBytes(range);
         foreach (var inner in part.Parts)
             bytes += ProtoSize.Message(ProtoSize.Message(SizeBytes(inner)));
-        return bytes <= SizeBytesMax
-            ? (int)bytes
-            : throw new GrpcException(GrpcStatusCode.ResourceExhausted, $"grpc: trying to send message larger than max ({bytes} vs. {SizeBytesMax})");
+        return MessageWriter.CheckSize(bytes);
     }
 }

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Lutra.Server.Auth;
 using Lutra.Server.Etcd.Errors;
+using Lutra.Server.Results;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Leases;
@@ -14,8 +15,8 @@ internal static class LeaseService
     [
         ProtoMethod.Unary(Service + "LeaseGrant", RequiredAccess.User, Pb.LeaseGrantRequest.Parser, GrantAsync) with { Writes = true },
         ProtoMethod.Unary(Service + "LeaseRevoke", RequiredAccess.Keys, Pb.LeaseRevokeRequest.Parser, RevokeAsync) with { Writes = true },
-        ProtoMethod.Unary(Service + "LeaseTimeToLive", RequiredAccess.User, Pb.LeaseTimeToLiveRequest.Parser, TimeToLiveAsync),
-        ProtoMethod.Unary(Service + "LeaseLeases", RequiredAccess.User, Pb.LeaseLeasesRequest.Parser, ListAsync),
+        new SingleRequestMethod(Service + "LeaseTimeToLive", TimeToLiveAsync) { Access = RequiredAccess.User },
+        new SingleRequestMethod(Service + "LeaseLeases", ListAsync) { Access = RequiredAccess.User },
         new StreamingMethod(Service + "LeaseKeepAlive", static (call, requests) => new KeepAliveStream(call).RunAsync(requests)) { Access = RequiredAccess.Keys },
     ];
 
@@ -37,33 +38,37 @@ internal static class LeaseService
         return new Pb.LeaseRevokeResponse { Header = call.HeaderAt(revoked.Revision).ToMessage() };
     }
 
-    // An expired lease is no error; its TTL is -1.
-    private static async ValueTask<IMessage> TimeToLiveAsync(EtcdCall call, Pb.LeaseTimeToLiveRequest request)
+    private static async ValueTask TimeToLiveAsync(EtcdCall call, ReadOnlyMemory<byte> message)
     {
+        var request = ProtoMethod.Parse(Pb.LeaseTimeToLiveRequest.Parser, message);
+        var reply = new Pb.LeaseTimeToLiveResponse { ID = request.ID };
         try
         {
-            var status = await call.Node.LeaseAsync(request.ID, request.Keys, call.Cancellation);
-            var reply = new Pb.LeaseTimeToLiveResponse
-            {
-                Header = call.Header().ToMessage(),
-                ID = request.ID,
-                TTL = status.TtlSeconds,
-                GrantedTTL = status.GrantedTtlSeconds,
-            };
-            reply.Keys.AddRange(status.Keys.Select(key => ByteString.CopyFrom(key.Span)));
-            return reply;
+            var status = await call.Node.LeaseAsync(request.ID, withKeys: false, call.Cancellation);
+            (reply.TTL, reply.GrantedTTL) = (status.TtlSeconds, status.GrantedTtlSeconds);
         }
         catch (LutraException gone) when (gone.Error == LutraError.LeaseNotFound)
         {
-            return new Pb.LeaseTimeToLiveResponse { Header = call.Header().ToMessage(), ID = request.ID, TTL = -1 };
+            // An expired lease is no error.
+            (reply.TTL, request.Keys) = (-1, false);
         }
+
+        reply.Header = call.Header().ToMessage();
+        await (request.Keys ? SendListAsync(call, request.ID, header => new Pb.LeaseTimeToLiveResponse(reply) { Header = header }) : call.SendAsync(reply));
     }
 
-    private static async ValueTask<IMessage> ListAsync(EtcdCall call, Pb.LeaseLeasesRequest request)
+    private static ValueTask ListAsync(EtcdCall call, ReadOnlyMemory<byte> message)
     {
-        var leases = await call.Node.LeasesAsync(call.Cancellation);
-        var reply = new Pb.LeaseLeasesResponse { Header = call.Header().ToMessage() };
-        reply.Leases.AddRange(leases.Select(lease => new Pb.LeaseStatus { ID = lease }));
-        return reply;
+        ProtoMethod.Parse(Pb.LeaseLeasesRequest.Parser, message);
+        return SendListAsync(call, lease: null, static header => new Pb.LeaseLeasesResponse { Header = header });
+    }
+
+    private static async ValueTask SendListAsync(EtcdCall call, long? lease, Func<Pb.ResponseHeader, IMessage> head)
+    {
+        call.ReleaseRequest();
+        using var reader = await call.Node.OpenLeaseListAsync(lease, call.Aborted);
+        using var sender = new ResultSender(reader, new LeaseListFormat(call.Reply, head(call.Header().ToMessage())), call.Client, call.Aborted);
+        await sender.MeasureAsync();
+        await sender.SendAsync();
     }
 }

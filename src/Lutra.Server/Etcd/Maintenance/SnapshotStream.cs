@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Etcd.Errors;
 using Lutra.Server.Etcd.Wire;
 
@@ -19,10 +20,12 @@ internal static class SnapshotStream
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, call.Api.Stopping);
         try
         {
+            using var memory = await call.Client.ReserveSnapshotAsync(stop.Token);
+
             // Local state, as in etcd: a snapshot must be possible without a majority.
             await foreach (var piece in call.Node.EtcdSnapshotAsync(new ReadOptions(Consistency.Local), stop.Token))
             {
-                if (!await SendAsync(call, piece.Bytes, piece.LeftBytes, stop.Token))
+                if (!await SendAsync(call, memory, piece.Bytes, piece.LeftBytes, stop.Token))
                     return;
             }
         }
@@ -32,14 +35,14 @@ internal static class SnapshotStream
         }
     }
 
-    private static async ValueTask<bool> SendAsync(EtcdCall call, ReadOnlyMemory<byte> piece, long leftBytes, CancellationToken stop)
+    private static async ValueTask<bool> SendAsync(EtcdCall call, Reservation memory, ReadOnlyMemory<byte> piece, long leftBytes, CancellationToken stop)
     {
         while (!piece.IsEmpty)
         {
             var blob = piece[..Math.Min(BlobBytesMax, piece.Length)];
             piece = piece[blob.Length..];
             Write(call, blob.Span, leftBytes + piece.Length);
-            if (!await call.Reply.FlushAsync(stop))
+            if (!await call.Reply.FlushAsync(memory, stop))
                 return false;
         }
 

@@ -3,6 +3,7 @@ using Lutra.Protocol;
 using Lutra.Server.Auth;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
+using Lutra.Server.Results;
 
 namespace Lutra.Server.Rest.Leases;
 
@@ -32,13 +33,27 @@ internal static class LeaseRoutes
     private static async Task ListAsync(RestCall call)
     {
         call.RequireNoQuery();
-        call.Reply(new LeasesReply(await call.Node.LeasesAsync(call.Aborted)), LutraJson.Lenient.LeasesReply);
+        if (call.Node is CallerNode local)
+            await SendListAsync(call, local, lease: null);
+        else
+            call.Reply(new LeasesReply(await call.Node.LeasesAsync(call.Aborted)), LutraJson.Lenient.LeasesReply);
     }
 
     private static async Task GetAsync(RestCall call)
     {
         var withKeys = call.ParseQuery(["keys"]).Flag("keys");
-        Reply(call, await call.Node.LeaseAsync(LeaseOf(call), withKeys, call.Aborted), withKeys);
+        if (withKeys && call.Node is CallerNode local)
+            await SendListAsync(call, local, await local.LeaseAsync(LeaseOf(call), withKeys: false, call.Aborted));
+        else
+            Reply(call, await call.Node.LeaseAsync(LeaseOf(call), withKeys, call.Aborted), withKeys);
+    }
+
+    private static async Task SendListAsync(RestCall call, CallerNode node, LeaseStatus? lease)
+    {
+        using var sender = new ResultSender(
+            await node.OpenLeaseListAsync(lease?.Lease, call.Aborted), new LeaseListJsonFormat(call.Http.Response, lease), call.Client, call.Aborted);
+        await sender.MeasureAsync();
+        await sender.SendAsync();
     }
 
     private static async Task KeepAliveAsync(RestCall call)

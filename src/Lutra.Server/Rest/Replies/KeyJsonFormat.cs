@@ -27,11 +27,14 @@ internal class KeyJsonFormat(HttpResponse response) : ResultFormat
         if (!isFirst)
             part.Encoded.Write(","u8);
         var json = WriterOn(part.Encoded);
-        new KeyValueBody(default, default, found.ModRevision, found.CreateRevision, found.Version, found.Lease).Write(json, found.Key, found.Value);
+        Write(json, found);
         json.Flush();
     }
 
     public override void WriteKeys(ResultPart part, bool areLast) => part.Encoded.MoveTo(Output.Body);
+
+    protected virtual void Write(Utf8JsonWriter json, in FoundKey found) =>
+        new KeyValueBody(default, default, found.ModRevision, found.CreateRevision, found.Version, found.Lease).Write(json, found.Key, found.Value);
 
     protected Utf8JsonWriter WriterOn(IBufferWriter<byte> target)
     {

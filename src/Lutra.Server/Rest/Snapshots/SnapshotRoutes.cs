@@ -1,7 +1,9 @@
+using System.Buffers;
 using System.Globalization;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Protocol;
 using Lutra.Server.Auth;
+using Lutra.Server.Rest.Replies;
 
 namespace Lutra.Server.Rest.Snapshots;
 
@@ -16,6 +18,7 @@ internal static class SnapshotRoutes
     {
         var consistency = call.ParseQuery(["consistency"]).Consistency();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping);
+        using var memory = await call.Client.ReserveSnapshotAsync(either.Token);
         await using var pieces = call.Node.SnapshotAsync(consistency, either.Token).GetAsyncEnumerator(either.Token);
 
         // Read the first piece before the answer starts, so that a refusal still gets its own status.
@@ -31,8 +34,9 @@ internal static class SnapshotRoutes
             return;
 
         // Each write waits until the client has read enough, so that nothing piles up in memory.
+        var output = new RestOutput(response, MediaTypes.Bytes);
         do
-            await response.BodyWriter.WriteAsync(pieces.Current, either.Token);
-        while (await pieces.MoveNextAsync());
+            output.Body.Write(pieces.Current.Span);
+        while (await output.FlushAsync(memory, either.Token) && await pieces.MoveNextAsync());
     }
 }

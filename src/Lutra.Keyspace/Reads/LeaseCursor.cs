@@ -1,0 +1,51 @@
+using Lutra.Storage.Tables;
+
+namespace Lutra.Keyspace;
+
+/// <summary>
+/// Lists leases, or the keys that are attached to them, as keys without values. Leases have no history, so two passes agree only on one view.
+/// </summary>
+internal sealed class LeaseCursor : ResultCursor
+{
+    private readonly byte[] prefix;
+    private readonly Action<KeyRange>? check;
+    private byte[] next;
+
+    private LeaseCursor(byte[] prefix, Action<KeyRange>? check) => (this.prefix, next, this.check) = (prefix, prefix, check);
+
+    public static LeaseCursor OfLeases() => new([TableKeys.Leases], check: null);
+
+    /// <param name="lease">Null for the keys of all leases.</param>
+    /// <param name="check">Throws for a key that the caller may not use.</param>
+    public static LeaseCursor OfKeys(long? lease, Action<KeyRange>? check)
+    {
+        var prefix = new byte[TableKeys.LeaseBytes];
+        TableKeys.WriteLeaseKeys(prefix, lease ?? 0);
+        return new(lease is null ? prefix[..1] : prefix, check);
+    }
+
+    public override void Read(TableView view, IKeySink sink, ref long budget, long memoryBytesMax)
+    {
+        var cursor = view.OpenKeys();
+        for (var isValid = cursor.Seek(next); isValid && cursor.Key.StartsWith(prefix); isValid = cursor.Next())
+        {
+            if (budget-- > 0 && Offer(cursor, sink))
+                continue;
+            next = cursor.Key.ToArray();
+            return;
+        }
+
+        IsDone = true;
+    }
+
+    public override void Rewind() => (next, IsDone) = (prefix, false);
+
+    private bool Offer(KeyCursor cursor, IKeySink sink)
+    {
+        if (!cursor.TryGet(ulong.MaxValue, out _, out var record) || KeyspaceMergePass.IsEnded(prefix[0], record.Span))
+            return true;
+        var key = cursor.Key[TableKeys.LeaseBytes..];
+        check?.Invoke(KeyRange.Single(key.ToArray()));
+        return sink.TryAdd(new KeyVersion { Lease = TableKeys.ReadLease(cursor.Key) }.ToFoundKey(key, withValue: false));
+    }
+}

@@ -1,0 +1,47 @@
+using Lutra.Keyspace;
+using Lutra.Node.Hosting.Clients;
+
+namespace Lutra.Node.Hosting.Results;
+
+/// <summary>Reads lists of leases or of their keys in slices, on the account of one client.</summary>
+internal sealed class LeaseListing(NodeHost host, ClientAccount client) : IKeySink
+{
+    /// <summary>Opens the list. A long one keeps its view until the result is disposed.</summary>
+    public async ValueTask<ResultReader> OpenAsync(LeaseCursor cursor, CancellationToken cancellationToken)
+    {
+        await LutraNode.Wait(host.Reads.UpToDate(), cancellationToken).ConfigureAwait(false);
+        var reader = NewReader();
+        try
+        {
+            var (list, first) = (DeferredKeys.OfRange(host.Revision.Value, cursor), new KeyCollector(long.MaxValue));
+            await reader.ReadSliceAsync(cursor, first, cancellationToken).ConfigureAwait(false);
+            var isShort = cursor.IsDone && first.HeldBytes <= ClientAccount.SmallBytes;
+            reader.Result = isShort ? list.With(first.Take()) : list;
+            first.Discard();
+            cursor.Rewind();
+            if (!isShort)
+                await reader.PinAsync(cancellationToken).ConfigureAwait(false);
+            return reader;
+        }
+        catch
+        {
+            reader.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Runs a check on every key that is attached to a lease.</summary>
+    public async ValueTask CheckAllKeysAsync(Action<KeyRange> check, CancellationToken cancellationToken)
+    {
+        using var reader = NewReader();
+        await reader.ReadAllAsync(LeaseCursor.OfKeys(lease: null, check), this, cancellationToken).ConfigureAwait(false);
+    }
+
+    bool IKeySink.TryAdd(in FoundKey found) => true;
+
+    void IKeySink.Discard()
+    {
+    }
+
+    private ResultReader NewReader() => new(host.Keyspace.Hold(), host.Damage, client);
+}
