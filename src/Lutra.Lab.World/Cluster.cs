@@ -127,13 +127,13 @@ public sealed class Cluster
     private void SetLine(SetLine line)
     {
         network.Set(line.One, line.Other, line.State);
-        Tell(0, $"The link between n{line.One} and n{line.Other} is "
-            + $"{line.State switch
+        var state = line.State switch
         {
             LineState.Cut => "cut",
             LineState.Slow => "slow",
             _ => "normal",
-        }}.");
+        };
+        Tell(0, $"The link between n{line.One} and n{line.Other} is {state}.");
     }
 
     private void Answer(Node node, string what, ProposeResult? result)

@@ -9,8 +9,7 @@ internal static class DevCommand
     public static Command Create()
     {
         var nodes = new Option<int?>("--nodes") { Description = $"The number of nodes, from 1 to {DevPlan.NodesMax} [default: as many as the directory holds, or 3]" };
-        var folder = new Option<string>("--dir") { Description =
-            "The directory for data and logs", DefaultValueFactory = _ => "lutra-dev" };
+        var folder = new Option<string>("--dir") { Description = "The directory for data and logs", DefaultValueFactory = _ => "lutra-dev" };
         var command = new Command("dev", "Runs a cluster of three nodes on this machine, with a shell that can kill, stop, cut off and add nodes") { nodes, folder };
         command.SetAction(async (parsed, cancellationToken) =>
         {
