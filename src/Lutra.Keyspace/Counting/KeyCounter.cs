@@ -27,6 +27,9 @@ internal sealed class KeyCounter(int bucketKeys)
     /// <summary>Counts of ranges at one revision, for readers that go on with them.</summary>
     public CountCache Known { get; } = new();
 
+    /// <summary>Where the live keys of some ranges begin.</summary>
+    public QueueHeads Heads { get; } = new(bucketKeys);
+
     public long FarKeys => (long)bucketKeys * FarBuckets;
 
     /// <summary>The counts of the state at <paramref name="applied"/>, or null. Thread-safe.</summary>
@@ -112,6 +115,7 @@ internal sealed class KeyCounter(int bucketKeys)
         Volatile.Write(ref building, null);
         Volatile.Write(ref shown, []);
         Known.Clear();
+        Heads.Clear();
     }
 
     private void TakeOver()

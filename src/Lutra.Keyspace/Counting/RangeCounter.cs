@@ -3,16 +3,17 @@ using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace;
 
-/// <summary>Spares a cursor reading the keys that are not part of its response, if their number is known.</summary>
+/// <summary>Spares a cursor reading the keys that are not part of its response, if their number is known, and the tombstones before them.</summary>
 /// <param name="applied">The position of <paramref name="state"/>.</param>
 /// <param name="at">The revision to count at.</param>
 /// <param name="pinNewest">Pins the newest view, to build counts that are missing.</param>
 internal sealed class RangeCounter(KeyCounter counter, LogPosition applied, KeyRange range, long at, StateRecord state, Func<TableView> pinNewest)
 {
     private readonly byte[] end = range.End!.Value.ToArray();
-    private readonly bool startsAtFirstKey = range.From.Span is [] or [0];
+    private readonly byte[] start = range.From.ToArray();
     private KeyCounts? newest = at == state.Revision ? counter.At(applied) : null;
     private long? total;
+    private long tombstones;
 
     // The first key after the response, and the number of keys before it.
     private (byte[] From, long Before)? rest;
@@ -20,9 +21,20 @@ internal sealed class RangeCounter(KeyCounter counter, LogPosition applied, KeyR
     /// <summary>The number of keys that were read only to count them.</summary>
     public long Walked { get; private set; }
 
+    /// <summary>The key at which a scan may start, because no earlier one of the range is live.</summary>
+    public byte[] Start(TableView view, ref long budget)
+    {
+        var head = counter.Heads.Find(view, start, at, state.Floor, ref budget);
+        tombstones = head?.Tombstones ?? 0;
+        return head?.First ?? start;
+    }
+
+    /// <summary>A scan passed this many more tombstones, and has found no live key before <paramref name="key"/>.</summary>
+    public void Skipped(long count, ReadOnlySpan<byte> key) => counter.Heads.Add(start, key, at, tombstones += count);
+
     /// <param name="first">The first live key of the range.</param>
     public void Begin(ReadOnlySpan<byte> first) =>
-        total = startsAtFirstKey && end.Length == 0 && at == state.Revision ? state.Keys : newest is null ? counter.Known.Find(at, first, end) : null;
+        total = start is [] or [0] && end.Length == 0 && at == state.Revision ? state.Keys : newest is null ? counter.Known.Find(at, first, end) : null;
 
     /// <summary>Called for each key after the response until it returns the number of keys in the range.</summary>
     /// <param name="before">The number of keys before this one.</param>

@@ -18,7 +18,6 @@ internal sealed class LiveKeyCursor
     private readonly ReadOnlyMemory<byte>? end;
     private readonly ReadPoint at;
     private bool hasBegun;
-    private long tombstones;
 
     public LiveKeyCursor(TableView view, KeyRange range, long revision)
         : this(view, range, new ReadPoint(revision))
@@ -39,6 +38,9 @@ internal sealed class LiveKeyCursor
 
     /// <summary>Whether the last move ended for lack of budget. <see cref="Key"/> is then where another cursor continues.</summary>
     public bool IsPaused { get; private set; }
+
+    /// <summary>The number of tombstones that it has skipped.</summary>
+    public long Tombstones { get; private set; }
 
     /// <summary>Valid until the next move.</summary>
     public ReadOnlySpan<byte> Key => cursor.Key[1..];
@@ -84,7 +86,7 @@ internal sealed class LiveKeyCursor
             return false;
         Version = KeyVersion.Read(version, value);
         Budget -= value.Length / BytesPerCost;
-        if (Version.IsTombstone && ++tombstones % TombstoneSample == 0 && Version.ModRevision < KeyspaceView.StateOf(view).Floor)
+        if (Version.IsTombstone && ++Tombstones % TombstoneSample == 0 && Version.ModRevision < KeyspaceView.StateOf(view).Floor)
             view.ReportSkipped(TombstoneSample);
         return true;
     }

@@ -76,12 +76,19 @@ internal sealed class RangeCursor : ResultCursor
     /// <returns>False if it paused before the end of the range.</returns>
     private bool Scan(TableView view, IKeySink sink, ref long budget, long memoryBytesMax)
     {
+        if (counter is not null && seen == 0 && next.Equals(from.AsMemory(1)))
+            next = counter.Start(view, ref budget);
         var walk = new LiveKeyCursor(view, new KeyRange(next, end), at) { Budget = budget - LookupCost };
-        var isRefused = false;
+        var (isRefused, isEmpty) = (false, seen == 0);
         for (; OnlyCounts ? walk.MoveNextKey() : walk.MoveNext(); seen++)
         {
             if (seen == 0)
+            {
+                counter?.Skipped(walk.Tombstones, walk.Key);
                 counter?.Begin(walk.Key);
+                isEmpty = false;
+            }
+
             if (OnlyCounts)
             {
                 More = !range.CountOnly;
@@ -97,6 +104,8 @@ internal sealed class RangeCursor : ResultCursor
         }
 
         budget = walk.Budget;
+        if (isEmpty)
+            counter?.Skipped(walk.Tombstones, walk.IsPaused ? walk.Key : end!.Value.Span);
         if (isRefused || walk.IsPaused)
         {
             next = walk.Key.ToArray();

@@ -5,7 +5,43 @@ namespace Lutra.Keyspace.Tests;
 public sealed class QueueTests
 {
     [Fact]
-    public void Reading_the_head_of_a_queue_gets_its_compacted_tombstones_dropped()
+    public void The_tombstones_before_the_head_are_skipped_once_and_a_key_among_them_is_still_found()
+    {
+        using var store = new KeyspaceFixture();
+        var head = new RangeOperation(KeyRange.Prefix("q"u8.ToArray()), Limit: 1);
+        for (var item = 100; item < 600; item++)
+            store.Put($"q{item}");
+        var emptyAt = store.Result<DeleteResult>(new DeleteOperation(head.Range)).Revision;
+        Assert.InRange(CostOfReading(null), 500, 520);
+        Assert.InRange(CostOfReading(null), 0, 20);
+
+        store.Put("q700");
+        Assert.InRange(CostOfReading("q700"), 0, 20);
+        Assert.Equal(500, store.Range(head with { Revision = new Revision(emptyAt.Value - 1) }).Count);
+        store.Put("q590");
+        Assert.InRange(CostOfReading("q590"), 0, 40);
+
+        // The change that would tell of this key is compacted and gone.
+        store.Put("q200");
+        store.Compact(store.Put("other").Revision.Value);
+        store.Tables.MergeAll();
+        store.Scheduler.RunUntilIdle();
+        CostOfReading("q200");
+
+        long CostOfReading(string? expected)
+        {
+            using var view = store.Store.Pin();
+            using var tables = store.Tables.Pin();
+            var (read, budget) = (view.Reads.Open(head), long.MaxValue);
+            var keys = read.Collector(long.MaxValue, receiver: null);
+            read.Cursor.Read(tables, keys, ref budget, long.MaxValue);
+            Assert.Equal(expected, keys.Take().Select(found => Text.From(found.Key)).SingleOrDefault());
+            return long.MaxValue - budget;
+        }
+    }
+
+    [Fact]
+    public void Listing_a_queue_gets_its_compacted_tombstones_dropped()
     {
         const int items = 1200;
         using var store = new KeyspaceFixture(new TableOptions(MemtableBytes: 1024 * 1024));
@@ -20,7 +56,7 @@ public sealed class QueueTests
 
         // A merge could not drop them yet.
         var tables = store.Tables.Sizes;
-        ReadHead();
+        List();
         Assert.Equal(tables, store.Tables.Sizes);
 
         // They take too little space to cause a merge.
@@ -28,15 +64,15 @@ public sealed class QueueTests
         store.Flush();
         Assert.Equal((2 * items) + 1, StoredVersions());
 
-        ReadHead();
+        List();
         Assert.Equal(1, StoredVersions());
 
         int StoredVersions() => store.TableEntries().Count(entry => entry.Key is [TableKeys.User, (byte)'q', ..]);
 
-        void ReadHead()
+        void List()
         {
             for (var read = 0; read < 20; read++)
-                Assert.Single(store.Range(new RangeOperation(queue, Limit: 1)).KeyValues);
+                Assert.Single(store.Range(new RangeOperation(queue)).KeyValues);
             store.Scheduler.RunUntilIdle();
         }
     }
