@@ -150,7 +150,10 @@ public sealed class KeyspaceView : IDisposable
     }
 
     /// <summary>All versions that are not compacted, in the order of their revisions. Dispose it before this view.</summary>
-    internal RevisionOrder OpenRevisionOrder() => RevisionOrder.OfAll(tables, State);
+    internal RevisionOrder OpenRevisionOrder(long sortedBytesMax) => RevisionOrder.OfAll(tables, State, sortedBytesMax);
+
+    /// <summary>About the memory with which <see cref="OpenRevisionOrder"/> needs one pass.</summary>
+    internal long SortBytes => State.Floor > 0 ? 4 * tables.EstimatedBytes : 0;
 
     public void Dispose() => tables.Dispose();
 

@@ -10,37 +10,36 @@ namespace Lutra.Keyspace;
 /// </summary>
 internal sealed class RevisionOrder : IDisposable
 {
-    /// <summary>The memory of one pass; each pass reads all keys.</summary>
-    private const int SortedBytesMax = 48 * 1024 * 1024;
+    private const int SliceKeys = 4096;
 
     // The memory of a key beside its own bytes.
-    private const int SortedOverheadBytes = 64;
+    private const int SortedOverheadBytes = 80;
 
     private readonly TableView tables;
-    private readonly int sortedBytesMax;
+    private readonly long sortedBytesMax;
     private readonly long keptAt;
     private readonly long changesFrom;
     private readonly long upTo;
     private readonly long floor;
-    private readonly List<Place> sorted = [];
     private readonly ByteWriter tableKey = new();
-    private int next;
-    private Place last;
+    private readonly IEnumerator<Place?> older;
     private ChangeReader? changes;
 
     /// <param name="keptAt">The older versions are those visible at this revision; 0 for none.</param>
     /// <param name="changesFrom">The first revision of which every change is returned, at or above the floor.</param>
     /// <param name="upTo">The last revision.</param>
     /// <param name="floor">The compacted revision.</param>
-    public RevisionOrder(TableView tables, long keptAt, long changesFrom, long upTo, long floor, int sortedBytesMax = SortedBytesMax)
+    /// <param name="sortedBytesMax">The memory of one pass; each pass reads all keys.</param>
+    public RevisionOrder(TableView tables, long keptAt, long changesFrom, long upTo, long floor, long sortedBytesMax)
     {
         (this.tables, this.keptAt, this.changesFrom, this.upTo, this.floor) = (tables, keptAt, changesFrom, upTo, floor);
         this.sortedBytesMax = sortedBytesMax;
+        older = Older().GetEnumerator();
     }
 
     /// <summary>The versions that the last compaction kept, and all changes since.</summary>
-    public static RevisionOrder OfAll(TableView tables, in StateRecord state) =>
-        new(tables, Math.Max(0, state.Floor), Math.Max(1, state.Floor), state.Revision, state.Floor);
+    public static RevisionOrder OfAll(TableView tables, in StateRecord state, long sortedBytesMax) =>
+        new(tables, Math.Max(0, state.Floor), Math.Max(1, state.Floor), state.Revision, state.Floor, sortedBytesMax);
 
     /// <summary>Valid until the next move.</summary>
     public ReadOnlySpan<byte> Key => tableKey.Written[1..];
@@ -48,16 +47,22 @@ internal sealed class RevisionOrder : IDisposable
     /// <summary>Its value is valid as long as the view.</summary>
     public KeyVersion Version { get; private set; }
 
+    /// <summary>The last move did a slice of the sorting and has no version.</summary>
+    public bool IsSorting { get; private set; }
+
     public bool MoveNext()
     {
         if (changes is null)
         {
-            if (keptAt > 0 && (next < sorted.Count || Sort()))
+            if (older.MoveNext())
             {
-                last = sorted[next++];
-                Find(last.Key, last.Revision);
+                IsSorting = older.Current is null;
+                if (older.Current is { } place)
+                    Find(place.Key, place.Revision);
                 return true;
             }
+
+            IsSorting = false;
             changes = new ChangeReader(tables, new ChangePosition(changesFrom), upTo, floor);
         }
         else
@@ -70,39 +75,45 @@ internal sealed class RevisionOrder : IDisposable
         return true;
     }
 
-    public void Dispose() => changes?.Dispose();
-
-    /// <summary>Collects the next of the older versions, after the last returned one.</summary>
-    private bool Sort()
+    public void Dispose()
     {
-        sorted.Clear();
-        next = 0;
-        var bytes = 0L;
-        var walk = new LiveKeyCursor(tables, KeyRange.All, keptAt);
-        while (walk.MoveNext())
-        {
-            var place = new Place(walk.Version.ModRevision, walk.Version.Sub, []);
-            if (place.Revision >= changesFrom || place.CompareTo(last) <= 0)
-                continue;
-            sorted.Add(place with { Key = walk.Key.ToArray() });
-            bytes += walk.Key.Length + SortedOverheadBytes;
-            if (bytes >= 2L * sortedBytesMax)
-                bytes = Cut();
-        }
-
-        Cut();
-        return sorted.Count > 0;
+        older.Dispose();
+        changes?.Dispose();
     }
 
-    // Keeps the first ones that fit the memory, at least one.
-    private long Cut()
+    /// <summary>The older versions in order, and null after each slice of sorting.</summary>
+    private IEnumerable<Place?> Older()
     {
-        sorted.Sort();
-        var (kept, bytes) = (0, 0L);
-        while (kept < sorted.Count && bytes < sortedBytesMax)
-            bytes += sorted[kept++].Key.Length + SortedOverheadBytes;
-        sorted.RemoveRange(kept, sorted.Count - kept);
-        return bytes;
+        for (Place? from = keptAt > 0 ? new Place(0, 0, []) : null; from is not null;)
+        {
+            var pass = new Pass(from.Value, sortedBytesMax);
+            for (byte[]? next = []; next is not null; next = Scan(pass, next))
+                yield return null;
+            var sorted = new Stack<Place>(pass.Earliest.Count);
+            while (pass.Earliest.TryDequeue(out var key, out var negated))
+            {
+                sorted.Push(new Place(-negated.Revision, (uint)-negated.Sub, key));
+                if (sorted.Count % SliceKeys == 0)
+                    yield return null;
+            }
+
+            while (sorted.TryPop(out var place))
+                yield return place;
+            from = pass.FirstOmitted;
+        }
+    }
+
+    /// <summary>Returns the key at which the next slice begins; null at the end.</summary>
+    private byte[]? Scan(Pass pass, byte[] from)
+    {
+        var walk = new LiveKeyCursor(tables, KeyRange.All with { From = from }, keptAt) { Budget = SliceKeys };
+        while (walk.MoveNext())
+        {
+            if (walk.Version.ModRevision < changesFrom)
+                pass.Offer(walk.Key, new Place(walk.Version.ModRevision, walk.Version.Sub, []));
+        }
+
+        return walk.IsPaused ? walk.Key.ToArray() : null;
     }
 
     private void Find(ReadOnlySpan<byte> key, long revision)
@@ -113,6 +124,30 @@ internal sealed class RevisionOrder : IDisposable
         if (!tables.TryGet(tableKey.Written, (ulong)revision, out var version, out var bytes) || version != (ulong)revision)
             throw new InvalidOperationException($"The key version at revision {revision} is indexed but missing.");
         Version = KeyVersion.Read(version, bytes);
+    }
+
+    /// <summary>The earliest versions from a position on that fit in memory, at least one.</summary>
+    private sealed class Pass(Place from, long bytesMax)
+    {
+        private long bytes;
+
+        /// <summary>Keys by their negated position, so the latest is on top.</summary>
+        public PriorityQueue<byte[], (long Revision, long Sub)> Earliest { get; } = new();
+
+        public Place? FirstOmitted { get; private set; }
+
+        public void Offer(ReadOnlySpan<byte> key, Place place)
+        {
+            if (place.CompareTo(from) < 0 || FirstOmitted?.CompareTo(place) < 0)
+                return;
+            Earliest.Enqueue(key.ToArray(), (-place.Revision, -place.Sub));
+            bytes += key.Length + SortedOverheadBytes;
+            while (bytes > bytesMax && Earliest.Count > 1 && Earliest.TryDequeue(out var latest, out var negated))
+            {
+                bytes -= latest.Length + SortedOverheadBytes;
+                FirstOmitted = new Place(-negated.Revision, (uint)-negated.Sub, []);
+            }
+        }
     }
 
     private readonly record struct Place(long Revision, uint Sub, byte[] Key) : IComparable<Place>

@@ -23,7 +23,7 @@ internal sealed class SnapshotHandler(NodeHost host, NodeLoop loop, ReadHandler 
         AdmitAsync(client, options, Pieces, cancellationToken);
 
     public IAsyncEnumerable<EtcdSnapshotPiece> StreamEtcdAsync(ClientAccount client, ReadOptions options, CancellationToken cancellationToken) =>
-        AdmitAsync(client, options, EtcdPieces, cancellationToken);
+        AdmitAsync(client, options, view => EtcdPieces(view, client), cancellationToken);
 
     private async IAsyncEnumerable<T> AdmitAsync<T>(
         ClientAccount client, ReadOptions options, Func<KeyspaceView, IEnumerable<T?>> make, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -78,17 +78,28 @@ internal sealed class SnapshotHandler(NodeHost host, NodeLoop loop, ReadHandler 
             yield return writer.Chunk;
     }
 
-    // Yields nothing during the first pass, but lets the caller cancel.
-    private IEnumerable<EtcdSnapshotPiece?> EtcdPieces(KeyspaceView view)
+    // Yields null while it measures or sorts, so that others get their turn and the caller can cancel.
+    private IEnumerable<EtcdSnapshotPiece?> EtcdPieces(KeyspaceView view, ClientAccount client)
     {
-        using var writer = new EtcdSnapshotWriter(view);
-        while (host.Damage.Read(writer, static each => each.Measure()))
-            yield return null;
-        var leftBytes = writer.ImageBytes;
-        while (host.Damage.Read(writer, static each => each.Next()))
+        // Charged and not reserved, because it is held for as long as the client takes.
+        var sortBytes = Math.Min(view.SortBytes, host.Options.Tuning.ResponseBytesMax);
+        if (!client.TryCharge(sortBytes))
+            throw ClientAccount.Overloaded();
+        try
         {
-            leftBytes = Math.Max(0, leftBytes - writer.Piece.Length);
-            yield return new EtcdSnapshotPiece(writer.Piece, leftBytes);
+            using var writer = new EtcdSnapshotWriter(view, sortBytes);
+            while (host.Damage.Read(writer, static each => each.Measure()))
+                yield return null;
+            var leftBytes = writer.ImageBytes;
+            while (host.Damage.Read(writer, static each => each.Next()))
+            {
+                leftBytes = Math.Max(0, leftBytes - writer.Piece.Length);
+                yield return writer.Piece.IsEmpty ? null : new EtcdSnapshotPiece(writer.Piece, leftBytes);
+            }
+        }
+        finally
+        {
+            client.Release(sortBytes);
         }
     }
 }

@@ -26,7 +26,7 @@ public sealed class RevisionHasherTests
             store.Result<DeleteResult>(new DeleteOperation(KeyRange.All));
         store.Compact(floor);
         var upTo = store.Store.Revision.Value;
-        var expected = Sorted(store, deletesAll ? floor : upTo, upTo, floor);
+        var expected = Sorted(store, deletesAll ? floor : upTo, upTo, floor, 3 * memoryBytes);
 
         using var history = store.Store.Hold();
         var hasher = new RevisionHasher(upTo, floor, memoryBytes, sliceBudget: 7);
@@ -42,14 +42,18 @@ public sealed class RevisionHasherTests
         Assert.True(slices > 20, $"Only {slices} slices.");
     }
 
-    private static uint Sorted(KeyspaceFixture store, long keptAt, long upTo, long floor)
+    private static uint Sorted(KeyspaceFixture store, long keptAt, long upTo, long floor, int memoryBytes)
     {
         var all = new ByteWriter();
         all.Raw("key"u8);
         using var view = store.Tables.Pin();
-        using var order = new RevisionOrder(view, keptAt, floor + 1, upTo, floor);
+        using var order = new RevisionOrder(view, keptAt, floor + 1, upTo, floor, memoryBytes);
         while (order.MoveNext())
-            EtcdRecord.Write(all, all, order.Key, order.Version);
+        {
+            if (!order.IsSorting)
+                EtcdRecord.Write(all, all, order.Key, order.Version);
+        }
+
         return Crc32C.Compute(all.Written);
     }
 }

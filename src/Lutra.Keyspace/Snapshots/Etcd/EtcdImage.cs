@@ -13,6 +13,7 @@ namespace Lutra.Keyspace.Snapshots.Etcd;
 internal sealed class EtcdImage : IDisposable
 {
     private readonly KeyspaceView view;
+    private readonly long sortBytesMax;
     private readonly BoltPages pages;
     private readonly EtcdImageSize? measured;
     private readonly IEnumerator<long> steps;
@@ -24,9 +25,10 @@ internal sealed class EtcdImage : IDisposable
     /// <param name="view">Must outlive this object.</param>
     /// <param name="target">Receives the bytes; null to measure only.</param>
     /// <param name="measured">The result of measuring; null while measuring.</param>
-    public EtcdImage(KeyspaceView view, IBufferWriter<byte>? target, EtcdImageSize? measured)
+    public EtcdImage(KeyspaceView view, long sortBytesMax, IBufferWriter<byte>? target, EtcdImageSize? measured)
     {
         this.view = view;
+        this.sortBytesMax = sortBytesMax;
         this.measured = measured;
         pages = new BoltPages(target);
         steps = Write().GetEnumerator();
@@ -36,6 +38,9 @@ internal sealed class EtcdImage : IDisposable
     public EtcdImageSize Size => new(root, pages.Count);
 
     public long LengthBytes => pages.LengthBytes;
+
+    /// <summary>The last step did a slice of sorting instead of adding a record.</summary>
+    public bool IsSorting { get; private set; }
 
     /// <summary>Adds a record; false after the last one.</summary>
     public bool Step() => steps.MoveNext();
@@ -71,9 +76,17 @@ internal sealed class EtcdImage : IDisposable
 
     private IEnumerable<long> Keys(BoltTreeWriter tree)
     {
-        using var order = view.OpenRevisionOrder();
+        using var order = view.OpenRevisionOrder(sortBytesMax);
         while (order.MoveNext())
         {
+            if (order.IsSorting)
+            {
+                IsSorting = true;
+                yield return records;
+                IsSorting = false;
+                continue;
+            }
+
             key.Clear();
             value.Clear();
             EtcdRecord.Write(key, value, order.Key, order.Version);

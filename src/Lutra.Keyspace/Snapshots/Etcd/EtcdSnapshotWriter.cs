@@ -13,6 +13,7 @@ public sealed class EtcdSnapshotWriter : IDisposable
     private const int RecordsAtOnce = 1000;
 
     private readonly KeyspaceView view;
+    private readonly long sortBytesMax;
     private readonly IncrementalHash hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly ArrayBufferWriter<byte> piece = new(2 * PieceBytes);
     private EtcdImage image;
@@ -22,10 +23,16 @@ public sealed class EtcdSnapshotWriter : IDisposable
 
     /// <param name="view">Must outlive this object.</param>
     public EtcdSnapshotWriter(KeyspaceView view)
+        : this(view, KeyspaceLimits.ResponseBytesMax)
+    {
+    }
+
+    /// <param name="sortBytesMax">The memory for sorting versions below the compacted revision.</param>
+    internal EtcdSnapshotWriter(KeyspaceView view, long sortBytesMax)
     {
         ArgumentNullException.ThrowIfNull(view);
-        this.view = view;
-        image = new EtcdImage(view, target: null, measured: null);
+        (this.view, this.sortBytesMax) = (view, sortBytesMax);
+        image = new EtcdImage(view, sortBytesMax, target: null, measured: null);
     }
 
     /// <summary>The length of the image without the hash; valid once <see cref="Measure"/> has returned false.</summary>
@@ -39,29 +46,29 @@ public sealed class EtcdSnapshotWriter : IDisposable
     {
         if (isMeasured)
             return false;
-        for (var records = 0; records < RecordsAtOnce; records++)
+        for (var records = 0; records < RecordsAtOnce; records += image.IsSorting ? RecordsAtOnce : 1)
         {
             if (image.Step())
                 continue;
             (size, ImageBytes, isMeasured) = (image.Size, image.LengthBytes, true);
             image.Dispose();
-            image = new EtcdImage(view, piece, size);
+            image = new EtcdImage(view, sortBytesMax, piece, size);
             return false;
         }
         return true;
     }
 
-    /// <summary>Produces the next chunk of about 64 KiB, and finally the hash; false after that.</summary>
+    /// <summary>Produces the next chunk of about 64 KiB, which may be empty while keys are sorted, and finally the hash; false after that.</summary>
     public bool Next()
     {
         Invariant.Holds(isMeasured, "The snapshot size must be computed before the snapshot is written.");
         if (hasEnded)
             return false;
         piece.ResetWrittenCount();
-        var more = true;
-        while (more && piece.WrittenCount < PieceBytes)
+        var more = image.Step();
+        while (more && !image.IsSorting && piece.WrittenCount < PieceBytes)
             more = image.Step();
-        if (piece.WrittenCount > 0)
+        if (more || piece.WrittenCount > 0)
         {
             hash.AppendData(piece.WrittenSpan);
             return true;
