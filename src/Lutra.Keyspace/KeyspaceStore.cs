@@ -115,8 +115,10 @@ public sealed class KeyspaceStore : IDisposable
         {
             if (TryApply(entry, wantResult) is not { } done)
                 continue;
+            if (done.Result is not (DeferredKeys or TransactionResult))
+                return done;
             using var view = tables.PinUnpublished();
-            return done.Result is { } result ? done with { Result = DeferredKeys.Resolve(result, view) } : done;
+            return done with { Result = DeferredKeys.Resolve(done.Result, view) };
         }
     }
 

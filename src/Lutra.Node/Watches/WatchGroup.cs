@@ -9,7 +9,7 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
     // Bounds a step in which many watches match many changes.
     private const int MatchesMax = 2_000_000;
 
-    private static readonly IComparer<ReadOnlyMemory<byte>> keyOrder = KeyOrder.Instance;
+    private static readonly KeyOrder keyOrder = KeyOrder.Instance;
 
     private readonly HashSet<Watcher> members = [];
     private readonly WatcherIndex index = new(tuning.UnsortedMax);
