@@ -86,19 +86,7 @@ internal sealed class SharedPortListener : IConnectionListener, IMemoryPoolFeatu
 
     private void Run()
     {
-        while (!isUnbound)
-        {
-            try
-            {
-                Step();
-            }
-            catch (Exception fault) when (fault is SocketException or ObjectDisposedException)
-            {
-                // The listener was closed, the connection broke before it was accepted, or there are too many open files.
-                Thread.Sleep(10);
-            }
-        }
-
+        PeerSockets.AcceptUntil(() => isUnbound, Step);
         silent.ForEach(waiting => waiting.Socket.Dispose());
     }
 

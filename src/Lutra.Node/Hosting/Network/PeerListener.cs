@@ -91,19 +91,5 @@ internal sealed class PeerListener : IDisposable
         Port = ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
-    private void AcceptAll(Socket listening)
-    {
-        while (!isDisposed)
-        {
-            try
-            {
-                acceptor.Take(listening.Accept());
-            }
-            catch (Exception fault) when (fault is SocketException or ObjectDisposedException)
-            {
-                // The listener was closed, the connection broke before it was accepted, or there are too many open files.
-                Thread.Sleep(10);
-            }
-        }
-    }
+    private void AcceptAll(Socket listening) => PeerSockets.AcceptUntil(() => isDisposed, () => acceptor.Take(listening.Accept()));
 }
