@@ -270,7 +270,7 @@ public sealed class CallerNode : ILutraClient
         return await node.LeasesFor(Client).OpenAsync(cursor, cancellationToken);
     }
 
-    private bool IsRestricted => node.Auth.IsEnabled && node.Auth.CheckRoot(Caller) is not null;
+    internal bool IsRestricted => node.Auth.IsEnabled && node.Auth.CheckRoot(Caller) is not null;
 
     private void CheckRead(KeyRange range) => ThrowIf(node.Auth.CheckRead(Caller, range));
 

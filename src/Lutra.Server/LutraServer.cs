@@ -89,7 +89,10 @@ public sealed class LutraServer : IAsyncDisposable
             var authenticator = new Authenticator(options.Auth);
             application.Lifetime.ApplicationStopped.Register(authenticator.Dispose);
             var etcd = new EtcdApi(
-                own, authenticator, options.Etcd, hasTls: options.Tls is not null, application.Lifetime.ApplicationStopping);
+                own, authenticator, options.Etcd, hasTls: options.Tls is not null, application.Lifetime.ApplicationStopping)
+            {
+                SlowRequests = new SlowRequestLog(logger, options.Etcd.Time),
+            };
             var reports = application.Services.GetRequiredService<ClusterReports>();
             var lab = options.LabDirectory is { } folder ? new LabFiles(folder) : null;
             var console = options.Console ? new ConsoleRoutes(own, new ConsoleAccess(addresses, options.Tls is not null, own), reports, lab) : null;

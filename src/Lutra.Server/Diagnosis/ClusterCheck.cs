@@ -42,6 +42,8 @@ internal sealed class ClusterCheck
         {
             check.CheckNode(member);
             check.found.AddRange(ProgressCheck.Of(member));
+            if (ClientCheck.Of(member, names) is { } throttling)
+                check.found.Add(throttling);
             check.CheckDisk(member);
             check.CheckHistory(member);
             check.CheckCertificate(member);

@@ -84,7 +84,7 @@ internal sealed class ClusterReports : IAsyncDisposable
     private async Task SendNodeAsync(RestCall call)
     {
         call.RequireNoQuery();
-        var report = await history.ReportAsync(await call.Node.StatusAsync(call.Aborted), call.Aborted);
+        var report = await history.ReportAsync(await call.Node.StatusAsync(call.Aborted), IsRoot(call), call.Aborted);
         call.Http.Response.ContentType = MediaTypes.Json;
         call.Http.Response.ContentLength = report.Length;
         await call.Http.Response.BodyWriter.WriteAsync(report, call.Aborted);
@@ -94,11 +94,13 @@ internal sealed class ClusterReports : IAsyncDisposable
     {
         var list = own.Cluster is null ? [] : (await call.Node.MembersAsync(call.Aborted)).Members;
         var authorization = call.Http.Request.Headers.Authorization.ToString();
-        var report = JsonElement.Parse(await history.ReportAsync(own, call.Aborted));
+        var report = JsonElement.Parse(await history.ReportAsync(own, IsRoot(call), call.Aborted));
         var asked = ReportedMember.Own(own, node()?.Standing, list, report);
         var all = await Task.WhenAll(list.Select(async member => member.Id == asked.Member.Id ? asked : await members.AskAsync(member, asked, authorization, call.Aborted)));
         return (asked, all);
     }
+
+    private static bool IsRoot(RestCall call) => call.Node is CallerNode { IsRestricted: false };
 
     private static void WriteSummary(Utf8JsonWriter json, ClusterSummary summary)
     {

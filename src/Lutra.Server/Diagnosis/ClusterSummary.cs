@@ -44,6 +44,8 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
     {
         if (reports.Any(member => member.Samples("writes").Any()))
             yield return new ClusterFact("Speed", Speed(reports));
+        foreach (var client in ClientCheck.Facts(reports))
+            yield return client;
         if (reports.Where(member => member.Number("disk_total") > 0).MinBy(member => member.Number("disk_free")) is { } fullest)
             yield return new ClusterFact("Disk", $"{Figures.Size(fullest.Number("disk_free"))} of {Figures.Size(fullest.Number("disk_total"))} are free{(reports.Length > 1 ? $" on node {fullest.Name}, which has the least" : "")}.");
         var leader = own.LeaderAmong(reports) ?? own;

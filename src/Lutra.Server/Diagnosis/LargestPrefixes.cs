@@ -61,7 +61,7 @@ internal sealed record PrefixShare(string Shown, int Percent)
     {
     }
 
-    private static string Show(ReadOnlySpan<byte> prefix)
+    public static string Show(ReadOnlySpan<byte> prefix)
     {
         var text = new StringBuilder();
         foreach (var letter in Encoding.UTF8.GetString(prefix).EnumerateRunes().Take(LettersMax + 1))

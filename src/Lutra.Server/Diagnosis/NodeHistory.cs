@@ -32,14 +32,15 @@ internal sealed class NodeHistory : IAsyncDisposable
     }
 
     /// <summary>Describes the node as JSON, with its present values and the samples.</summary>
-    public async ValueTask<byte[]> ReportAsync(NodeStatus status, CancellationToken stop)
+    public async ValueTask<byte[]> ReportAsync(NodeStatus status, bool namesClients, CancellationToken stop)
     {
         var local = node();
         var measured = local is not null ? await local.ReportAsync(ReportTimeout, stop) : null;
         ImmutableArray<NodeSample> kept;
         lock (gate)
             kept = [.. samples];
-        return NodeReportWriter.Write(status, measured, new NodeSurroundings(time.GetUtcNow(), time.GetElapsedTime(started), DiskOf(local), CertificateEnd(), local?.LastSnapshot, local?.LastUnfinishedSnapshot), kept);
+        var around = new NodeSurroundings(time.GetUtcNow(), time.GetElapsedTime(started), DiskOf(local), CertificateEnd(), local?.LastSnapshot, local?.LastUnfinishedSnapshot);
+        return NodeReportWriter.Write(status, measured, around, kept, local?.Clients.Report() ?? [], namesClients);
     }
 
     public async ValueTask DisposeAsync()

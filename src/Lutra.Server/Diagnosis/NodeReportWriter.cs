@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Protocol;
 using Lutra.Server.Rest.Cluster;
 
@@ -12,7 +13,8 @@ internal static class NodeReportWriter
     // More digits than a curve can show only make the answer longer.
     private const int Digits = 3;
 
-    public static byte[] Write(NodeStatus status, NodeReport? measured, NodeSurroundings around, ImmutableArray<NodeSample> samples)
+    public static byte[] Write(
+        NodeStatus status, NodeReport? measured, NodeSurroundings around, ImmutableArray<NodeSample> samples, IReadOnlyList<ClientReport> clients, bool namesClients)
     {
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer, LutraJson.WriterOptions))
@@ -38,6 +40,7 @@ internal static class NodeReportWriter
             json.WriteNumber("processors", Environment.ProcessorCount);
             if (measured is not null)
                 WriteMeasured(json, measured);
+            ClientCheck.Write(json, clients, namesClients);
             WriteSamples(json, samples);
             json.WriteEndObject();
         }

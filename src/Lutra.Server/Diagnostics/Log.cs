@@ -20,6 +20,9 @@ internal static partial class Log
     [LoggerMessage(111, LogLevel.Information, "The peer stream from {Remote} failed: {Reason}")]
     public static partial void PeerStreamBroke(this ILogger logger, string remote, string reason);
 
+    [LoggerMessage(112, LogLevel.Warning, "Slow request: {Request} took {Duration}. {Suppressed} earlier ones were not logged.")]
+    public static partial void SlowRequest(this ILogger logger, string request, string duration, long suppressed);
+
     [LoggerMessage(120, LogLevel.Debug, "Closed the connection from {Remote}: it sent nothing for {Seconds} seconds")]
     public static partial void ProtocolNotDetected(this ILogger logger, string? remote, double seconds);
 

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Lutra.Server.Auth;
+using Lutra.Server.Diagnostics;
 using Lutra.Server.Etcd.Auth;
 using Lutra.Server.Etcd.Cluster;
 using Lutra.Server.Etcd.Grpc;
@@ -44,6 +45,8 @@ internal sealed class EtcdApi
     public string UrlScheme { get; }
 
     public ConnectionAccounts Accounts { get; }
+
+    public SlowRequestLog? SlowRequests { get; init; }
 
     /// <summary>Cancelled when the host begins to stop; it ends long-running calls.</summary>
     public CancellationToken Stopping { get; }

@@ -31,6 +31,11 @@ internal sealed class EtcdCall(
 
     public MessageWriter Reply { get; } = reply;
 
+    public string MethodPath { get; init; } = "";
+
+    /// <summary>Where the call was counted; null before that.</summary>
+    public ClientLoad? Load { get; private set; }
+
     /// <summary>Holds the message of a method that takes only one.</summary>
     public MessageReader? Request { get; init; }
 
@@ -109,6 +114,9 @@ internal sealed class EtcdCall(
         else if (method.Access == RequiredAccess.User || caller.Caller.Kind == CallerKind.Nobody)
             caller.CheckUser();
     }
+
+    /// <inheritdoc cref="ClientAccount.Count"/>
+    public void Count(ReadOnlySpan<byte> key, CallerNode? caller = null) => Load = client.Count(MethodPath, (caller ?? Node).Caller.Name, key);
 
     /// <summary>Frees the memory of a request that has been executed, because its response may wait for the client.</summary>
     public void ReleaseRequest() => Request?.Release();

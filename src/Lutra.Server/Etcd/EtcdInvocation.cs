@@ -16,12 +16,16 @@ internal sealed class EtcdInvocation(
     public async Task RunAsync(EtcdMethod method, MessageReader requests)
     {
         CancellationTokenSource? linked = null;
+        EtcdCall? call = null;
+        var began = api.SlowRequests?.Begin() ?? 0;
         try
         {
             var node = api.Node ?? throw EtcdErrors.NoLeader;
-            var call = new EtcdCall(api, node, client, metadata, certificate, reply, EndOf(method, out linked)) { Request = requests, Aborted = aborted };
+            call = new EtcdCall(api, node, client, metadata, certificate, reply, EndOf(method, out linked)) { MethodPath = method.Path, Request = requests, Aborted = aborted };
             await call.CheckNodeAsync(method);
             await call.AuthorizeAsync(method);
+            if (!method.HasKey)
+                call.Count([]);
             switch (method)
             {
                 case SingleRequestMethod single:
@@ -45,6 +49,8 @@ internal sealed class EtcdInvocation(
         finally
         {
             linked?.Dispose();
+            if (method.IsShort && call?.Load is { } load)
+                api.SlowRequests?.End(began, client, load);
         }
     }
 

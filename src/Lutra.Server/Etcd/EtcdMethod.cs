@@ -32,6 +32,9 @@ internal abstract record EtcdMethod(string Path)
     /// </summary>
     public bool BeginsAtOnce { get; init; }
 
+    /// <summary>Whether its handler calls <see cref="EtcdCall.Count"/> with a key.</summary>
+    public bool HasKey { get; init; }
+
     /// <summary>Whether it never waits longer than the request timeout for other nodes.</summary>
     public bool IsShort => !IsLongRunning && this is not StreamingMethod;
 }

@@ -36,6 +36,7 @@ internal sealed class RestApi
         Logger = logger;
         Stopping = stopping;
         Accounts = etcd?.Accounts ?? new ConnectionAccounts(localNode);
+        SlowRequests = etcd?.SlowRequests ?? new SlowRequestLog(logger, options.Time);
         Etcd = etcd;
         Peers = new PeerStreamHandler(options.PeerDoor, logger, stopping);
         Health = new HealthChecks(node, options);
@@ -56,6 +57,8 @@ internal sealed class RestApi
     public ObjectPool<JsonBuffer> Buffers { get; } = JsonBuffer.CreatePool();
 
     public ConnectionAccounts Accounts { get; }
+
+    public SlowRequestLog SlowRequests { get; }
 
     /// <summary>Cancelled when the host begins to stop; it ends long-running requests.</summary>
     public CancellationToken Stopping { get; }
@@ -105,9 +108,9 @@ internal sealed class RestApi
         var path = RestRoutes.Find(target, out var values) ?? FindMore(target, out values) ?? throw new RefusedException(Problem.NoSuchPath);
         var route = path.Find(http.Request.Method) ?? throw new RefusedException(Problem.WrongMethod(http.Request.Method, path.Methods));
         if (route.Access == RequiredAccess.None || LocalNode() is not { } local)
-            return route.Handle(new RestCall(http, this, values, target.Query, Node));
+            return new RestCall(http, this, route, values, target.Query, Node).HandleAsync();
         return local is { HasCaughtUp: true, Auth.IsEnabled: false }
-            ? route.Handle(new RestCall(http, this, values, target.Query, local.As(Caller.Nobody)))
+            ? new RestCall(http, this, route, values, target.Query, local.As(Caller.Nobody)).HandleAsync()
             : AuthenticateAsync(http, route, values, target.Query, local);
     }
 
@@ -131,7 +134,7 @@ internal sealed class RestApi
             caller.CheckRoot();
         else
             caller.CheckUser();
-        await route.Handle(new RestCall(http, this, values, query, caller));
+        await new RestCall(http, this, route, values, query, caller).HandleAsync();
     }
 
     private async Task FinishAsync(HttpContext http, Task answer)

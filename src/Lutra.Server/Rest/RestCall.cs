@@ -1,6 +1,7 @@
 using System.Globalization;
 using Lutra.Node.Hosting.Clients;
 using Lutra.Protocol;
+using Lutra.Server.Auth;
 using Lutra.Server.Port;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
@@ -13,8 +14,10 @@ namespace Lutra.Server.Rest;
 /// <param name="path">The parameters in the path.</param>
 /// <param name="query">The query string, still encoded.</param>
 /// <param name="node">The store, limited to the caller's permissions.</param>
-internal sealed class RestCall(HttpContext http, RestApi api, PathValues path, ReadOnlyMemory<char> query, ILutraClient node)
+internal sealed class RestCall(HttpContext http, RestApi api, RestRoute route, PathValues path, ReadOnlyMemory<char> query, ILutraClient node)
 {
+    private ClientLoad? load;
+
     public HttpContext Http { get; } = http;
 
     public RestApi Api { get; } = api;
@@ -31,6 +34,25 @@ internal sealed class RestCall(HttpContext http, RestApi api, PathValues path, R
 
     /// <summary>Cancelled when the client disconnects.</summary>
     public CancellationToken Aborted => Http.RequestAborted;
+
+    public async Task HandleAsync()
+    {
+        if (route.Access != RequiredAccess.Keys)
+            Count([]);
+        var began = Api.SlowRequests.Begin();
+        try
+        {
+            await route.Handle(this);
+        }
+        finally
+        {
+            if (!route.IsLongRunning)
+                Api.SlowRequests.End(began, Client, Count([]));
+        }
+    }
+
+    /// <summary>Counts the request once, under the first key that its handler finds.</summary>
+    public ClientLoad Count(ReadOnlySpan<byte> key) => load ??= Client.Count(route.Name, (Node as CallerNode)?.Caller.Name, key);
 
     /// <inheritdoc cref="QueryParameters.Parse"/>
     public QueryParameters ParseQuery(ReadOnlySpan<string> known, string? repeatable = null, bool ignoresUnknown = false) =>
@@ -82,6 +104,7 @@ internal sealed class RestCall(HttpContext http, RestApi api, PathValues path, R
         if (key.Length == 0)
             throw new RefusedException(Problem.KeyRequired);
         CheckKeySize(key.Length);
+        Count(key);
         return key;
     }
 
@@ -94,6 +117,8 @@ internal sealed class RestCall(HttpContext http, RestApi api, PathValues path, R
     /// <summary>Executes a range or a transaction and sets the revision of the response. Dispose the result.</summary>
     public async ValueTask<ResultSender> RunAsync(Operation operation, ResultFormat format, ReadOptions read = default, WriteOptions write = default)
     {
+        Count(LoadKind.FirstKeyOf(operation).Span);
+
         // A store in another process returns its keys as a whole.
         var reader = Node is CallerNode local ? await local.RunAsync(operation, read, write, Aborted) : null;
         var result = reader?.Result ?? (operation is RangeOperation range

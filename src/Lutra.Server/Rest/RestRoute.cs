@@ -9,6 +9,11 @@ namespace Lutra.Server.Rest;
 /// included.</param>
 internal sealed record RestRoute(string Method, string Template, RequiredAccess Access, Func<RestCall, Task> Handle)
 {
+    public string Name { get; } = $"{Method} {Template.Replace("**", "", StringComparison.Ordinal)}";
+
+    /// <summary>Whether its response takes as long as the client wants, so that it never counts as slow.</summary>
+    public bool IsLongRunning { get; init; }
+
     /// <summary>Whether HEAD is answered like GET, but without the body.</summary>
     public bool AllowsHead { get; init; }
 
@@ -20,7 +25,7 @@ internal sealed record RestRoute(string Method, string Template, RequiredAccess 
     public static RestRoute Get(string template, RequiredAccess access, Func<RestCall, Task> handle) => new("GET", template, access, handle) { AllowsHead = true };
 
     /// <summary>A GET whose answer has no end, so that HEAD makes no sense.</summary>
-    public static RestRoute Stream(string template, RequiredAccess access, Func<RestCall, Task> handle) => new("GET", template, access, handle);
+    public static RestRoute Stream(string template, RequiredAccess access, Func<RestCall, Task> handle) => new("GET", template, access, handle) { IsLongRunning = true };
 
     public static RestRoute Put(string template, RequiredAccess access, Func<RestCall, Task> handle) => new("PUT", template, access, handle);
 

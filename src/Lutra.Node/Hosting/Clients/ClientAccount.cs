@@ -1,5 +1,4 @@
 using Lutra.Node.Watches;
-using Lutra.Storage.Measures;
 
 namespace Lutra.Node.Hosting.Clients;
 
@@ -21,11 +20,14 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
     private readonly ReservationPool.Holder responses;
     private readonly ReservationPool.Holder snapshots;
     private readonly Lock closing = new();
+    private readonly string host;
+    private ClientLoad? load;
     private long chargedBytes;
 
     public ClientAccount(ClientAccounts accounts, string address)
     {
         (Accounts, Address) = (accounts, address);
+        host = address.LastIndexOf(':') is > 0 and var port ? address[..port] : address;
         requests = new(accounts.Requests, this);
         work = new(accounts.Work, this);
         responses = new(accounts.Responses, this);
@@ -49,10 +51,8 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
     /// <summary>Whether it has long reads under way. Its next reads then take turns from their first key on.</summary>
     public bool IsBusy => Turns > BusyTurns || responses.Bytes > BusyBytes;
 
-    /// <summary>Counts the calls that had to wait for memory or were refused.</summary>
-    public Counter Throttled { get; } = new();
-
-    public Counter Dropped { get; } = new();
+    /// <summary>The counts for its latest kind of request, to which its memory and time are attributed.</summary>
+    public ClientLoad Load => LoadOf(load?.Kind ?? new LoadKind(host, null, "calls", ""));
 
     /// <summary>The largest response that needs no reservation. It is lower while many small responses wait to be sent.</summary>
     public int UnreservedBytesMax => Accounts.ChargedBytes > Accounts.ChargeCapacityBytes / 4 ? TinyBytes : SmallBytes;
@@ -60,6 +60,14 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
     public static LutraException Overloaded() => new(
         LutraError.Overloaded,
         "The node has no memory left for this connection's requests. Nothing was changed. Send fewer at once, or raise the node's memory limit.");
+
+    /// <summary>Counts a request, for the report of the heaviest clients.</summary>
+    public ClientLoad Count(string request, string? user, ReadOnlySpan<byte> key)
+    {
+        var counted = LoadOf(new LoadKind(host, user, request, LoadKind.PrefixOf(key, load?.Kind.Prefix ?? "")));
+        counted.Add(LoadCount.Requests);
+        return counted;
+    }
 
     /// <summary>
     /// Reserves memory for a request. Even an empty one takes its share of <see cref="LutraNodeOptions.RequestsMax"/>, so that no
@@ -125,11 +133,11 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
     /// <inheritdoc cref="SliceScheduler.TurnAsync"/>
     public ValueTask<SliceScheduler.Turn> TurnAsync(CancellationToken cancellationToken) => Accounts.Slices.TurnAsync(this, cancellationToken);
 
-    public void CountThrottled() => Throttled.Add();
+    public void CountThrottled() => Load.Add(LoadCount.Throttled);
 
     public void CountDropped()
     {
-        Dropped.Add();
+        Load.Add(LoadCount.Dropped);
         Accounts.Dropped.Add();
     }
 
@@ -147,6 +155,8 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
             Shed = null;
         Accounts.Close(this);
     }
+
+    private ClientLoad LoadOf(LoadKind kind) => load is { IsRetired: false } known && known.Kind == kind ? known : load = Accounts.Loads.Of(kind, Address);
 
     private async ValueTask<Reservation> RefuseOnTimeoutAsync(ValueTask<Reservation> reserving)
     {

@@ -31,6 +31,7 @@ internal sealed class ClientAccounts
         Responses = new ReservationPool(budget.SendBytes, time);
         Snapshots = new ReservationPool(budget.SnapshotBytes, time);
         ChargeCapacityBytes = budget.StreamBytes;
+        Loads = new ClientLoads(time);
         Embedded = Open("in-process");
     }
 
@@ -55,6 +56,8 @@ internal sealed class ClientAccounts
     /// <summary>The account of the program that embeds the node.</summary>
     public ClientAccount Embedded { get; }
 
+    public ClientLoads Loads { get; }
+
     public ICollection<ClientAccount> All => open.Keys;
 
     public long ChargeCapacityBytes { get; }
@@ -74,6 +77,9 @@ internal sealed class ClientAccounts
         open[client] = true;
         return client;
     }
+
+    /// <inheritdoc cref="ClientLoads.Report"/>
+    public IReadOnlyList<ClientReport> Report() => Loads.Report(All);
 
     public void Close(ClientAccount client) => open.TryRemove(client, out _);
 

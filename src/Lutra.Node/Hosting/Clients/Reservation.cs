@@ -44,6 +44,8 @@ internal sealed class Reservation(ReservationPool.Holder holder, long bytes, boo
     public void Dispose()
     {
         EndTransfer();
+        if (Bytes > ClientAccount.SmallBytes)
+            holder.Client.Load.Add(LoadCount.ReservedBytes, Bytes);
         holder.Pool.Release(this);
     }
 }

@@ -25,6 +25,7 @@ internal sealed class SliceScheduler(int runningMax)
 
         using (cancellationToken.UnsafeRegister((_, token) => Cancel(place, token), null))
             await waiter.Task.ConfigureAwait(false);
+        client.Load.Add(LoadCount.Slices);
         return new Turn(this, client);
     }
 

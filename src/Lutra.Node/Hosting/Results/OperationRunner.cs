@@ -1,4 +1,3 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Hosting.Clients;

@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Auth;
 using Lutra.Server.Etcd.Errors;
 using Lutra.Server.Etcd.Grpc;
@@ -17,17 +18,18 @@ internal static class KvService
 
     public static IEnumerable<EtcdMethod> Methods =>
     [
-        new SingleRequestMethod(Service + "Range", RangeAsync) { Access = RequiredAccess.Keys, AllowedOnLearner = true },
-        new SingleRequestMethod(Service + "RangeStream", StreamRangeAsync) { Access = RequiredAccess.Keys, IsLongRunning = true },
-        new SingleRequestMethod(Service + "Put", PutAsync) { Access = RequiredAccess.Keys, Writes = true, BeginsAtOnce = true },
-        new SingleRequestMethod(Service + "DeleteRange", DeleteAsync) { Access = RequiredAccess.Keys, Writes = true, BeginsAtOnce = true },
-        new SingleRequestMethod(Service + "Txn", TransactAsync) { Access = RequiredAccess.Keys, Writes = true, BeginsAtOnce = true },
+        new SingleRequestMethod(Service + "Range", RangeAsync) { Access = RequiredAccess.Keys, HasKey = true, AllowedOnLearner = true },
+        new SingleRequestMethod(Service + "RangeStream", StreamRangeAsync) { Access = RequiredAccess.Keys, HasKey = true, IsLongRunning = true },
+        new SingleRequestMethod(Service + "Put", PutAsync) { Access = RequiredAccess.Keys, HasKey = true, Writes = true, BeginsAtOnce = true },
+        new SingleRequestMethod(Service + "DeleteRange", DeleteAsync) { Access = RequiredAccess.Keys, HasKey = true, Writes = true, BeginsAtOnce = true },
+        new SingleRequestMethod(Service + "Txn", TransactAsync) { Access = RequiredAccess.Keys, HasKey = true, Writes = true, BeginsAtOnce = true },
         new SingleRequestMethod(Service + "Compact", CompactAsync) { Access = RequiredAccess.Root, Writes = true },
     ];
 
     private static ValueTask RangeAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
         var range = RangeProto.Read(request, out var isSerializable);
+        call.Count(range.Range.From.Span);
         KvValidation.Check(range);
         if (!isSerializable && call.Standing.Role == NodeRole.Learner)
             throw call.NotSupportedForLearner;
@@ -37,6 +39,7 @@ internal static class KvService
     private static async ValueTask StreamRangeAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
         var range = RangeProto.Read(request, out var isSerializable);
+        call.Count(range.Range.From.Span);
         KvValidation.Check(range);
         if (range.Sort != SortTarget.Key || range.Descending)
             throw new GrpcException(GrpcStatusCode.Unimplemented, "etcdserver: RangeStream supports only ascending key order");
@@ -49,6 +52,7 @@ internal static class KvService
     private static async ValueTask PutAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
         var put = PutProto.Read(request);
+        call.Count(put.Key.Span);
         KvValidation.Check(put);
 
         // etcd limits the whole request. Lutra's client expects the limit of a value, as over REST; the key has its own.
@@ -62,6 +66,7 @@ internal static class KvService
     private static ValueTask DeleteAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
         var delete = DeleteProto.Read(request);
+        call.Count(delete.Range.From.Span);
         KvValidation.Check(delete);
         CheckSize(call, request.Length);
         return RunAsync(call, delete);
@@ -70,6 +75,7 @@ internal static class KvService
     private static ValueTask TransactAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
         var transaction = TxnProto.Read(request);
+        call.Count(LoadKind.FirstKeyOf(transaction).Span);
         KvValidation.Check(transaction, call.Api.Options.TransactionOperationsMax);
 
         // etcd reports a duplicate key before an excessive size. If the size is fine, the store finds the duplicate.

@@ -95,6 +95,7 @@ internal sealed class WatchStream : IDisposable
         try
         {
             node = await call.AuthenticateAsync();
+            call.Count(request.Key.Span, node);
             node.CheckWatch(WatchCreation.RangeOf(request));
         }
         catch (LutraException denied)

@@ -29,6 +29,8 @@ internal static class MetricsRoutes
         if (call.Api.Etcd is { } etcd)
             GrpcMetrics.Write(text, etcd.Counters);
 
+        if (call.Api.LocalNode() is { } local)
+            ClientMetrics.Write(text, local.Clients, showsPrefixes: !local.Auth.IsEnabled);
         call.Api.HttpMetrics.Write(text);
         call.Api.ProcessMetrics.Write(text);
         var body = text.ToBytes();

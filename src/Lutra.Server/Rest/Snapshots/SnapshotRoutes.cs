@@ -12,7 +12,7 @@ namespace Lutra.Server.Rest.Snapshots;
 /// </summary>
 internal static class SnapshotRoutes
 {
-    public static RestRoute[] All => [RestRoute.Get("/snapshot", RequiredAccess.Root, SendAsync)];
+    public static RestRoute[] All => [RestRoute.Get("/snapshot", RequiredAccess.Root, SendAsync) with { IsLongRunning = true }];
 
     private static async Task SendAsync(RestCall call)
     {

@@ -24,6 +24,7 @@ internal static class WatchRoutes
     private static async Task WatchAsync(RestCall call)
     {
         var watch = Read(call) with { AllowPartialRevisions = true };
+        call.Count(watch.Range.From.Span);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping);
         var source = call.Node is CallerNode local
             ? local.WatchAsync(watch, call.Http.Abort, either.Token)

@@ -1,0 +1,72 @@
+using System.Text;
+using Lutra.Node.Hosting.Clients;
+using Lutra.Server.Diagnostics;
+using Lutra.Server.Tests.Etcd;
+using Lutra.Server.Tests.Support;
+using Microsoft.Extensions.Logging;
+
+namespace Lutra.Server.Tests.Diagnosis;
+
+public sealed class HeaviestClientTests(EtcdNode node) : IClassFixture<EtcdNode>, ILogger
+{
+    private readonly ManualTime time = new();
+    private readonly List<string> log = [];
+
+    [Fact]
+    public async Task Reports_name_the_heaviest_client_but_only_to_root()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 200).Select(number => node.PutAsync($"/registry/pods/default/{number}", "x")));
+        node.Served.Node.Clients.All.Single(client => client.Load.Kind.Prefix.Length > 0).CountDropped();
+        Assert.Matches(@"dropped 1 in the last minute.*KV/Put of prefix '/registry/pods/' from 127\.0\.0\.1:\d+: 200 requests", await GetAsync("/doctor"));
+        Assert.Matches("Top client 1.{0,20}KV/Put", await GetAsync("/doctor/cluster"));
+        Assert.Contains("""{rank="1",host="127.0.0.1",request="/etcdserverpb.KV/Put",prefix="/registry/pods/"}""", await GetAsync("/metrics"), StringComparison.Ordinal);
+
+        foreach (var change in (AuthChange[])[new AddUser("root", "secret"), new AddUser("guest", "secret"), new GrantRole("root", "root"), new EnableAuth()])
+            await node.Served.Node.Users.ChangeAsync(change);
+        Assert.Contains("registry", await GetAsync("/doctor", "root"), StringComparison.Ordinal);
+        Assert.DoesNotContain("registry", await GetAsync("/doctor/cluster", "guest") + await GetAsync("/metrics"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_table_is_bounded_and_forgets_idle_clients()
+    {
+        var accounts = new ClientAccounts(new(), time);
+        for (var number = 0; number < 5000; number++)
+            accounts.Open($"host{number}:1").Count("Put", null, "key"u8);
+        Assert.InRange(accounts.Report().Count, 1000, 2049);
+        time.Pass(TimeSpan.FromSeconds(30));
+        Assert.Equal(5000, accounts.Report().Sum(client => client.Load[LoadCount.Requests]));
+        time.Pass(TimeSpan.FromSeconds(30));
+        Assert.Empty(accounts.Report());
+    }
+
+    [Fact]
+    public void Slow_requests_are_logged_once_in_ten_seconds()
+    {
+        var (slow, client) = (new SlowRequestLog(this, time), new ClientAccounts(new(), time).Open("app:7"));
+        foreach (var seconds in (double[])[0.5, 2, 3, 3, 4])
+        {
+            var began = slow.Begin();
+            time.Pass(TimeSpan.FromSeconds(seconds));
+            slow.End(began, client, client.Count("GET /keys", "a\nb", "jobs/17"u8));
+        }
+
+        const string Request = "Slow request: GET /keys of prefix 'jobs/' from app:7 (user a�b) took";
+        Assert.Equal([$"{Request} 2 s. 0 earlier ones were not logged.", $"{Request} 4 s. 2 earlier ones were not logged."], log);
+    }
+
+    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
+
+    bool ILogger.IsEnabled(LogLevel logLevel) => true;
+
+    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        log.Add(formatter(state, exception));
+
+    private async Task<string> GetAsync(string path, string? user = null)
+    {
+        var headers = user is null ? "" : $"Authorization: Basic {Convert.ToBase64String(Encoding.ASCII.GetBytes($"{user}:secret"))}\r\n";
+        var response = await RawHttp.SendAsync(node.Served.Server.Address.Port, "GET", path, headers);
+        Assert.Equal(200, response.Status);
+        return response.Text;
+    }
+}
