@@ -10,13 +10,20 @@ internal sealed class ChildProcess : IDisposable
     private readonly Process process;
 
     public ChildProcess(string program, params string[] arguments)
+        : this(program, arguments, null)
+    {
+    }
+
+    private ChildProcess(string program, string[] arguments, Dictionary<string, string>? environment)
     {
         var start = new ProcessStartInfo(program) { RedirectStandardInput = true, RedirectStandardError = true, RedirectStandardOutput = true };
         foreach (var argument in arguments)
             start.ArgumentList.Add(argument);
+        foreach (var (name, value) in environment ?? [])
+            start.Environment[name] = value;
         process = Process.Start(start)!;
         process.OutputDataReceived += (_, _) => { };
-        process.ErrorDataReceived += (_, line) => Errors.Add(line.Data ?? "");
+        process.ErrorDataReceived += (_, line) => Errors.Enqueue(line.Data ?? "");
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
     }
@@ -27,13 +34,15 @@ internal sealed class ChildProcess : IDisposable
     public static (string Program, string[] Arguments) CommandLine(string program, params string[] arguments) =>
         Path.GetExtension(program) == ".dll" ? ("dotnet", [program, .. arguments]) : (program, arguments);
 
-    public static ChildProcess StartNode(string lutra, int id, int port, string folder, params string[] more)
+    public static ChildProcess StartNode(string lutra, int id, int port, string folder, params string[] more) => StartNode(lutra, id, port, folder, more, null);
+
+    public static ChildProcess StartNode(string lutra, int id, int port, string folder, string[] more, Dictionary<string, string>? environment)
     {
         var (program, arguments) = CommandLine(lutra, ["serve", $"--id={id}", $"--addr=localhost:{port}", $"--dir={folder}", "--until-input-ends", .. more]);
-        return new ChildProcess(program, arguments);
+        return new ChildProcess(program, arguments, environment);
     }
 
-    public System.Collections.Concurrent.ConcurrentBag<string> Errors { get; } = [];
+    public System.Collections.Concurrent.ConcurrentQueue<string> Errors { get; } = [];
 
     public static int FreePort()
     {

@@ -1,6 +1,7 @@
 using Lutra.Bench;
 using Lutra.Bench.Compare;
 using Lutra.Bench.Load;
+using Lutra.Bench.Neighbours;
 
 // Each benchmark measures Lutra beside a peer or a stated limit in the same run, and prints the ratio. See docs/performance.md.
 return args switch
@@ -14,6 +15,8 @@ return args switch
     ["users", var lutra, .. var rest] => await UsersBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["compare", var lutra, .. var rest] => await CompareBench.RunAsync(lutra, rest),
     ["curve", var lutra, .. var rest] => await LatencyCurve.RunAsync(lutra, rest),
+    ["noisy-neighbours", var lutra, .. var rest] => await NoisyNeighbours.RunAsync(lutra, NoiseOptions.Parse(rest)),
+    ["noise", var endpoints, .. var rest] => await new Generator(endpoints.Split(','), NoiseOptions.Parse(rest)).RunAsync(),
     ["echo", var port] => await EchoServer.RunAsync(int.Parse(port, System.Globalization.CultureInfo.InvariantCulture)),
     ["limit", var port, var folder] => await LimitServer.RunAsync(int.Parse(port, System.Globalization.CultureInfo.InvariantCulture), folder),
     _ => Usage(),
@@ -21,6 +24,6 @@ return args switch
 
 static int Usage()
 {
-    Console.Error.WriteLine("bench/run commit | rest | restart | idle | watchers | leases | users | compare | curve");
+    Console.Error.WriteLine("bench/run commit | rest | restart | idle | watchers | leases | users | compare | curve | noisy-neighbours");
     return 2;
 }

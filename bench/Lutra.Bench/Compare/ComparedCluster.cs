@@ -8,6 +8,8 @@ internal sealed class ComparedCluster(ChildProcess[] processes, int[] ports) : I
 {
     public string Endpoints => string.Join(',', ports.Select(port => $"localhost:{port}"));
 
+    public IReadOnlyList<ChildProcess> Processes => processes;
+
     /// <summary>CPU time of all processes since their start.</summary>
     public TimeSpan CpuTime => TimeSpan.FromTicks(processes.Sum(one =>
     {
@@ -22,11 +24,11 @@ internal sealed class ComparedCluster(ChildProcess[] processes, int[] ports) : I
         return one.Process.PeakWorkingSet64;
     });
 
-    public static async Task<ComparedCluster> LutraAsync(string lutra, string folder, int nodes)
+    public static async Task<ComparedCluster> LutraAsync(string lutra, string folder, int nodes, Dictionary<string, string>? environment = null, params string[] more)
     {
         int[] ports = [.. Enumerable.Range(0, nodes).Select(_ => ChildProcess.FreePort())];
         string[] peers = nodes == 1 ? [] : [$"--peers={string.Join(',', ports.Select((port, at) => $"{at + 1}=localhost:{port}"))}"];
-        ChildProcess[] processes = [.. ports.Select((port, at) => ChildProcess.StartNode(lutra, at + 1, port, folder, peers))];
+        ChildProcess[] processes = [.. ports.Select((port, at) => ChildProcess.StartNode(lutra, at + 1, port, folder, [.. peers, .. more], environment))];
         foreach (var port in ports)
             await ChildProcess.WaitForAsync($"http://localhost:{port}/readyz", TimeSpan.FromSeconds(60));
         return new ComparedCluster(processes, ports);
