@@ -87,7 +87,7 @@ internal sealed class GatewayTarget : FuzzTarget
                     var transcoder = new JsonTranscoder(json);
                     transcoder.Begin(route.Method.InputType, requests.Message.Length);
                     transcoder.Write(requests.Message.Span);
-                    var again = GatewayJson.Parse(route.Method.InputType, Encoding.UTF8.GetString(json.WrittenSpan));
+                    var again = GatewayJson.Parse(route.Method.InputType, new(json.WrittenMemory));
                     return read.Equals(route.Method.InputType.Parser.ParseFrom(again));
                 }),
                 "a message that was read is written as another");

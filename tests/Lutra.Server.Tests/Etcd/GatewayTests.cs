@@ -3,7 +3,6 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using Lutra.Server.Etcd.Gateway;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Etcd;
@@ -52,14 +51,6 @@ public sealed class GatewayTests(EtcdNode node) : IClassFixture<EtcdNode>
         Assert.Equal(Lease, (await PostAsync("/v3/lease/grant", $$"""{"TTL":30,"ID":{{Lease}}}""")).GetProperty("ID").GetString());
         Assert.Equal(Lease, (await PostAsync("/v3/lease/timetolive", $$"""{"ID": {{Lease}}, "keys":true}""")).GetProperty("ID").GetString());
     }
-
-    [Theory]
-    [InlineData("{\"a\":-9007199254740993,\"b\":[1,9007199254740993]}", "{\"a\":\"-9007199254740993\",\"b\":[1,\"9007199254740993\"]}")]
-    [InlineData("{\"a\\\"9007199254740993\":\"9007199254740993\",\"b\":1.0000000000000001}", null)]
-    [InlineData("9007199254740993", "\"9007199254740993\"")]
-    [InlineData("\"9007199254740993", null)]
-    [InlineData("\"\\", null)]
-    public void Large_integers_are_quoted(string json, string? expected) => Assert.Equal(expected ?? json, LargeNumbers.Quote(json));
 
     [Fact]
     public async Task The_gateway_writes_compact_json()

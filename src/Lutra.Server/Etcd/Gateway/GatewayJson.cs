@@ -1,45 +1,132 @@
+using System.Buffers;
+using System.Buffers.Text;
+using System.Collections;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Lutra.Server.Etcd.Grpc;
 
 namespace Lutra.Server.Etcd.Gateway;
 
-/// <summary>Converts etcd's JSON to protobuf. It may use either spelling of a name, and unknown names are ignored.</summary>
+/// <summary>
+/// Converts etcd's JSON to protobuf. It may use either spelling of a name, and unknown names are ignored. Protobuf's own parser rounds large
+/// integers and allocates ten times the size of a value.
+/// </summary>
 internal static class GatewayJson
 {
-    // A nested transaction takes two levels, and the parser's default limit is 100.
-    private const int DepthMax = 300;
+    // A nested transaction takes three levels.
+    private const int DepthMax = 450;
     private const int ReasonMax = 300;
-
-    private static readonly JsonParser Parser = new(new JsonParser.Settings(DepthMax).WithIgnoreUnknownFields(true));
+    private const NumberStyles Numbers = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
 
     /// <summary>Converts JSON to an encoded message. Blank text is an empty message.</summary>
-    public static byte[] Parse(MessageDescriptor shape, string json)
+    public static byte[] Parse(MessageDescriptor shape, in ReadOnlySequence<byte> json)
     {
+        if (IsBlank(json))
+            return [];
         try
         {
-            return ParseStrictly(shape, json);
+            var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = DepthMax });
+            reader.Read();
+            var message = ReadMessage(ref reader, shape);
+
+            // Throws if anything follows.
+            reader.Read();
+            return message.ToByteArray();
         }
-        catch (GrpcException)
+        catch (Exception malformed) when (malformed is JsonException or InvalidOperationException or FormatException or OverflowException)
         {
-            if (LenientBase64.Repair(shape, json, DepthMax) is not { } repaired)
-                throw;
-            return ParseStrictly(shape, repaired);
+            // The reason may quote the request.
+            var reason = malformed.Message.Length <= ReasonMax ? malformed.Message : $"{malformed.Message[..ReasonMax]}...";
+            throw new GrpcException(GrpcStatusCode.InvalidArgument, $"the body is not a valid {shape.Name} in JSON: {reason}");
         }
     }
 
-    private static byte[] ParseStrictly(MessageDescriptor shape, string json)
+    public static bool IsBlank(in ReadOnlySequence<byte> json)
     {
-        try
+        foreach (var piece in json)
         {
-            return string.IsNullOrWhiteSpace(json) ? [] : Parser.Parse(LargeNumbers.Quote(json), shape).ToByteArray();
+            if (piece.Span.ContainsAnyExcept(" \t\r\n"u8))
+                return false;
         }
-        catch (Exception malformed) when (malformed is InvalidJsonException or InvalidProtocolBufferException or FormatException or OverflowException)
+
+        return true;
+    }
+
+    private static IMessage ReadMessage(ref Utf8JsonReader reader, MessageDescriptor shape)
+    {
+        if (reader.TokenType != JsonTokenType.StartObject)
+            throw new JsonException($"Expected an object for {shape.Name}.");
+        var message = shape.Parser.ParseFrom(ReadOnlySpan<byte>.Empty);
+        while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
         {
-            throw new GrpcException(GrpcStatusCode.InvalidArgument, $"the body is not a valid {shape.Name} in JSON: {Shown(malformed.Message)}");
+            var field = FindField(ref reader, shape.Fields.InDeclarationOrder());
+            reader.Read();
+            if (field is null || reader.TokenType == JsonTokenType.Null)
+                reader.Skip();
+            else if (field.ContainingOneof?.Accessor.GetCaseFieldDescriptor(message) is { } other)
+                throw new JsonException($"{field.Name} cannot be combined with {other.Name}.");
+            else if (field.IsRepeated)
+                ReadList(ref reader, field, (IList)field.Accessor.GetValue(message));
+            else if (ReadValue(ref reader, field) is { } value)
+                field.Accessor.SetValue(message, value);
+        }
+
+        return message;
+    }
+
+    private static FieldDescriptor? FindField(ref Utf8JsonReader reader, IList<FieldDescriptor> fields)
+    {
+        for (var at = 0; at < fields.Count; at++)
+        {
+            if (reader.ValueTextEquals(fields[at].Name) || reader.ValueTextEquals(fields[at].JsonName))
+                return fields[at];
+        }
+
+        return null;
+    }
+
+    private static void ReadList(ref Utf8JsonReader reader, FieldDescriptor field, IList values)
+    {
+        if (reader.TokenType != JsonTokenType.StartArray)
+            throw new JsonException($"Expected an array for {field.Name}.");
+        while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+        {
+            if (ReadValue(ref reader, field) is { } value)
+                values.Add(value);
         }
     }
 
-    // The reason may quote the request.
-    private static string Shown(string reason) => reason.Length <= ReasonMax ? reason : $"{reason[..ReasonMax]}...";
+    /// <returns>Null for an unknown name of an enum value.</returns>
+    private static object? ReadValue(ref Utf8JsonReader reader, FieldDescriptor field) => (field.FieldType, reader.TokenType) switch
+    {
+        (FieldType.Message, _) => ReadMessage(ref reader, field.MessageType),
+        (FieldType.Bytes, JsonTokenType.String) => ReadBase64(ref reader, field),
+        (FieldType.String, JsonTokenType.String) => reader.GetString(),
+        (FieldType.Bool, JsonTokenType.True or JsonTokenType.False) => reader.GetBoolean(),
+        (FieldType.Enum, JsonTokenType.String) => field.EnumType.FindValueByName(reader.GetString())?.Number,
+        (FieldType.Enum, JsonTokenType.Number) => int.Parse(NumberText(ref reader), Numbers, CultureInfo.InvariantCulture),
+        (FieldType.Int64, JsonTokenType.Number or JsonTokenType.String) => long.Parse(NumberText(ref reader), Numbers, CultureInfo.InvariantCulture),
+        (FieldType.UInt64, JsonTokenType.Number or JsonTokenType.String) => ulong.Parse(NumberText(ref reader), Numbers, CultureInfo.InvariantCulture),
+        _ => throw new JsonException($"Expected {field.FieldType} for {field.Name}, not {reader.TokenType}."),
+    };
+
+    private static string NumberText(ref Utf8JsonReader reader) =>
+        reader.TokenType == JsonTokenType.String ? reader.GetString()!
+        : reader.HasValueSequence ? Encoding.UTF8.GetString(reader.ValueSequence)
+        : Encoding.UTF8.GetString(reader.ValueSpan);
+
+    // Accepts unpadded and URL-safe base64 too, as etcd does since 3.6, and unused bits that are not zero.
+    private static ByteString ReadBase64(ref Utf8JsonReader reader, FieldDescriptor field)
+    {
+        var bytes = GC.AllocateUninitializedArray<byte>(reader.HasValueSequence ? (int)reader.ValueSequence.Length : reader.ValueSpan.Length);
+        if (Base64.DecodeFromUtf8InPlace(bytes.AsSpan(0, reader.CopyString(bytes)), out var length) == OperationStatus.Done)
+            return UnsafeByteOperations.UnsafeWrap(bytes.AsMemory(0, length));
+        var text = reader.GetString()!.Replace('-', '+').Replace('_', '/');
+        return Convert.TryFromBase64String(text, bytes, out length) || Convert.TryFromBase64String(text.PadRight((text.Length + 3) / 4 * 4, '='), bytes, out length)
+            ? UnsafeByteOperations.UnsafeWrap(bytes.AsMemory(0, length))
+            : throw new JsonException($"{field.Name} is not valid base64.");
+    }
 }

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using System.Text;
 using System.Text.Json;
 using Google.Protobuf.Reflection;
 using Lutra.Server.Etcd.Grpc;
@@ -22,10 +21,9 @@ internal sealed class GatewayMessageReader(ClientBodyReader body, MessageDescrip
         while (true)
         {
             var read = await body.ReadAsync(cancellationToken);
-            if (TryCut(read, out var json, out var end))
+            if (TryCut(read, out var json))
             {
-                body.AdvanceTo(end);
-                Message = GatewayJson.Parse(shape, json);
+                Parse(json);
                 return true;
             }
 
@@ -46,9 +44,7 @@ internal sealed class GatewayMessageReader(ClientBodyReader body, MessageDescrip
             var sizeBytes = read.Buffer.Length;
             if (read.IsCompleted && sizeBytes <= sizeBytesMax)
             {
-                var json = Encoding.UTF8.GetString(read.Buffer);
-                body.AdvanceTo(read.Buffer.End);
-                Message = GatewayJson.Parse(shape, json);
+                Parse(read.Buffer);
                 return;
             }
 
@@ -70,11 +66,11 @@ internal sealed class GatewayMessageReader(ClientBodyReader body, MessageDescrip
             throw GrpcMessageReader.TooLarge(sizeBytes, sizeBytesMax);
     }
 
-    private bool TryCut(in ReadResult read, out string json, out SequencePosition end)
+    private bool TryCut(in ReadResult read, out ReadOnlySequence<byte> json)
     {
         var buffer = read.Buffer;
-        (json, end) = ("", default);
-        if (seenBytes == 0 && IsBlank(buffer))
+        json = default;
+        if (seenBytes == 0 && GatewayJson.IsBlank(buffer))
             return false;
         try
         {
@@ -87,8 +83,7 @@ internal sealed class GatewayMessageReader(ClientBodyReader body, MessageDescrip
             throw new GrpcException(GrpcStatusCode.InvalidArgument, $"the body is not valid JSON: {malformed.Message}");
         }
 
-        end = buffer.GetPosition(seenBytes);
-        json = Encoding.UTF8.GetString(buffer.Slice(0, end));
+        json = buffer.Slice(0, seenBytes);
         (seen, seenBytes) = (default, 0);
         return true;
     }
@@ -105,14 +100,15 @@ internal sealed class GatewayMessageReader(ClientBodyReader body, MessageDescrip
         return ends;
     }
 
-    private static bool IsBlank(in ReadOnlySequence<byte> buffer)
+    private void Parse(in ReadOnlySequence<byte> json)
     {
-        foreach (var piece in buffer)
+        try
         {
-            if (piece.Span.ContainsAnyExcept(" \t\r\n"u8))
-                return false;
+            Message = GatewayJson.Parse(shape, json);
         }
-
-        return true;
+        finally
+        {
+            body.AdvanceTo(json.End);
+        }
     }
 }
