@@ -346,9 +346,14 @@ public sealed class LutraNode : ILutraClient
             : PutWithLeaseAsync(store, put, timeToLive, options, caller, cancellationToken);
 
     private async ValueTask<PutResult> PutWithLeaseAsync(
-        ILutraClient store, PutOperation put, TimeSpan timeToLive, WriteOptions options, Caller caller, CancellationToken cancellationToken) =>
-        (put.ReturnPrevious ? null : await Host.Leases.TryPutAsync(put, ExpiringPut.SecondsOf(put, timeToLive), options, caller, cancellationToken))
-            ?? await ExpiringPut.RunAsync(store, put, timeToLive, options, cancellationToken);
+        ILutraClient store, PutOperation put, TimeSpan timeToLive, WriteOptions options, Caller caller, CancellationToken cancellationToken)
+    {
+        var seconds = ExpiringPut.SecondsOf(put, timeToLive);
+        var together = store is CallerNode { Client: var client } && WriteWindow.Limits(client, put)
+            ? client.Accounts.Writes.RunAsync(client, put, () => Host.Leases.TryPutAsync(put, seconds, options, caller, CancellationToken.None), cancellationToken)
+            : Host.Leases.TryPutAsync(put, seconds, options, caller, cancellationToken);
+        return await together ?? await ExpiringPut.RunAsync(store, put, timeToLive, options, cancellationToken);
+    }
 
     /// <inheritdoc cref="OperationRunner.RunAsync"/>
     internal ValueTask<ResultReader> RunAsync(in OperationRequest request, in Caller caller, CancellationToken cancellationToken) =>
@@ -361,7 +366,7 @@ public sealed class LutraNode : ILutraClient
     }
 
     internal ValueTask<OperationResult> WriteAsync(in OperationRequest request, in Caller caller, CancellationToken cancellationToken) =>
-        OperationRunner.ReturnsKeys(request.Operation)
+        OperationRunner.ReturnsKeys(request.Operation) || WriteWindow.Limits(request.Client, request.Operation)
             ? CollectAsync(request, caller, cancellationToken)
             : WriteAsync(new WriteCommand(request.Operation), request.Write, caller, cancellationToken);
 

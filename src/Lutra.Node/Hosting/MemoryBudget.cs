@@ -27,6 +27,9 @@ internal readonly record struct MemoryBudget(long LimitBytes)
     /// <summary>For what waits to be committed, and again for what waits to be applied.</summary>
     public long QueueBytes => DividedBytes / 10;
 
+    /// <summary>One member's part of those queues. More would only add to the latency of other writes.</summary>
+    public long WriteWindowBytes => Math.Min(QueueBytes / 4, 16 * 1024 * 1024);
+
     /// <summary>The most that one call sorts or collects.</summary>
     public long ResponseBytes => DividedBytes / 20;
 

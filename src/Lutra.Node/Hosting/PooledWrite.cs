@@ -22,7 +22,6 @@ internal sealed class PooledWrite(WriteHandler door) : ClientWrite, IValueTaskSo
         BeganAt = beganAt;
         (Number, Command, DeadlineMillis) = (number, command, deadlineMillis);
         (Term, Position) = (default, default);
-        (result, failure) = (null, null);
     }
 
     public override void Applied(in AppliedEntry entry)
@@ -56,6 +55,7 @@ internal sealed class PooledWrite(WriteHandler door) : ClientWrite, IValueTaskSo
         }
         finally
         {
+            (Command, result, failure) = (default, null, null);
             source.Reset();
             door.Return(this);
         }

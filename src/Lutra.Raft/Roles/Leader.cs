@@ -5,6 +5,8 @@ namespace Lutra.Raft;
 /// </summary>
 internal sealed class Leader : Role
 {
+    private const int SmallCommandBytes = 4096;
+
     /// <summary>A learner has caught up if it lacks at most this many entries (pitfall M10).</summary>
     public const int CaughtUpEntriesMax = 1024;
 
@@ -88,7 +90,10 @@ internal sealed class Leader : Role
         }
         if (command.Length > options.EntryBytesMax)
             return Refuse(ProposeOutcome.TooLarge);
-        if (uncommittedBytes > 0 && uncommittedBytes + Entry.OverheadBytes + command.Length > options.UncommittedBytesMax)
+
+        // Large commands leave an eighth of the limit to small ones.
+        var bytesMax = options.UncommittedBytesMax - (command.Length > SmallCommandBytes ? options.UncommittedBytesMax / 8 : 0);
+        if (uncommittedBytes > 0 && uncommittedBytes + Entry.OverheadBytes + command.Length > bytesMax)
         {
             CoveragePoints.ProposalOverloaded.Hit();
             return Refuse(ProposeOutcome.Overloaded);

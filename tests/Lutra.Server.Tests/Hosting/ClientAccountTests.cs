@@ -17,6 +17,49 @@ public sealed class ClientAccountTests
         accounts = new(new LutraNodeOptions { MemoryLimitBytes = 256 * MiB, RequestBytesMax = 5 * Part, RequestTimeoutMillis = 60_000 }, time);
 
     [Fact]
+    public async Task A_cancelled_write_keeps_its_room_until_it_ends_and_a_smaller_one_passes()
+    {
+        using ClientAccount noisy = accounts.Open("noisy"), quiet = accounts.Open("quiet");
+        using var cancel = new CancellationTokenSource();
+        var applied = new TaskCompletionSource<int>();
+        var large = new PutOperation(new byte[1], new byte[2 * MiB]);
+        var first = accounts.Writes.RunAsync<int>(noisy, large, () => new(applied.Task), cancel.Token).AsTask();
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+
+        var second = accounts.Writes.RunAsync<int>(noisy, large, () => new(2), default).AsTask();
+        await accounts.Writes.RunAsync<int>(quiet, large with { Value = new byte[Part] }, () => new(3), default).AsTask().WaitAsync(Patience);
+        Assert.False(second.IsCompleted);
+        applied.SetResult(1);
+        await second.WaitAsync(Patience);
+        Assert.Equal(0, accounts.Writes.Pool.UsedBytes);
+    }
+
+    [Theory]
+    [InlineData(1, 20)]
+    [InlineData(1000, 1)]
+    public async Task The_longer_a_scanning_write_took_the_fewer_are_proposed_at_once(int tookMillis, int expected)
+    {
+        using var client = accounts.Open("noisy");
+        var scan = new DeleteOperation(KeyRange.All);
+        await accounts.Writes.RunAsync(client, scan, () =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(tookMillis));
+            return ValueTask.FromResult(0);
+        }, default);
+
+        var (applied, proposed) = (new TaskCompletionSource<int>(), 0);
+        var all = Task.WhenAll(Enumerable.Range(0, 20).Select(_ => accounts.Writes.RunAsync(client, scan, () =>
+        {
+            proposed++;
+            return new ValueTask<int>(applied.Task);
+        }, default).AsTask()));
+        Assert.Equal(expected, proposed);
+        applied.SetResult(0);
+        await all.WaitAsync(Patience);
+    }
+
+    [Fact]
     public async Task A_large_request_waits_until_others_have_ended_and_a_small_one_passes_it()
     {
         var first = await RequestAsync(Part);

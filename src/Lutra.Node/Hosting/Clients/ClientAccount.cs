@@ -17,6 +17,7 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
 
     private readonly ReservationPool.Holder requests;
     private readonly ReservationPool.Holder work;
+    private readonly ReservationPool.Holder writes;
     private readonly ReservationPool.Holder responses;
     private readonly ReservationPool.Holder snapshots;
     private readonly Lock closing = new();
@@ -29,6 +30,7 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
         (Accounts, Address) = (accounts, address);
         host = address.LastIndexOf(':') is > 0 and var port ? address[..port] : address;
         requests = new(accounts.Requests, this);
+        writes = new(accounts.Writes.Pool, this);
         work = new(accounts.Work, this);
         responses = new(accounts.Responses, this);
         snapshots = new(accounts.Snapshots, this);
@@ -81,6 +83,10 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
         var reserving = Accounts.Requests.ReserveAsync(requests, bytes, TimeSpan.FromMilliseconds(options.RequestTimeoutMillis), cancellationToken);
         return reserving.IsCompletedSuccessfully ? reserving : RefuseOnTimeoutAsync(reserving);
     }
+
+    /// <summary>Reserves room in the <see cref="WriteWindow"/>.</summary>
+    public ValueTask<Reservation> ReserveWriteAsync(long sizeBytes, Func<long>? estimate, CancellationToken cancellationToken) => RefuseOnTimeoutAsync(
+        writes.Pool.ReserveAsync(writes, sizeBytes, estimate, TimeSpan.FromMilliseconds(Accounts.Options.RequestTimeoutMillis), cancellationToken));
 
     public ValueTask<Reservation> ReserveWorkAsync(long sizeBytes, CancellationToken cancellationToken) =>
         Accounts.Work.ReserveAsync(work, sizeBytes, Timeout.InfiniteTimeSpan, cancellationToken);

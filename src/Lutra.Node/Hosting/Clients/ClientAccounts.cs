@@ -27,6 +27,7 @@ internal sealed class ClientAccounts
         var budget = MemoryBudget.Of(options);
         (Options, Time) = (options, time);
         Requests = new ReservationPool(options.RequestBytesMax, time);
+        Writes = new WriteWindow(budget.WriteWindowBytes, time);
         Work = new ReservationPool(budget.WorkBytes, time);
         Responses = new ReservationPool(budget.SendBytes, time);
         Snapshots = new ReservationPool(budget.SnapshotBytes, time);
@@ -41,6 +42,8 @@ internal sealed class ClientAccounts
 
     /// <summary>For requests, from their arrival until they have been executed.</summary>
     public ReservationPool Requests { get; }
+
+    public WriteWindow Writes { get; }
 
     /// <summary>For sorting, and for results that are collected in memory.</summary>
     public ReservationPool Work { get; }

@@ -6,15 +6,13 @@ namespace Lutra.Node.Hosting.Clients;
 /// Memory that calls reserve before they allocate it. A client gets more only while it holds less than is free, so the heaviest one waits
 /// first. Waiting clients take turns. An express part lets small calls pass large ones that wait. Thread-safe.
 /// </summary>
-internal sealed class ReservationPool(long capacityBytes, TimeProvider time)
+/// <param name="guaranteedBytes">A client that holds no more than this never waits.</param>
+internal sealed class ReservationPool(long capacityBytes, TimeProvider time, int guaranteedBytes = ClientAccount.SmallBytes)
 {
     private const int ExpressShare = 8;
 
     // A client that holds more than this share of the pool does not keep its place in the queue.
     private const int HeavyShare = 16;
-
-    // A client that holds no more than this never waits.
-    private const int GuaranteedBytes = 16 * 1024;
 
     // A transfer may take one second, and another for each of this many bytes that its connection holds, up to the timeout.
     private const double TransferBytesPerSecond = 1024 * 1024;
@@ -50,8 +48,13 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time)
     }
 
     /// <exception cref="TimeoutException">No memory became free in time.</exception>
-    public ValueTask<Reservation> ReserveAsync(Holder holder, long bytes, TimeSpan timeout, CancellationToken cancellationToken)
+    public ValueTask<Reservation> ReserveAsync(Holder holder, long bytes, TimeSpan timeout, CancellationToken cancellationToken) =>
+        ReserveAsync(holder, bytes, estimate: null, timeout, cancellationToken);
+
+    /// <param name="estimate">Further bytes, whose number may change while the call waits.</param>
+    public ValueTask<Reservation> ReserveAsync(Holder holder, long knownBytes, Func<long>? estimate, TimeSpan timeout, CancellationToken cancellationToken)
     {
+        var bytes = knownBytes + (estimate?.Invoke() ?? 0);
         LinkedListNode<Waiter> place;
         lock (gate)
         {
@@ -59,7 +62,7 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time)
                 return new(Take(holder, bytes, isExpress: false));
             if (FitsExpress(holder, bytes))
                 return new(Take(holder, bytes, isExpress: true));
-            place = waiting.Add(holder.Client, new Waiter(holder, bytes));
+            place = waiting.Add(holder.Client, new Waiter(holder, knownBytes, estimate));
             Admit();
             if (place.Value.Task.IsCompleted)
                 return new(place.Value.Task);
@@ -131,7 +134,7 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time)
 
     // Each leaves at least as much free as its client holds, so there is always room for a smaller one.
     private bool FitsExpress(Holder holder, long bytes) =>
-        holder.ExpressBytes + bytes <= Math.Max(GuaranteedBytes, ExpressCapacityBytes - expressBytes - bytes);
+        holder.ExpressBytes + bytes <= Math.Max(guaranteedBytes, ExpressCapacityBytes - expressBytes - bytes);
 
     private void Admit()
     {
@@ -222,10 +225,10 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time)
         public long Bytes => MainBytes + ExpressBytes;
     }
 
-    private sealed class Waiter(Holder holder, long bytes) : TaskCompletionSource<Reservation>(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class Waiter(Holder holder, long bytes, Func<long>? estimate) : TaskCompletionSource<Reservation>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public Holder Holder => holder;
 
-        public long Bytes => bytes;
+        public long Bytes => bytes + (estimate?.Invoke() ?? 0);
     }
 }

@@ -57,8 +57,7 @@ internal static class OperationRunner
         var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, request.Client) { HasWritten = true };
         try
         {
-            var writing = host.Writes.Write(new WriteCommand(request.Operation), request.Write, caller);
-            reader.Result = await LutraNode.Wait(writing, cancellationToken).ConfigureAwait(false);
+            reader.Result = await host.Writes.WriteAsync(request, caller, cancellationToken).ConfigureAwait(false);
             return reader;
         }
         catch

@@ -53,6 +53,19 @@ public sealed class ProposalTests
     }
 
     [Fact]
+    public void F01_large_proposals_leave_room_for_small_ones()
+    {
+        var large = new string('x', 10_000);
+        var cluster = TestCluster.Of(3, options: new RaftOptions { UncommittedBytesMax = 2 * (Entry.OverheadBytes + large.Length) });
+        cluster.Elect(1);
+        cluster.Run(2);
+        cluster.ProposeAll(1, large);
+
+        Assert.Equal(ProposeOutcome.Overloaded, cluster.Propose(1, large).Outcome);
+        Assert.Equal(ProposeOutcome.Appended, cluster.Propose(1, "abc").Outcome);
+    }
+
+    [Fact]
     public void F01_proposals_beyond_the_uncommitted_bytes_are_refused_until_some_commit()
     {
         var options = new RaftOptions { UncommittedBytesMax = 10 * (Entry.OverheadBytes + 3) };
