@@ -78,8 +78,16 @@ internal sealed class ProtocolSplitter(
 
     private async ValueTask<Protocol> ClassifyAsync(ConnectionContext connection)
     {
-        if (connection.Transport.Input.TryRead(out var early) && Decide(connection, early) is { } known)
-            return known;
+        try
+        {
+            if (connection.Transport.Input.TryRead(out var early) && Decide(connection, early) is { } known)
+                return known;
+        }
+        catch (Exception broken) when (broken is IOException or ConnectionAbortedException)
+        {
+            return Protocol.Unknown;
+        }
+
         if (Interlocked.Increment(ref unclassified) > unclassifiedMax)
         {
             Interlocked.Decrement(ref unclassified);
