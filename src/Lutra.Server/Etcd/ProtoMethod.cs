@@ -9,10 +9,16 @@ internal static class ProtoMethod
 {
     public static SingleRequestMethod Unary<TRequest>(
         string path, RequiredAccess access, MessageParser<TRequest> parser, Func<EtcdCall, TRequest, ValueTask<IMessage>> handle)
-        where TRequest : IMessage<TRequest> => new(path, async (call, request) => await call.SendAsync(await handle(call, Parse(parser, request)))) { Access = access };
+        where TRequest : IMessage<TRequest> => new(path, (call, request) => RespondAsync(call, handle(call, Parse(parser, request)))) { Access = access };
 
     public static SingleRequestMethod ServerStreaming<TRequest>(string path, RequiredAccess access, MessageParser<TRequest> parser, Func<EtcdCall, TRequest, Task> handle)
-        where TRequest : IMessage<TRequest> => new(path, async (call, request) => await handle(call, Parse(parser, request))) { Access = access, IsLongRunning = true };
+        where TRequest : IMessage<TRequest> => new(path, (call, request) =>
+        {
+            var parsed = Parse(parser, request);
+            call.ReleaseRequest();
+            return new(handle(call, parsed));
+        })
+        { Access = access, IsLongRunning = true };
 
     public static TRequest Parse<TRequest>(MessageParser<TRequest> parser, ReadOnlyMemory<byte> message)
         where TRequest : IMessage<TRequest>
@@ -31,4 +37,7 @@ internal static class ProtoMethod
             throw Malformed.Request("unexpected EOF");
         }
     }
+
+    // Not part of the handler's lambda, which would keep the request's bytes alive.
+    private static async ValueTask RespondAsync(EtcdCall call, ValueTask<IMessage> response) => await call.SendAsync(await response);
 }

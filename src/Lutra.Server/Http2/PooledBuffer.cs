@@ -3,7 +3,7 @@ using System.Buffers;
 namespace Lutra.Server.Http2;
 
 /// <summary>
-/// A queue of bytes in one array of the shared pool, for messages that are read as a whole. It takes no memory while it is empty.
+/// A queue of bytes in one pooled array, for messages that are read as a whole. It takes no memory while it is empty.
 /// </summary>
 internal sealed class PooledBuffer : IBufferWriter<byte>
 {
@@ -43,7 +43,7 @@ internal sealed class PooledBuffer : IBufferWriter<byte>
     public void Clear()
     {
         if (bytes.Length > 0)
-            ArrayPool<byte>.Shared.Return(bytes);
+            BufferPool.Return(bytes);
         (bytes, start, end) = ([], 0, 0);
     }
 
@@ -51,7 +51,7 @@ internal sealed class PooledBuffer : IBufferWriter<byte>
     {
         if (bytes.Length - end >= Math.Max(count, 1))
             return;
-        var larger = ArrayPool<byte>.Shared.Rent(Math.Max(Length + Math.Max(count, Length), SizeBytesMin));
+        var larger = BufferPool.Rent(Math.Max(Length + Math.Max(count, Length), SizeBytesMin));
         Unread.CopyTo(larger);
         var length = Length;
         Clear();

@@ -86,7 +86,7 @@ internal sealed class SegmentedBuffer : IBufferWriter<byte>
         if (HasRoom(Math.Max(count, 1)))
             return;
         var sizeBytes = Math.Max(count, Math.Clamp(Length, SegmentBytesMin, SegmentBytesMax));
-        var segment = new Segment(ArrayPool<byte>.Shared.Rent(sizeBytes));
+        var segment = new Segment(BufferPool.Rent(sizeBytes));
         Append(segment, segment);
     }
 
@@ -101,7 +101,7 @@ internal sealed class SegmentedBuffer : IBufferWriter<byte>
 
     private void RemoveFirst()
     {
-        ArrayPool<byte>.Shared.Return(first!.Bytes);
+        BufferPool.Return(first!.Bytes);
         first = first.Next;
         if (first is null)
             last = null;

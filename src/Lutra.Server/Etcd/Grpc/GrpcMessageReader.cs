@@ -61,7 +61,9 @@ internal sealed class GrpcMessageReader(
         if (isCompressed)
             Decompress();
         Message = received.UnreadMemory;
-        if (isShort)
+
+        // A long call with a large request releases it before it waits.
+        if (isShort || (isOnly && Message.Length > ClientAccount.SmallBytes))
             return true;
         client.Charge(chargedBytes = Message.Length);
         reserved?.Dispose();

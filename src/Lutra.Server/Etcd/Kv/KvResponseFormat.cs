@@ -7,7 +7,8 @@ using Lutra.Server.Results;
 namespace Lutra.Server.Etcd.Kv;
 
 /// <summary>Writes <c>RangeResponse</c>, <c>PutResponse</c>, <c>DeleteRangeResponse</c> and <c>TxnResponse</c>.</summary>
-internal sealed class KvResponseFormat(MessageWriter reply, ReplyHeader header) : ResultFormat
+/// <param name="hasTotals">False omits the count of a range, which makes it a <c>LeaderResponse</c>.</param>
+internal sealed class KvResponseFormat(MessageWriter reply, ReplyHeader header, bool hasTotals = true) : ResultFormat
 {
     private const int ResponsesField = 3;
 
@@ -44,7 +45,7 @@ internal sealed class KvResponseFormat(MessageWriter reply, ReplyHeader header) 
 
     public override void End(ResultPart part)
     {
-        if (part.Result is RangeResult range)
+        if (hasTotals && part.Result is RangeResult range)
             RangeProto.WriteTotals(message, range);
     }
 
@@ -62,7 +63,7 @@ internal sealed class KvResponseFormat(MessageWriter reply, ReplyHeader header) 
     private int SizeBytes(ResultPart part)
     {
         var bytes = HeaderOf(part).SizeBytes + ProtoSize.Number(SecondField(part.Result)) + part.KeyBytes;
-        if (part.Result is RangeResult range)
+        if (hasTotals && part.Result is RangeResult range)
             bytes += RangeProto.TotalsSizeBytes(range);
         foreach (var inner in part.Parts)
             bytes += ProtoSize.Message(ProtoSize.Message(SizeBytes(inner)));

@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Hosting.Clients;
+using Lutra.Node.Hosting.Results;
 using Lutra.Server.Auth;
 using Lutra.Server.Etcd.Errors;
 using Lutra.Server.Etcd.Grpc;
@@ -49,7 +50,7 @@ internal static class KvService
         await sender.SendAsync();
     }
 
-    private static async ValueTask PutAsync(EtcdCall call, ReadOnlyMemory<byte> request)
+    private static ValueTask PutAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
         var put = PutProto.Read(request);
         call.Count(put.Key.Span);
@@ -57,11 +58,10 @@ internal static class KvService
 
         // etcd limits the whole request. Lutra's client expects the limit of a value, as over REST; the key has its own.
         CheckSize(call, call.IsLutraClient ? put.Value.Length : request.Length);
-        if (put.ReturnPrevious)
-            await RunAsync(call, put);
-        else
-            SendHeader(call, await call.Node.PutAsync(put, call.WriteOptions, call.Cancellation));
+        return put.ReturnPrevious ? RunAsync(call, put) : WriteAsync(call, put);
     }
+
+    private static async ValueTask WriteAsync(EtcdCall call, PutOperation put) => SendHeader(call, await call.Node.PutAsync(put, call.WriteOptions, call.Cancellation));
 
     private static ValueTask DeleteAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
@@ -88,9 +88,13 @@ internal static class KvService
     private static async ValueTask CompactAsync(EtcdCall call, ReadOnlyMemory<byte> request) =>
         SendHeader(call, await call.Node.CompactAsync(CompactProto.Read(request), call.Cancellation));
 
-    private static async ValueTask RunAsync(EtcdCall call, Operation operation, ReadOptions read = default)
+    private static ValueTask RunAsync(EtcdCall call, Operation operation, ReadOptions read = default) =>
+        SendAsync(call, call.Node.RunAsync(operation, read, operation is RangeOperation ? default : call.WriteOptions, call.Cancellation));
+
+    // An async method keeps its arguments alive, so none that waits for the client may take the request.
+    private static async ValueTask SendAsync(EtcdCall call, ValueTask<ResultReader> running)
     {
-        using var reader = await call.Node.RunAsync(operation, read, operation is RangeOperation ? default : call.WriteOptions, call.Cancellation);
+        using var reader = await running;
         call.ReleaseRequest();
         using var sender = new ResultSender(reader, new KvResponseFormat(call.Reply, call.HeaderAt(reader.Result.Revision)), call.Client, call.Aborted);
         await sender.MeasureAsync();

@@ -12,6 +12,7 @@ namespace Lutra.Server.Etcd.Leases;
 internal sealed class KeepAliveStream(EtcdCall call)
 {
     private const int InFlightMax = 64;
+    private const int RenewalBytes = 2048;
 
     // The header is taken before the renewal.
     private readonly Channel<(ReplyHeader Header, long Lease, Task<long> TtlSeconds)> inFlight = Channel.CreateBounded<(ReplyHeader, long, Task<long>)>(
@@ -68,8 +69,14 @@ internal sealed class KeepAliveStream(EtcdCall call)
             {
                 var lease = LeaseOf(requests.Message);
                 var header = call.Header();
-                await inFlight.Writer.WriteAsync((header, lease, RenewAsync(lease, stop)), stop);
+                var isCharged = call.Client.TryChargeSpare(RenewalBytes);
+                var renewal = RenewAsync(lease, isCharged ? RenewalBytes : 0, stop);
+                await inFlight.Writer.WriteAsync((header, lease, renewal), stop);
                 waiting.Wake();
+
+                // Without memory to spare, a stream renews one lease at a time.
+                if (!isCharged)
+                    await renewal;
             }
 
             inFlight.Writer.Complete();
@@ -83,7 +90,7 @@ internal sealed class KeepAliveStream(EtcdCall call)
     }
 
     // An expired lease is no error; its TTL is 0.
-    private async Task<long> RenewAsync(long lease, CancellationToken stop)
+    private async Task<long> RenewAsync(long lease, int chargedBytes, CancellationToken stop)
     {
         try
         {
@@ -92,6 +99,10 @@ internal sealed class KeepAliveStream(EtcdCall call)
         catch (LutraException gone) when (gone.Error == LutraError.LeaseNotFound)
         {
             return 0;
+        }
+        finally
+        {
+            call.Client.Release(chargedBytes);
         }
     }
 

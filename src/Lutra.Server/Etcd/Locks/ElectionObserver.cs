@@ -1,80 +1,66 @@
 using Lutra.Server.Etcd.Errors;
-using Lutra.Server.Etcd.Wire;
-using Pb = Lutra.Protocol.Etcd;
+using Lutra.Server.Etcd.Kv;
+using Lutra.Server.Results;
 
 namespace Lutra.Server.Etcd.Locks;
 
-/// <summary>Streams the leader of an election, its proclamations and its successors until the client disconnects.</summary>
+/// <summary>Sends the leader of an election. Values are read as they are sent, so a slow client holds none.</summary>
 internal sealed class ElectionObserver(EtcdCall call, ReadOnlyMemory<byte> name)
 {
+    private readonly KeyRange queue = LockQueue.RangeOf(name);
+
+    /// <summary>Sends the current leader. Returns false if there is none.</summary>
+    public ValueTask<bool> SendLeaderAsync() => SendAsync(LockQueue.First(queue) with { KeysOnly = false }, at: null, call.Cancellation);
+
+    /// <summary>Streams the leader, its proclamations and its successors until the client disconnects.</summary>
     public async Task RunAsync()
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, call.Api.Stopping);
-        try
+        while (true)
         {
-            while (await ObserveLeaderAsync(stop.Token))
+            try
             {
+                if (!await ObserveLeaderAsync(stop.Token))
+                    return;
             }
-        }
-        catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
-        {
-            throw EtcdErrors.Stopped;
+            catch (LutraException compacted) when (compacted.Error == LutraError.Compacted)
+            {
+                // Skip the compacted changes and continue with the current leader.
+            }
+            catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
+            {
+                throw EtcdErrors.Stopped;
+            }
         }
     }
 
     /// <summary>Streams one leader's values until its key is deleted. Returns false if the client no longer reads.</summary>
     private async Task<bool> ObserveLeaderAsync(CancellationToken stop)
     {
-        var queue = LockQueue.RangeOf(name);
         var found = await call.Node.RangeAsync(LockQueue.First(queue), default, stop);
-        var (leader, since) = found.KeyValues is [var first] ? (first, found.Revision) : await FirstPutAsync(queue, found.Revision, stop);
-        if (leader is null)
-            return true;
-        if (!await SendAsync(leader, since, stop))
-            return false;
-        try
+        var (key, at) = found.KeyValues is [var first]
+            ? (first.Key, found.Revision)
+            : await LockQueue.NextChangeAsync(call, new WatchOperation(queue, found.Revision.Next, NoDeletes: true), stop);
+        while (await SendAsync(new RangeOperation(KeyRange.Single(key), 0, at), at, stop))
         {
-            await foreach (var batch in call.Node.WatchAsync(new WatchOperation(KeyRange.Single(leader.Key), since.Next), stop))
-            {
-                foreach (var change in batch.Events)
-                {
-                    if (change.IsDelete)
-                        return true;
-                    if (!await SendAsync(change.Current, change.Current.ModRevision, stop))
-                        return false;
-                }
-            }
-        }
-        catch (LutraException compacted) when (compacted.Error == LutraError.Compacted)
-        {
-            // Skip the compacted changes and continue with the current leader.
+            if (!await call.Reply.FlushAsync(stop))
+                return false;
+            (_, at) = await LockQueue.NextChangeAsync(call, new WatchOperation(KeyRange.Single(key), at.Next), stop);
         }
 
         return true;
     }
 
-    /// <returns>A null leader if the caller has to look again.</returns>
-    private async Task<(KeyValue? Leader, Revision Since)> FirstPutAsync(KeyRange queue, Revision after, CancellationToken stop)
+    private async ValueTask<bool> SendAsync(RangeOperation range, Revision? at, CancellationToken stop)
     {
-        try
-        {
-            await foreach (var batch in call.Node.WatchAsync(new WatchOperation(queue, after.Next, NoDeletes: true), stop))
-            {
-                if (batch.Events is [var first, ..])
-                    return (first.Current, first.Current.ModRevision);
-            }
-        }
-        catch (LutraException compacted) when (compacted.Error == LutraError.Compacted)
-        {
-            // Look again.
-        }
-
-        return (null, default);
-    }
-
-    private async ValueTask<bool> SendAsync(KeyValue leader, Revision at, CancellationToken stop)
-    {
-        await call.SendAsync(new Pb.LeaderResponse { Header = call.HeaderAt(at).ToMessage(), Kv = KeyValueProto.ToMessage(leader) });
-        return await call.Reply.FlushAsync(stop);
+        using var reader = await call.Node.RunAsync(range, new ReadOptions(at is null ? Consistency.Linearizable : Consistency.Local), default, stop);
+        call.ReleaseRequest();
+        var format = new KvResponseFormat(call.Reply, call.HeaderAt(at ?? reader.Result.Revision), hasTotals: false);
+        using var sender = new ResultSender(reader, format, call.Client, call.Aborted);
+        await sender.MeasureAsync();
+        if (sender.Root.Keys == 0)
+            return false;
+        await sender.SendAsync();
+        return true;
     }
 }

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Lutra.Server.Auth;
 using Lutra.Server.Etcd.Grpc;
-using Lutra.Server.Etcd.Wire;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Locks;
@@ -16,7 +15,7 @@ internal static class ElectionService
     [
         ProtoMethod.Unary(Service + "Campaign", RequiredAccess.Keys, Pb.CampaignRequest.Parser, CampaignAsync) with { IsLongRunning = true },
         ProtoMethod.Unary(Service + "Proclaim", RequiredAccess.Keys, Pb.ProclaimRequest.Parser, ProclaimAsync) with { Writes = true },
-        ProtoMethod.Unary(Service + "Leader", RequiredAccess.Keys, Pb.LeaderRequest.Parser, LeaderAsync),
+        new SingleRequestMethod(Service + "Leader", LeaderAsync) { Access = RequiredAccess.Keys },
         ProtoMethod.ServerStreaming(Service + "Observe", RequiredAccess.Keys, Pb.LeaderRequest.Parser, static (call, request) => new ElectionObserver(call, request.Name.Memory).RunAsync()),
         ProtoMethod.Unary(Service + "Resign", RequiredAccess.Keys, Pb.ResignRequest.Parser, ResignAsync) with { Writes = true },
     ];
@@ -28,11 +27,18 @@ internal static class ElectionService
         var leader = new Pb.LeaderKey { Name = request.Name, Key = ByteString.CopyFrom(queue.Key), Rev = entry.Revision.Value, Lease = queue.Lease };
 
         // The candidate campaigned before, with another value.
-        if (entry.Existing is { } existing && !existing.Value.Span.SequenceEqual(request.Value.Span))
+        if (!entry.IsNew && !await HasValueAsync(call, queue.Key, request.Value))
             await PutAsync(call, leader, request.Value);
+
+        // It may wait for long, and no account covers the value then.
+        request.Value = ByteString.Empty;
         var at = await queue.WaitAsync(entry, NotLeader);
         return new Pb.CampaignResponse { Header = call.HeaderAt(at).ToMessage(), Leader = leader };
     }
+
+    private static async ValueTask<bool> HasValueAsync(EtcdCall call, byte[] key, ByteString value) => (await call.Node.TransactAsync(
+        new TransactionOperation([new Compare(KeyRange.Single(key), CompareTarget.Value, CompareResult.Equal, Value: value.Memory)], [], []),
+        cancellationToken: call.Cancellation)).Succeeded;
 
     private static async ValueTask<IMessage> ProclaimAsync(EtcdCall call, Pb.ProclaimRequest request)
     {
@@ -47,12 +53,10 @@ internal static class ElectionService
         return result.Succeeded ? result.Revision : throw new GrpcException(GrpcStatusCode.Unknown, NotLeader);
     }
 
-    private static async ValueTask<IMessage> LeaderAsync(EtcdCall call, Pb.LeaderRequest request)
+    private static async ValueTask LeaderAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
-        var found = await call.Node.RangeAsync(LockQueue.First(LockQueue.RangeOf(request.Name.Memory)), default, call.Cancellation);
-        return found.KeyValues is [var leader]
-            ? new Pb.LeaderResponse { Header = call.HeaderAt(found.Revision).ToMessage(), Kv = KeyValueProto.ToMessage(leader) }
-            : throw new GrpcException(GrpcStatusCode.Unknown, "election: no leader");
+        if (!await new ElectionObserver(call, ProtoMethod.Parse(Pb.LeaderRequest.Parser, request).Name.Memory).SendLeaderAsync())
+            throw new GrpcException(GrpcStatusCode.Unknown, "election: no leader");
     }
 
     // Resigning without being the leader is no error.

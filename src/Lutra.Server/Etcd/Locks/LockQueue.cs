@@ -29,15 +29,24 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
     {
         var isNew = new Compare(KeyRange.Single(Key), CompareTarget.CreateRevision, CompareResult.Equal, 0);
         var first = First(RangeOf(name));
+        var own = KeyRange.Single(Key);
         var result = await call.Node.TransactAsync(
-            new TransactionOperation(
-                [isNew], [new PutOperation(Key, value, lease), first], [new RangeOperation(KeyRange.Single(Key)), first]),
+            new TransactionOperation([isNew], [new PutOperation(Key, value, lease), first], [new RangeOperation(own, KeysOnly: true), first]),
             cancellationToken: call.Cancellation);
-        var oldest = ((RangeResult)result.Results[1]).KeyValues[0];
-        if (result.Succeeded)
-            return new Entry(result.Revision, oldest.Key.Span.SequenceEqual(Key), null);
-        var own = ((RangeResult)result.Results[0]).KeyValues[0];
-        return new Entry(own.CreateRevision, oldest.Key.Span.SequenceEqual(Key), own);
+        var isFirst = ((RangeResult)result.Results[1]).KeyValues[0].Key.Span.SequenceEqual(Key);
+        return new Entry(result.Succeeded ? result.Revision : ((RangeResult)result.Results[0]).KeyValues[0].CreateRevision, isFirst, IsNew: result.Succeeded);
+    }
+
+    /// <summary>Returns the key and revision of the first event, and keeps nothing else of it in memory.</summary>
+    public static async ValueTask<(ReadOnlyMemory<byte> Key, Revision At)> NextChangeAsync(EtcdCall call, WatchOperation watch, CancellationToken stop)
+    {
+        await foreach (var batch in call.Node.WatchAsync(watch, stop))
+        {
+            if (batch.Events is [var change, ..])
+                return (change.Current.Key.ToArray(), change.Current.ModRevision);
+        }
+
+        throw Errors.EtcdErrors.Stopped;
     }
 
     /// <summary>
@@ -47,13 +56,14 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
     /// <returns>The revision at which it was first.</returns>
     public async ValueTask<Revision> WaitAsync(Entry entry, string expiredMessage)
     {
+        call.ReleaseRequest();
         if (entry.IsFirst)
             return call.Node.Revision;
         try
         {
             while (await PreviousAsync(entry) is { } before)
                 await WaitForDeleteAsync(before.Key, before.SeenAt);
-            var own = await call.Node.RangeAsync(new RangeOperation(KeyRange.Single(Key)), default, call.Cancellation);
+            var own = await call.Node.RangeAsync(new RangeOperation(KeyRange.Single(Key), KeysOnly: true), default, call.Cancellation);
             if (own.KeyValues.IsEmpty || own.KeyValues[0].CreateRevision != entry.Revision)
                 throw new GrpcException(GrpcStatusCode.Unknown, expiredMessage);
             return own.Revision;
@@ -66,7 +76,7 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
     }
 
     /// <summary>Reads the oldest key.</summary>
-    public static RangeOperation First(KeyRange queue) => new(queue, Limit: 1, Sort: SortTarget.CreateRevision);
+    public static RangeOperation First(KeyRange queue) => new(queue, Limit: 1, Sort: SortTarget.CreateRevision, KeysOnly: true);
 
     private async ValueTask RemoveAsync(Entry entry)
     {
@@ -85,7 +95,7 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
     private async ValueTask<(ReadOnlyMemory<byte> Key, Revision SeenAt)?> PreviousAsync(Entry entry)
     {
         var newest = new RangeOperation(
-            RangeOf(name), Limit: 1, Sort: SortTarget.CreateRevision, Descending: true, MaxCreateRevision: new Revision(entry.Revision.Value - 1));
+            RangeOf(name), Limit: 1, Sort: SortTarget.CreateRevision, Descending: true, KeysOnly: true, MaxCreateRevision: new Revision(entry.Revision.Value - 1));
         var found = await call.Node.RangeAsync(newest, default, call.Cancellation);
         return found.KeyValues.IsEmpty ? null : (found.KeyValues[0].Key, found.Revision);
     }
@@ -95,11 +105,7 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, call.Api.Stopping);
         try
         {
-            await foreach (var batch in call.Node.WatchAsync(new WatchOperation(KeyRange.Single(key), seenAt.Next, NoPuts: true), stop.Token))
-            {
-                if (!batch.Events.IsEmpty)
-                    return;
-            }
+            await NextChangeAsync(call, new WatchOperation(KeyRange.Single(key), seenAt.Next, NoPuts: true), stop.Token);
         }
         catch (LutraException compacted) when (compacted.Error == LutraError.Compacted)
         {
@@ -112,6 +118,6 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
     }
 
     /// <param name="Revision">The revision at which it joined, which is the order of the queue.</param>
-    /// <param name="Existing">The key as an earlier request left it; null for a new entry.</param>
-    internal sealed record Entry(Revision Revision, bool IsFirst, KeyValue? Existing);
+    /// <param name="IsNew">False if an earlier request created it.</param>
+    internal sealed record Entry(Revision Revision, bool IsFirst, bool IsNew);
 }

@@ -20,16 +20,6 @@ internal static class KeyValueProto
         target.Number(6, found.Lease);
     }
 
-    public static Protocol.Etcd.KeyValue ToMessage(KeyValue keyValue) => new()
-    {
-        Key = Google.Protobuf.ByteString.CopyFrom(keyValue.Key.Span),
-        Value = Google.Protobuf.ByteString.CopyFrom(keyValue.Value.Span),
-        CreateRevision = keyValue.CreateRevision.Value,
-        ModRevision = keyValue.ModRevision.Value,
-        Version = keyValue.Version,
-        Lease = keyValue.Lease,
-    };
-
     public static int SizeBytes(in FoundKey found) =>
         ProtoSize.Bytes(found.Key) + ProtoSize.Number(found.CreateRevision) + ProtoSize.Number(found.ModRevision)
         + ProtoSize.Number(found.Version) + ProtoSize.Bytes(found.Value) + ProtoSize.Number(found.Lease);

@@ -70,6 +70,7 @@ internal static class KeyPut
 
     private static void Reply(RestCall call, PutResult done, long lease)
     {
+        call.Body?.Release();
         call.SetRevision(done.Revision);
         call.SetEntityTag(done.Revision);
         var buffer = call.Api.Buffers.Get();
