@@ -8,6 +8,10 @@ internal sealed class HeapTrimmer : IDisposable
 {
     private const int CheckMillis = 100;
     private const int CheckMillisWhenHalfFull = 20;
+    private const int CheckMillisWhenNearlyFull = 5;
+
+    // The process allocates more until the next check, and a compacting collection needs memory too.
+    private const long HeadroomBytesMin = 32 * 1024 * 1024;
 
     // So many checks in a row with few allocations between them. An idle node collects about once a minute.
     private const int IdleChecks = 10;
@@ -32,11 +36,15 @@ internal sealed class HeapTrimmer : IDisposable
 
     public static HeapTrimmer Start(long limitBytes)
     {
-        // Somewhat before the limit, because the process allocates more until the next check.
+        NativeHeap.Configure();
         var trimmer = new HeapTrimmer(
-            limitBytes - (limitBytes / 16),
+            limitBytes - Math.Max(limitBytes / 16, HeadroomBytesMin),
             static () => new HeapUse(Environment.WorkingSet, GC.GetTotalMemory(forceFullCollection: false), GC.GetTotalAllocatedBytes()),
-            static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true));
+            static () =>
+            {
+                NativeHeap.Trim();
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            });
         trimmer.thread = new Thread(trimmer.Run) { IsBackground = true, Name = "lutra heap" };
         trimmer.thread.Start();
         return trimmer;
@@ -62,6 +70,8 @@ internal sealed class HeapTrimmer : IDisposable
             Collect();
         }
 
+        if (quietChecks == 0 && use.ProcessBytes > limitBytes / 4 * 3)
+            return CheckMillisWhenNearlyFull;
         return use.ProcessBytes > limitBytes / 2 ? CheckMillisWhenHalfFull : CheckMillis;
     }
 
