@@ -187,11 +187,12 @@ internal sealed class Applier(
 
     /// <summary>
     /// Called at the first entry of <paramref name="term"/>. A write that was sent to the leader of an earlier term is either applied by
-    /// now or lost for good, because its entry could only come before this one.
+    /// now or lost for good, because its entry could only come before this one. The loop sends lost forwarded writes again.
     /// </summary>
     private void EndLost(Term term)
     {
-        pending.TakeWhere(write => write.Term < term, ended);
+        pending.TakeWhere(write => write.Term < term && write.Position != default, ended);
+        pending.AppliedTerm = term;
         CoveragePoints.WriteCertainlyLost.HitIf(ended.Count > 0);
         foreach (var write in ended)
             write.Failed(LutraError.Unavailable, "Leadership changed before the write was committed. Nothing was changed.");

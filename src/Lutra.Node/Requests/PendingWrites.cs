@@ -1,3 +1,5 @@
+using Lutra.Raft;
+
 namespace Lutra.Node.Requests;
 
 /// <summary>
@@ -16,6 +18,21 @@ internal sealed class PendingWrites
         {
             lock (gate)
                 return byNumber.Count;
+        }
+    }
+
+    /// <summary>The term that the applier has reached. Writes of earlier terms that still wait can never be applied.</summary>
+    public Term AppliedTerm
+    {
+        get
+        {
+            lock (gate)
+                return field;
+        }
+        set
+        {
+            lock (gate)
+                field = value;
         }
     }
 

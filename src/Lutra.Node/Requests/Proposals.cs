@@ -6,8 +6,8 @@ using Lutra.Raft;
 namespace Lutra.Node.Requests;
 
 /// <summary>
-/// Sends writes to the leader: appends them here, forwards them once, or holds them for a while if no leader is known. A write is never
-/// sent twice. Loop only.
+/// Sends writes to the leader: appends them here, forwards them, or holds them for a while if no leader is known. A write is sent again
+/// only when it is certain that the earlier attempt can never be applied. Loop only.
 /// </summary>
 internal sealed class Proposals(
     RaftNode raft, SpaceMonitor room, PeerConnections peers, PendingWrites pending, Func<long> applyBacklogBytes, NodeClock clock, LutraNodeOptions options,
@@ -19,6 +19,14 @@ internal sealed class Proposals(
     private readonly List<ClientWrite> toForward = [];
     private readonly Dictionary<ulong, ulong[]> forwarded = [];
     private readonly List<ClientWrite> scratch = [];
+
+    // Refused during a change of leadership. They are sent again to the next leader, or after a while, since a transfer may be abandoned.
+    private readonly List<ClientWrite> deferred = [];
+    private long resendMillis;
+    private Term resentBefore;
+    private bool wasTransferring;
+
+    public bool HasWrites => pending.Count + withoutLeader.Count + toForward.Count + deferred.Count > 0;
 
     public void Submit(ClientWrite write)
     {
@@ -36,6 +44,15 @@ internal sealed class Proposals(
     /// <summary>Called after each batch of inputs: sends gathered writes in one frame.</summary>
     public void Flush()
     {
+        wasTransferring = raft.IsTransferring;
+        if (pending.AppliedTerm is var applied && applied > resentBefore)
+            DeferLost(applied);
+        if (deferred.Count > 0 && clock.NowMillis >= resendMillis)
+            Resend(deferred);
+
+        // The leader may have changed since they were gathered.
+        if (toForward.Count > 0 && (raft.Leader is null || raft.Leader == raft.Id))
+            Resend(toForward);
         if (withoutLeader.Count > 0 && raft.Leader is not null && !raft.IsTransferring)
         {
             for (var left = withoutLeader.Count; left > 0; left--)
@@ -67,19 +84,30 @@ internal sealed class Proposals(
         for (var at = 0; at < numbers.Length; at++)
         {
             // Appended writes are completed when they are applied here.
-            if (reply.Results[at] is { Error: { } error } refused && pending.Take(numbers[at]) is { } write)
+            if (reply.Results[at] is not { Error: { } error } refused || pending.Take(numbers[at]) is not { } write)
+                continue;
+            if (error == LutraError.Unavailable)
+                Defer(write);
+            else
                 write.Failed(error, refused.Message ?? "The leader refused the command. Nothing was changed.");
         }
     }
 
     /// <summary>The leader, the term or the connection changed: later replies are ignored.</summary>
-    public void LeaderChanged() => forwarded.Clear();
+    public void LeaderChanged()
+    {
+        forwarded.Clear();
+        resendMillis = 0;
+    }
 
     /// <summary>
     /// This node no longer leads. Entries that it appended and does not know to be committed may still be committed by the next leader.
     /// </summary>
     public void SteppedDown(Term ledTerm)
     {
+        // The successor has the whole log, and this member will soon hear from it.
+        if (wasTransferring && raft.Term > ledTerm && raft.Configuration.Voters.Contains(raft.Id))
+            return;
         CoveragePoints.WritesOfLostLeadership.Hit();
         var commit = raft.Commit;
         EndWhere(
@@ -112,11 +140,41 @@ internal sealed class Proposals(
     /// <summary>The node stops: unsent writes are certainly not done, the others are unknown.</summary>
     public void Stop()
     {
+        deferred.ForEach(write => write.Failed(LutraError.Stopped, "The node is stopping. Nothing was changed."));
+        deferred.Clear();
         Flush();
         while (withoutLeader.TryDequeue(out var waiting))
             waiting.Write.Failed(LutraError.Stopped, "The node is stopping. Nothing was changed.");
         EndWhere(_ => true, LutraError.OutcomeUnknown,
             "The node stopped before the write was confirmed: it may or may not have been applied.");
+    }
+
+    private void Defer(ClientWrite write)
+    {
+        if (deferred.Count == 0)
+            resendMillis = clock.NowMillis + options.HeartbeatIntervalMillis;
+        deferred.Add(write);
+    }
+
+    private void DeferLost(Term applied)
+    {
+        (resentBefore, resendMillis) = (applied, 0);
+        var before = deferred.Count;
+        pending.TakeWhere(write => write.Term < applied, deferred);
+        CoveragePoints.WriteCertainlyLost.HitIf(deferred.Count > before);
+    }
+
+    private void Resend(List<ClientWrite> writes)
+    {
+        ClientWrite[] taken = [.. writes];
+        writes.Clear();
+        foreach (var write in taken)
+        {
+            if (clock.NowMillis < write.DeadlineMillis)
+                Submit(write);
+            else
+                write.Failed(LutraError.Unavailable, "Leadership is changing. Nothing was changed.");
+        }
     }
 
     private void AppendHere(ClientWrite write)

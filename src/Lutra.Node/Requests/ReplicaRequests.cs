@@ -34,6 +34,8 @@ internal sealed class ReplicaRequests
         members = new MemberRequests(raft, memberChanges, peers, clock, options, numbers);
     }
 
+    public bool HasWrites => proposals.HasWrites;
+
     public void Submit(ClientWrite write) => proposals.Submit(write);
 
     public void Submit(ClientRead read) => reads.Submit(read);
