@@ -6,7 +6,7 @@ namespace Lutra.Client;
 /// <summary>The protocol between client and servers.</summary>
 public enum LutraTransport
 {
-    /// <summary>etcd's v3 API over HTTP/2, to Lutra and etcd. One connection per server carries all calls and watches.</summary>
+    /// <summary>etcd's v3 API over HTTP/2, to Lutra and etcd. One connection per server carries all calls and watches, up to its stream limit.</summary>
     Grpc,
 
     /// <summary>

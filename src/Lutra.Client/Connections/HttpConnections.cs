@@ -8,6 +8,8 @@ namespace Lutra.Client.Connections;
 /// <summary>Creates the HTTP handlers of all transports and explains their connection errors.</summary>
 internal static class HttpConnections
 {
+    private const int RefusedStream = 7;
+
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     // A vanished server is noticed after the sum of both. etcd's servers close connections that ping more often than this.
@@ -15,10 +17,11 @@ internal static class HttpConnections
     private static readonly TimeSpan PongWithin = TimeSpan.FromSeconds(5);
 
     /// <param name="tls">TLS settings for https:// endpoints; null: the system's defaults.</param>
+    /// <param name="isSingle">At the server's limit of streams, calls wait instead of opening another connection, so watches can block them.</param>
     /// <exception cref="TlsException">A certificate or key file is invalid.</exception>
-    public static SocketsHttpHandler Handler(ClientTlsOptions? tls)
+    public static SocketsHttpHandler Handler(ClientTlsOptions? tls, bool isSingle = false)
     {
-        var handler = new SocketsHttpHandler
+        return new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
             UseCookies = false,
@@ -31,15 +34,15 @@ internal static class HttpConnections
             KeepAlivePingDelay = PingAfter,
             KeepAlivePingTimeout = PongWithin,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
+            SslOptions = (tls ?? new ClientTlsOptions()).Load(),
+            EnableMultipleHttp2Connections = !isSingle,
         };
-        if (tls is not null)
-            handler.SslOptions = tls.Load();
-        return handler;
     }
 
-    /// <summary>Whether the request certainly was not sent.</summary>
+    /// <summary>Whether the request certainly was not sent, or was refused unprocessed (RFC 9113, section 8.7).</summary>
     public static bool IsBeforeSending(HttpRequestException failure) => failure.HttpRequestError
-        is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError or HttpRequestError.VersionNegotiationError;
+        is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError or HttpRequestError.VersionNegotiationError
+        || failure.InnerException is HttpProtocolException { ErrorCode: RefusedStream };
 
     /// <summary>Why the server ended a new connection without an answer, without a full stop; null if it did not.</summary>
     public static string? RejectionIn(Exception? failure)

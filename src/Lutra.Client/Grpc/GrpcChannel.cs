@@ -26,7 +26,7 @@ public sealed class GrpcChannel : IDisposable
     /// <param name="token">Returns the access token for each call; null: no token.</param>
     /// <exception cref="TlsException">A certificate or key file is invalid.</exception>
     public GrpcChannel(Uri endpoint, ClientTlsOptions? tls = null, Func<string?>? token = null)
-        : this(new HttpMessageInvoker(HttpConnections.Handler(tls)), endpoint, sendsLutraHeaders: false, token) => ownsHttp = true;
+        : this(new HttpMessageInvoker(HttpConnections.Handler(tls, isSingle: true)), endpoint, sendsLutraHeaders: false, token) => ownsHttp = true;
 
     /// <param name="sendsLutraHeaders">Ask Lutra's servers for the details that etcd's API lacks.</param>
     internal GrpcChannel(HttpMessageInvoker http, Uri endpoint, bool sendsLutraHeaders, Func<string?>? token = null)
@@ -77,11 +77,7 @@ public sealed class GrpcChannel : IDisposable
         where TReply : class, IMessage<TReply> => Open(method, parser, default, cancellationToken);
 
     internal GrpcStream<TReply> Open<TReply>(string method, MessageParser<TReply> parser, GrpcMetadata metadata, CancellationToken cancellationToken)
-        where TReply : class, IMessage<TReply>
-    {
-        var outgoing = new MessageContent();
-        return new GrpcStream<TReply>(outgoing, SendAsync(method, outgoing, metadata, cancellationToken), parser);
-    }
+        where TReply : class, IMessage<TReply> => new((outgoing, ending) => SendAsync(method, outgoing, metadata, ending), parser, cancellationToken);
 
     public void Dispose()
     {

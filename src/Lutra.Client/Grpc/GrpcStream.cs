@@ -8,14 +8,22 @@ namespace Lutra.Client.Grpc;
 public sealed class GrpcStream<TReply> : IAsyncDisposable
     where TReply : class, IMessage<TReply>
 {
-    private readonly MessageContent outgoing;
+    private readonly MessageContent outgoing = new();
+    private readonly CancellationTokenSource ending;
     private readonly Task<HttpResponseMessage> answered;
     private readonly MessageParser<TReply> parser;
     private GrpcFrameReader? reader;
+    private volatile bool isReading;
+    private bool isDisposed;
 
-    internal GrpcStream(MessageContent outgoing, Task<HttpResponseMessage> answered, MessageParser<TReply> parser) =>
-        (this.outgoing, this.answered, this.parser) = (outgoing, answered, parser);
+    internal GrpcStream(Func<HttpContent, CancellationToken, Task<HttpResponseMessage>> send, MessageParser<TReply> parser, CancellationToken cancellationToken)
+    {
+        this.parser = parser;
+        ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        answered = StartAsync(send);
+    }
 
+    /// <summary>After the call has ended, messages are discarded, and <see cref="ReadAsync"/> reports the reason.</summary>
     public ValueTask SendAsync(IMessage message, CancellationToken cancellationToken) => outgoing.SendAsync(message, cancellationToken);
 
     /// <summary>Closes the request stream. Replies continue.</summary>
@@ -25,6 +33,7 @@ public sealed class GrpcStream<TReply> : IAsyncDisposable
     public async ValueTask<TReply?> ReadAsync(CancellationToken cancellationToken)
     {
         HttpResponseMessage response;
+        isReading = true;
         try
         {
             response = await answered.WaitAsync(cancellationToken);
@@ -36,6 +45,10 @@ public sealed class GrpcStream<TReply> : IAsyncDisposable
         {
             throw GrpcChannel.Broken(broken);
         }
+        finally
+        {
+            isReading = false;
+        }
 
         GrpcStatus.Check(response);
         return null;
@@ -43,10 +56,33 @@ public sealed class GrpcStream<TReply> : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        outgoing.Complete();
-        reader?.Dispose();
+        if (Interlocked.Exchange(ref isDisposed, true))
+            return;
+        outgoing.Abandon();
+
+        // Resets the stream even if the server has not responded yet.
+        await ending.CancelAsync();
+        await ((Task)answered).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (answered.IsCompletedSuccessfully)
             (await answered).Dispose();
+
+        // A buffer that a read still uses must not return to the pool.
+        if (!isReading)
+            reader?.Dispose();
         outgoing.Dispose();
+        ending.Dispose();
+    }
+
+    private async Task<HttpResponseMessage> StartAsync(Func<HttpContent, CancellationToken, Task<HttpResponseMessage>> send)
+    {
+        try
+        {
+            return await send(outgoing, ending.Token);
+        }
+        catch
+        {
+            outgoing.Abandon();
+            throw;
+        }
     }
 }

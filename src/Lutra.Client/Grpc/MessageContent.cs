@@ -10,8 +10,27 @@ internal sealed class MessageContent : HttpContent
     private const int WaitingMax = 256;
 
     private readonly Channel<byte[]> waiting = Channel.CreateBounded<byte[]>(new BoundedChannelOptions(WaitingMax) { SingleReader = true });
+    private bool hasStarted;
+    private volatile bool isAbandoned;
 
-    public ValueTask SendAsync(IMessage message, CancellationToken cancellationToken) => waiting.Writer.WriteAsync(GrpcFrames.Of(message), cancellationToken);
+    public async ValueTask SendAsync(IMessage message, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await waiting.Writer.WriteAsync(GrpcFrames.Of(message), cancellationToken);
+        }
+        catch (ChannelClosedException) when (isAbandoned)
+        {
+            // The reader of the call learns why it ended.
+        }
+    }
+
+    /// <summary>The call has ended, so senders must not wait for it.</summary>
+    public void Abandon()
+    {
+        isAbandoned = true;
+        Complete();
+    }
 
     /// <summary>Ends the request body.</summary>
     public void Complete() => waiting.Writer.TryComplete();
@@ -19,6 +38,22 @@ internal sealed class MessageContent : HttpContent
     protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
 
     protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+    {
+        // After GOAWAY or REFUSED_STREAM the handler repeats the request, which would lack the messages of the first attempt.
+        if (Interlocked.Exchange(ref hasStarted, true))
+            throw new IOException("The server refused the stream.");
+        try
+        {
+            await WriteMessagesAsync(stream, cancellationToken);
+        }
+        catch
+        {
+            Abandon();
+            throw;
+        }
+    }
+
+    private async Task WriteMessagesAsync(Stream stream, CancellationToken cancellationToken)
     {
         // Sends the headers before the first message, because the server may send first.
         await stream.FlushAsync(cancellationToken);

@@ -42,7 +42,11 @@ internal sealed class WatchLoad(BenchPlan plan) : BenchWorkload(plan)
             }
 
             for (var created = 0; created < count;)
-                created += (await call.ReadAsync(cancellationToken))?.Created == true ? 1 : 0;
+            {
+                var response = await call.ReadAsync(cancellationToken) ?? throw new GrpcException(GrpcException.Unavailable, "The server closed the watch stream.");
+                created += response.Created ? 1 : 0;
+            }
+
             following.Add(Task.Run(() => FollowAsync(call), CancellationToken.None));
             progress(begun + count, Plan.Watchers);
         }
