@@ -38,7 +38,7 @@ public sealed class LutraNodeSettings
     /// </summary>
     public bool? ListenForPeers { get; set; }
 
-    /// <summary>The certificate that this replica shows to the others, as a PEM file. Null: no TLS.</summary>
+    /// <summary>The certificate that this replica shows to the others, as a PEM file. TLS needs all three files.</summary>
     public string? PeerCertFile { get; set; }
 
     /// <summary>The private key of <see cref="PeerCertFile"/>.</summary>
@@ -99,7 +99,7 @@ public sealed class LutraNodeSettings
         Join = Join,
         PeerListenAddress = PeerListenAddress,
         ListenForPeers = ListenForPeers ?? (Peers.Count > 0 || Join),
-        PeerTls = PeerCertFile is null ? null : new PeerTlsOptions { Files = new TlsFiles(PeerCertFile, PeerKeyFile, PeerCaFile) },
+        PeerTls = (PeerCertFile ?? PeerKeyFile ?? PeerCaFile) is null ? null : new PeerTlsOptions { Files = new TlsFiles(PeerCertFile, PeerKeyFile, PeerCaFile) },
         HeartbeatIntervalMillis = HeartbeatIntervalMillis,
         ElectionTimeoutMillis = ElectionTimeoutMillis,
         RequestTimeoutMillis = RequestTimeoutMillis,

@@ -15,6 +15,8 @@ public sealed record ClientTlsOptions
     public SslClientAuthenticationOptions Load()
     {
         var credentials = Credentials.Open(Files, TimeProvider.System, _ => { }).Current;
+        if (credentials is { Revoked: not null, Trusted: null })
+            throw new TlsException($"{Files.RevocationListFile} is a revocation list without trusted CAs. Specify their file, too.");
         return new SslClientAuthenticationOptions
         {
             ClientCertificateContext = credentials.Own,

@@ -19,6 +19,8 @@ public sealed class Credentials
     private Credentials(TlsFiles files, TimeProvider time, Action<string> tell)
     {
         (this.files, this.time, this.tell) = (files, time, tell);
+        if (files is { CertificateFile: null, KeyFile: not null })
+            throw new TlsException($"{files.KeyFile} is a private key without a certificate. Specify the certificate's file, too.");
         texts = TlsTexts.Read(files);
         loaded = LoadedCredentials.Parse(files, texts);
         lookedAt = time.GetTimestamp();

@@ -48,6 +48,7 @@ public sealed class PeerTls
         ServerCertificateContext = own.Current.Own,
         ApplicationProtocols = [SslApplicationProtocol.Http11],
         ClientCertificateRequired = true,
+        CertificateChainPolicy = CertificateTrust.Policy([]),
         RemoteCertificateValidationCallback = (_, shown, chain, _) =>
         {
             var proof = Judge(shown as X509Certificate2, chain?.ChainPolicy.ExtraStore ?? []);

@@ -30,16 +30,39 @@ internal sealed class TestIssuer : IDisposable
     public string Pem => Certificate.ExportCertificatePem() + "\n";
 
     /// <summary>A certificate for clients and servers on this machine.</summary>
-    public X509Certificate2 Issue(string name)
+    /// <param name="alias">A host name that it also covers, together with the loopback address.</param>
+    /// <param name="issuerUrl">The address that it names for its issuer, OCSP and the revocation list.</param>
+    public X509Certificate2 Issue(string name, string? alias = null, string? issuerUrl = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")], false));
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName("localhost");
+        if (alias is not null)
+        {
+            names.AddDnsName(alias);
+            names.AddIpAddress(System.Net.IPAddress.Loopback);
+        }
+
+        if (issuerUrl is not null)
+        {
+            request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension([issuerUrl], [issuerUrl]));
+            request.CertificateExtensions.Add(CertificateRevocationListBuilder.BuildCrlDistributionPointExtension([issuerUrl]));
+        }
+
         request.CertificateExtensions.Add(names.Build());
         using var issued = request.Create(Certificate, from, to, RandomNumberGenerator.GetBytes(8));
         return issued.CopyWithPrivateKey(key);
+    }
+
+    /// <summary>Writes <c>PATH.crt</c> and <c>PATH.key</c>.</summary>
+    public static TlsFiles Save(X509Certificate2 certificate, string path)
+    {
+        using var key = certificate.GetECDsaPrivateKey()!;
+        File.WriteAllText($"{path}.crt", certificate.ExportCertificatePem());
+        File.WriteAllText($"{path}.key", key.ExportPkcs8PrivateKeyPem());
+        return new TlsFiles($"{path}.crt", $"{path}.key", null);
     }
 
     public void Revoke(X509Certificate2 certificate) => revoked.AddEntry(certificate);

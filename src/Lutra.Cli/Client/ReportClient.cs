@@ -22,8 +22,7 @@ internal sealed class ReportClient : IDisposable
     public ReportClient(ClientTlsOptions? tls, ClientCredentials? user, TimeSpan timeout)
     {
         var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, UseCookies = false };
-        if (tls is not null)
-            handler.SslOptions = tls.Load();
+        handler.SslOptions = (tls ?? new ClientTlsOptions()).Load();
         scheme = tls is null ? "http" : "https";
         http = new HttpClient(handler) { Timeout = timeout, MaxResponseContentBufferSize = AnswerBytesMax };
         if (user is not null)

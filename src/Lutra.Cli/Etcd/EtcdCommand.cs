@@ -69,7 +69,14 @@ internal static class EtcdCommand
         settings.Options.TryAdd("dir", new Setting($"{label}.etcd", "--data-dir"));
         ContinueStoredNode(settings, label);
         new EtcdAddresses(settings, label).Resolve();
-        return ServeOptions.From(new SettingSource(settings.Options, errors), errors, OptionNames.Etcd) with { Notes = settings.Notes };
+        if (asked is { Text: "true" } && !settings.Options.ContainsKey("peer-cert-file"))
+            settings.Note($"{asked.Origin} has no effect without --peer-cert-file, as in etcd: peers are not verified.");
+        var options = ServeOptions.From(new SettingSource(settings.Options, errors), errors, OptionNames.Etcd) with { Notes = settings.Notes };
+
+        // In etcd a CA alone makes certificates mandatory. Only with --client-cert-auth do they also name users.
+        return options.Tls.Server is { Files.TrustedCaFile: not null } server
+            ? options with { Tls = options.Tls with { Server = server with { ClientCertificateRequired = true } } }
+            : options;
     }
 
     /// <summary>

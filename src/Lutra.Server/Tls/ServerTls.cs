@@ -26,6 +26,8 @@ internal sealed class ServerTls
             throw new TlsException("A server needs a certificate and its key: --cert-file and --key-file.");
         if (options.ClientCertificateRequired && own.Current.Trusted is null)
             throw new TlsException("To require client certificates, a server needs their CA: --trusted-ca-file.");
+        if (own.Current.Trusted is null && (options.AllowedClientHosts.Count > 0 || options.Files.RevocationListFile is not null))
+            throw new TlsException("To restrict client certificates, a server needs their CA: --trusted-ca-file.");
         peers = options.Peers is { } given ? PeerTls.Open(given, time, tell) : null;
     }
 
@@ -39,6 +41,9 @@ internal sealed class ServerTls
         {
             ServerCertificateContext = current.Own,
             ClientCertificateRequired = current.Trusted is not null || peers is not null,
+
+            // The callback decides. Without a policy, .NET would first download the issuers that a certificate names.
+            CertificateChainPolicy = CertificateTrust.Policy([]),
             RemoteCertificateValidationCallback = (_, shown, chain, _) =>
                 shown is not X509Certificate2 certificate || IsKnown(standing, remote, certificate, chain?.ChainPolicy.ExtraStore ?? [], current),
         }));

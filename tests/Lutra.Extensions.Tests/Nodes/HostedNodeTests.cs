@@ -80,6 +80,8 @@ public sealed class HostedNodeTests : IDisposable
     [InlineData("Lutra:HeartbeatIntervalMillis", "1", "HeartbeatIntervalMillis is 1")]
     [InlineData("Lutra:Peer", "db1:7101", "'Peer'")]
     [InlineData("Lutra:Peers", "db1:7101,db2:7101", "Label is not set")]
+    [InlineData("Lutra:PeerKeyFile", "peer.pem", "TLS needs all of")]
+    [InlineData("Lutra:PeerCaFile", "peer.pem", "TLS needs all of")]
     public async Task Invalid_settings_stop_the_host_at_its_start(string setting, string value, string told)
     {
         var builder = Hosts.Create(("Lutra:Directory", folder), (setting, value));
