@@ -97,7 +97,7 @@ public sealed class LutraNode : ILutraClient
 
     /// <summary>
     /// Opens the data folder and starts the node, once. Returns before there is a cluster or a leader. Throws <see cref="IOException"/> if
-    /// the folder cannot be used, and <see cref="LutraException"/> (stopped) after <see cref="StopAsync"/>.
+    /// the folder cannot be used, and <see cref="LutraException"/> (stopped) after <see cref="StopAsync()"/>.
     /// </summary>
     public Task StartAsync(CancellationToken cancellationToken) => Task.Run(Start, cancellationToken);
 
@@ -246,13 +246,19 @@ public sealed class LutraNode : ILutraClient
     public void HangUpPeers() => running?.HangUpPeers();
 
     /// <summary>Hands leadership over, lets running requests finish and closes the folder, within 5 seconds.</summary>
-    public Task StopAsync()
+    public Task StopAsync() => StopAsync(NodeHost.DrainMillis);
+
+    /// <summary>Transfers leadership and waits for the writes in progress. The node keeps serving.</summary>
+    internal Task HandOverAsync(CancellationToken cancellationToken) => running?.HandOverAsync(cancellationToken) ?? Task.CompletedTask;
+
+    /// <param name="drainMillis">How long running requests may take.</param>
+    internal Task StopAsync(long drainMillis)
     {
         lock (gate)
         {
             stopping = true;
             startedOrStopped.TrySetResult();
-            return running?.StopAsync() ?? Task.CompletedTask;
+            return running?.StopAsync(drainMillis) ?? Task.CompletedTask;
         }
     }
 

@@ -8,6 +8,7 @@ using Lutra.Server.Hosting;
 using Lutra.Server.Http2.AspNet;
 using Lutra.Server.Port;
 using Lutra.Server.Rest;
+using Lutra.Server.Rest.Peers;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Tls;
 using Lutra.Server.WebConsole;
@@ -30,12 +31,22 @@ namespace Lutra.Server;
 /// </summary>
 public sealed class LutraServer : IAsyncDisposable
 {
+    // When the node stops too: the times since the start of the shutdown by which each step ends, so that it takes less than 5 seconds.
+    private const int DrainedMillis = 3000, NodeStoppedMillis = 3500;
+
+    // The time to send the errors of requests that the stopping node has ended.
+    private const int LastResponsesMillis = 300;
+
     private readonly WebApplication application;
+    private readonly ServerDrain drain;
+    private readonly TimeSpan stopTimeout;
     private readonly ILogger logger;
 
-    private LutraServer(WebApplication application, ILogger logger, ListenAddress address)
+    private LutraServer(WebApplication application, ServerDrain drain, TimeSpan stopTimeout, ILogger logger, ListenAddress address)
     {
         this.application = application;
+        this.drain = drain;
+        this.stopTimeout = stopTimeout;
         this.logger = logger;
         Address = address;
     }
@@ -62,8 +73,11 @@ public sealed class LutraServer : IAsyncDisposable
         AspNetServer.Register(builder.Services);
         var connectionsMax = options.ConnectionsMax ?? OpenFileLimit.ConnectionsFor(OpenFileLimit.Current());
         ServerTls? serverTls = null;
-        builder.Services.AddSingleton<IConnectionListenerFactory>(services =>
+        builder.Services.AddSingleton(services =>
             new BoundedSockets(new SharedPortTransport(services, options, addresses, () => serverTls), connectionsMax + OpenFileLimit.RefusedMax));
+        builder.Services.AddSingleton<IConnectionListenerFactory>(static services => services.GetRequiredService<BoundedSockets>());
+        builder.Services.AddSingleton(services =>
+            new ServerDrain(services.GetRequiredService<BoundedSockets>(), addresses, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
         builder.Services.Configure<SocketTransportOptions>(static sockets =>
         {
             sockets.CreateBoundListenSocket = BoundedSockets.Listen;
@@ -88,16 +102,18 @@ public sealed class LutraServer : IAsyncDisposable
             var logger = application.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server");
             var authenticator = new Authenticator(options.Auth);
             application.Lifetime.ApplicationStopped.Register(authenticator.Dispose);
-            var etcd = new EtcdApi(
-                own, authenticator, options.Etcd, hasTls: options.Tls is not null, application.Lifetime.ApplicationStopping)
+            var drain = application.Services.GetRequiredService<ServerDrain>();
+            var etcd = new EtcdApi(own, authenticator, options.Etcd, hasTls: options.Tls is not null, drain.EndingStreams)
             {
+                Draining = drain.Draining,
                 SlowRequests = new SlowRequestLog(logger, options.Etcd.Time),
             };
             var reports = application.Services.GetRequiredService<ClusterReports>();
             var lab = options.LabDirectory is { } folder ? new LabFiles(folder) : null;
             var console = options.Console ? new ConsoleRoutes(own, new ConsoleAccess(addresses, options.Tls is not null, own), reports, lab) : null;
-            var api = new RestApi(node, own, authenticator, options.Rest, logger, application.Lifetime.ApplicationStopping, etcd)
+            var api = new RestApi(node, own, authenticator, options.Rest, logger, drain.EndingStreams, etcd)
             {
+                Peers = new PeerStreamHandler(options.Rest.PeerDoor, logger, application.Lifetime.ApplicationStopping) { Upgraded = drain.Connections.Upgraded },
                 MorePaths = [.. reports.Paths, .. console?.Paths ?? []],
             };
             var gateway = new EtcdGateway(etcd, logger);
@@ -108,6 +124,7 @@ public sealed class LutraServer : IAsyncDisposable
             http2 = new Http2Server(new GrpcServer(etcd, logger), pipeline, KestrelSetup.LimitsFor(options.Etcd, accounts.All), certificates, options.Rest.Time);
             application.Run(http =>
             {
+                drain.Connections.BeginRequest(http);
                 if (!addresses.Serves(http.Connection.LocalPort, http.Request.Path.Value ?? ""))
                 {
                     ProblemWriter.Write(http, Problem.NoSuchPath);
@@ -119,7 +136,7 @@ public sealed class LutraServer : IAsyncDisposable
             await application.StartAsync(cancellationToken);
             var bound = address with { Port = BoundPort(application, address) };
             logger.Listening(bound.ToString());
-            return new LutraServer(application, logger, bound);
+            return new LutraServer(application, drain, options.StopTimeout, logger, bound);
         }
         catch (Exception failure)
         {
@@ -131,12 +148,29 @@ public sealed class LutraServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Closes peer streams, lets requests finish within the stop timeout, then closes the remaining connections. Idempotent.
+    /// Refuses new connections, tells clients to leave and lets their requests finish within the stop timeout. Then closes the remaining
+    /// connections and those of peers. Idempotent.
     /// </summary>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
         logger.Stopping();
-        await application.StopAsync(cancellationToken);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(stopTimeout);
+        await drain.RunAsync(null, deadline.Token);
+        await application.StopAsync(deadline.Token);
+        logger.Stopped();
+    }
+
+    /// <summary>Also stops the node: after its clients have left, and while its peers are still connected.</summary>
+    internal async Task StopWithAsync(LutraNode node)
+    {
+        logger.Stopping();
+        var startedMillis = Environment.TickCount64;
+        using var drained = new CancellationTokenSource(DrainedMillis);
+        await drain.RunAsync(node, drained.Token);
+        await node.StopAsync(Math.Max(0, startedMillis + NodeStoppedMillis - Environment.TickCount64));
+        using var closed = new CancellationTokenSource(LastResponsesMillis);
+        await application.StopAsync(closed.Token);
         logger.Stopped();
     }
 

@@ -44,6 +44,12 @@ public sealed record LutraServerOptions
     /// </summary>
     internal bool DetachesPeers { get; init; }
 
+    /// <summary>
+    /// HTTP/2 connections wait for this task. gRPC clients send calls as soon as a server has responded, and a node that is still opening
+    /// its data would fail them.
+    /// </summary>
+    internal Task NodeStarted { get; init; } = Task.CompletedTask;
+
     /// <summary>How long a new connection may stay silent.</summary>
     public TimeSpan ClassifyTimeout { get; init; } = TimeSpan.FromSeconds(10);
 

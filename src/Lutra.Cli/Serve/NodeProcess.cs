@@ -54,6 +54,8 @@ internal static class NodeProcess
             log.Said(note);
         await using var node = LutraNode.Create(options.Node, happened => log.Write(happened));
         using var heap = HeapTrimmer.Start(node.Options.MemoryLimitBytes);
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+
         // The server starts first, because a refused start must not leave a new cluster in the folder.
         await using var server = await LutraServer.StartAsync(
             node,
@@ -70,6 +72,7 @@ internal static class NodeProcess
                 LabDirectory = options.Api.LabDirectory,
                 Logging = logging,
                 DetachesPeers = true,
+                NodeStarted = started.Task,
                 Rest = new()
                 {
                     PeerDoor = options.Node.ListenForPeers ? null : node.AcceptPeerAsync,
@@ -78,7 +81,15 @@ internal static class NodeProcess
                 },
             },
             cancellationToken);
-        await node.StartAsync(cancellationToken);
+        try
+        {
+            await node.StartAsync(cancellationToken);
+        }
+        finally
+        {
+            started.SetResult();
+        }
+
         await using var compaction = options.Api.Compaction is { } compact ? AutoCompaction.Start(node, compact, TimeProvider.System, log) : null;
         log.Said(Banner(options, server));
         if (options.AddressNote is { } chosen)
@@ -101,8 +112,7 @@ internal static class NodeProcess
         if (prompt is not null)
             Console.Out.WriteLine("Shutting down node...");
         log.Said("Stopping: transferring leadership and finishing requests.");
-        await node.StopAsync();
-        await server.StopAsync(CancellationToken.None);
+        await server.StopWithAsync(node);
         return prompt?.Code ?? ExitCode.Ok;
     }
 

@@ -12,7 +12,7 @@ namespace Lutra.Node.Hosting;
 /// <summary>Runs one node in a real process: its threads, clock, sockets and folder.</summary>
 internal sealed class NodeHost : IDisposable
 {
-    private const long DrainMillis = 3000;
+    public const long DrainMillis = 3000;
 
     private readonly TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ThreadScheduler scheduler;
@@ -160,7 +160,14 @@ internal sealed class NodeHost : IDisposable
 
     public void HangUpPeers() => network.CloseAll();
 
-    public async Task StopAsync()
+    public async Task HandOverAsync(CancellationToken cancellationToken)
+    {
+        var idle = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        loop.Post(new ActionInput(asked => asked.HandOver(idle.SetResult)));
+        await idle.Task.WaitAsync(cancellationToken);
+    }
+
+    public async Task StopAsync(long drainMillis)
     {
         if (Interlocked.Exchange(ref stopping, 1) != 0)
         {
@@ -169,8 +176,8 @@ internal sealed class NodeHost : IDisposable
         }
 
         var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        loop.Post(new ActionInput(asked => asked.Drain(DrainMillis, () => drained.TrySetResult())));
-        await drained.Task.WaitAsync(TimeSpan.FromMilliseconds(DrainMillis + 500)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        loop.Post(new ActionInput(asked => asked.Drain(drainMillis, () => drained.TrySetResult())));
+        await drained.Task.WaitAsync(TimeSpan.FromMilliseconds(drainMillis + 500)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Dispose();
         stopped.TrySetResult();
     }

@@ -34,6 +34,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     private volatile bool started;
     private volatile bool closed;
     private int ticks;
+    private Action? handedOver;
     private Action? drained;
     private long drainUntilMillis;
     private long? removedMillis;
@@ -185,6 +186,13 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         }
     }
 
+    /// <summary>Transfers leadership, and calls <paramref name="done"/> once neither a transfer nor a write is in progress.</summary>
+    public void HandOver(Action done)
+    {
+        handedOver = done;
+        replica?.Raft.TransferLeadership(null);
+    }
+
     /// <summary>
     /// Accepts no more requests, hands leadership over, and calls <paramref name="done"/> when all requests have ended, after <paramref
     /// name="patienceMillis"/> at the latest.
@@ -282,7 +290,14 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         repair?.Tick(nowMillis);
         StopIfRemoved(nowMillis);
         EndDrainIfDone(nowMillis);
+        if (handedOver is { } done && !IsBusy)
+        {
+            handedOver = null;
+            done();
+        }
     }
+
+    private bool IsBusy => replica is not null && (replica.Requests.HasWrites || replica.Raft.IsTransferring);
 
     /// <summary>Opens the replica as soon as the node belongs to a cluster and its tables are whole.</summary>
     private void OpenReplica()
@@ -382,8 +397,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     {
         if (drained is not { } done)
             return;
-        var busy = replica is not null && (replica.State.Pending.Count > 0 || replica.Raft.IsTransferring);
-        if (busy && nowMillis < drainUntilMillis)
+        if (IsBusy && nowMillis < drainUntilMillis)
             return;
         drained = () => { };
         replica?.Stop();

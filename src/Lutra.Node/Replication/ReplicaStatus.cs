@@ -10,8 +10,13 @@ internal sealed class ReplicaStatus(RaftNode raft, ClusterId cluster, NodeClock 
     private NodeId? leader;
     private Configuration? members;
     private long leaderlessSinceMillis = clock.NowMillis;
-    private NodeStanding? standing;
     private LeaderHint? leaderElsewhere;
+
+    // Calls may arrive before the first step of the loop.
+    private NodeStanding? standing = new(cluster.Value, raft.Configuration.MemberOf(raft.Id)?.Id.Value ?? 0, raft.Term.Value, StatusReport.RoleOf(raft.Role), 0)
+    {
+        LeaderlessSinceMillis = clock.NowMillis,
+    };
 
     /// <summary>Thread-safe.</summary>
     public NodeStanding? Standing => Volatile.Read(ref standing);

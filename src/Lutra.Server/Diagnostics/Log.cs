@@ -8,7 +8,7 @@ internal static partial class Log
     [LoggerMessage(100, LogLevel.Information, "Listening on {Addresses}")]
     public static partial void Listening(this ILogger logger, string addresses);
 
-    [LoggerMessage(101, LogLevel.Information, "Stopping: closing peer streams and draining requests")]
+    [LoggerMessage(101, LogLevel.Information, "Stopping: draining client connections")]
     public static partial void Stopping(this ILogger logger);
 
     [LoggerMessage(102, LogLevel.Information, "Stopped")]

@@ -51,6 +51,9 @@ internal sealed class EtcdApi
     /// <summary>Cancelled when the host begins to stop; it ends long-running calls.</summary>
     public CancellationToken Stopping { get; }
 
+    /// <summary>Cancelled before <see cref="Stopping"/>, when clients are told to leave. Calls are still served.</summary>
+    public CancellationToken Draining { get; init; }
+
     public FrozenDictionary<string, EtcdMethod> Methods { get; }
 
     /// <summary>Counts the gRPC calls of each method.</summary>

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Server.Hosting;
@@ -53,11 +54,13 @@ internal static class KestrelSetup
         // The API limits bodies itself, with a better error.
         limits.MaxRequestBodySize = null;
 
+        var clients = kestrel.ApplicationServices.GetRequiredService<ServerDrain>().Connections;
+        serveHttp2 = clients.UseHttp2(serveHttp2, options.NodeStarted);
         var splitter = new ProtocolSplitter(serveHttp2, tls is not null, options.ClassifyTimeout, options.UnclassifiedMax, options.Rest.Time, logger);
         void Serve(ListenOptions listen)
         {
             listen.Protocols = tls is null ? HttpProtocols.Http1 : HttpProtocols.Http1AndHttp2;
-            ((IConnectionBuilder)listen).Use(accounts.Use).Use(splitter.Use);
+            ((IConnectionBuilder)listen).Use(clients.Use).Use(accounts.Use).Use(splitter.Use);
             if (tls is null)
                 return;
             listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = tls.OnConnection, HandshakeTimeout = options.ClassifyTimeout });

@@ -21,6 +21,7 @@ internal sealed class BoundedSockets(IConnectionListenerFactory sockets, int ope
     private const int KeepAliveProbes = 9;
 
     private readonly SemaphoreSlim free = new(openMax);
+    private readonly List<IConnectionListener> listeners = [];
 
     /// <summary>Creates a listening socket. Accepted connections inherit its TCP keepalive.</summary>
     public static Socket Listen(EndPoint endpoint)
@@ -37,8 +38,16 @@ internal sealed class BoundedSockets(IConnectionListenerFactory sockets, int ope
 
     public bool CanBind(EndPoint endpoint) => endpoint is IPEndPoint;
 
-    public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new Listener(await sockets.BindAsync(endpoint, cancellationToken), free);
+    public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        var listener = await sockets.BindAsync(endpoint, cancellationToken);
+        listeners.Add(listener);
+        return new Listener(listener, free);
+    }
+
+    /// <summary>Closes the listening sockets of some ports. Accepted connections stay open.</summary>
+    public Task StopAcceptingAsync(Func<int, bool> includesPort) =>
+        Task.WhenAll(listeners.Where(listener => includesPort(((IPEndPoint)listener.EndPoint).Port)).Select(listener => listener.UnbindAsync().AsTask()));
 
     private sealed class Listener(IConnectionListener inner, SemaphoreSlim free) : IConnectionListener
     {

@@ -66,20 +66,21 @@ internal sealed class SharedPortListener : IConnectionListener, IMemoryPoolFeatu
         return null;
     }
 
+    /// <summary>Connections that were accepted are still served, and peers stay connected.</summary>
     public ValueTask UnbindAsync(CancellationToken cancellationToken = default)
     {
         isUnbound = true;
-        queued.Writer.TryComplete();
         listening.Dispose();
-        peers.Dispose();
-        while (queued.Reader.TryRead(out var socket))
-            socket.Dispose();
         return ValueTask.CompletedTask;
     }
 
     public async ValueTask DisposeAsync()
     {
         await UnbindAsync();
+        queued.Writer.TryComplete();
+        peers.Dispose();
+        while (queued.Reader.TryRead(out var socket))
+            socket.Dispose();
         clients.Dispose();
         MemoryPool.Dispose();
     }
@@ -87,7 +88,8 @@ internal sealed class SharedPortListener : IConnectionListener, IMemoryPoolFeatu
     private void Run()
     {
         PeerSockets.AcceptUntil(() => isUnbound, Step);
-        silent.ForEach(waiting => waiting.Socket.Dispose());
+        silent.ForEach(waiting => PassToKestrel(waiting.Socket));
+        queued.Writer.TryComplete();
     }
 
     private void Step()

@@ -39,7 +39,7 @@ internal sealed class RestApi
         SlowRequests = etcd?.SlowRequests ?? new SlowRequestLog(logger, options.Time);
         Etcd = etcd;
         Peers = new PeerStreamHandler(options.PeerDoor, logger, stopping);
-        Health = new HealthChecks(node, options);
+        Health = new HealthChecks(node, options, etcd?.Draining ?? stopping);
         Report = options.Report ?? (node is LutraNode reporting ? reporting.ReportAsync : null);
     }
 
@@ -63,7 +63,7 @@ internal sealed class RestApi
     /// <summary>Cancelled when the host begins to stop; it ends long-running requests.</summary>
     public CancellationToken Stopping { get; }
 
-    public PeerStreamHandler Peers { get; }
+    public PeerStreamHandler Peers { get; init; }
 
     public HealthChecks Health { get; }
 

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Lutra.Server.Auth;
+using Lutra.Server.Etcd.Errors;
 using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;
 using ServingStatus = Lutra.Protocol.Etcd.HealthCheckResponse.Types.ServingStatus;
@@ -8,7 +9,7 @@ namespace Lutra.Server.Etcd.Health;
 
 /// <summary>
 /// <c>grpc.health.v1.Health</c>. Only the server as a whole (the empty service name) has a status: a node serves once it belongs to a
-/// cluster.
+/// cluster, until it begins to stop.
 /// </summary>
 internal static class HealthService
 {
@@ -27,7 +28,20 @@ internal static class HealthService
 
     private static async Task WatchAsync(EtcdCall call, Pb.HealthCheckRequest request)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, call.Api.Stopping);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, call.Api.Stopping, call.Api.Draining);
+        try
+        {
+            await SendChangesAsync(call, request, stop.Token);
+        }
+        catch (OperationCanceledException) when (!call.Cancellation.IsCancellationRequested)
+        {
+            await call.SendAsync(new Pb.HealthCheckResponse { Status = ServingStatus.NotServing });
+            throw EtcdErrors.Stopped;
+        }
+    }
+
+    private static async Task SendChangesAsync(EtcdCall call, Pb.HealthCheckRequest request, CancellationToken stop)
+    {
         using var looks = new PeriodicTimer(LookInterval, call.Api.Options.Time);
         ServingStatus? told = null;
         do
@@ -37,12 +51,12 @@ internal static class HealthService
                 continue;
             told = now;
             await call.SendAsync(new Pb.HealthCheckResponse { Status = now });
-            if (!await call.Reply.FlushAsync(stop.Token))
+            if (!await call.Reply.FlushAsync(stop))
                 return;
         }
-        while (await looks.WaitForNextTickAsync(stop.Token));
+        while (await looks.WaitForNextTickAsync(stop));
     }
 
     private static ServingStatus StatusOf(EtcdCall call) =>
-        call.Node.Standing is { Role: not NodeRole.Learner } ? ServingStatus.Serving : ServingStatus.NotServing;
+        call.Node.Standing is { Role: not NodeRole.Learner } && !call.Api.Draining.IsCancellationRequested ? ServingStatus.Serving : ServingStatus.NotServing;
 }

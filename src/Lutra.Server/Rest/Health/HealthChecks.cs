@@ -6,11 +6,15 @@ internal sealed class HealthChecks
     // Any key will do: the check is whether the node can read.
     private static readonly RangeOperation Look = new(KeyRange.Single("health"u8.ToArray()), Limit: 1, KeysOnly: true);
 
+    private static readonly ReadinessCheck Shutdown = new("shutdown", static _ => new("the node is stopping"));
+
+    private readonly CancellationToken draining;
     private readonly ILutraClient node;
     private readonly RestFaceOptions options;
 
-    public HealthChecks(ILutraClient node, RestFaceOptions options)
+    public HealthChecks(ILutraClient node, RestFaceOptions options, CancellationToken draining)
     {
+        this.draining = draining;
         this.node = node;
         this.options = options;
         var serializable = new ReadinessCheck("serializable_read", stop => LookAsync(Consistency.Local, stop));
@@ -27,7 +31,9 @@ internal sealed class HealthChecks
 
     public IReadOnlyList<ReadinessCheck> Live { get; }
 
-    public IReadOnlyList<ReadinessCheck> Ready { get; }
+    public IReadOnlyList<ReadinessCheck> Ready { get => IsDraining ? [.. field, Shutdown] : field; }
+
+    public bool IsDraining => draining.IsCancellationRequested;
 
     /// <summary>Runs one check with a timeout. Returns the fault, or null.</summary>
     public async ValueTask<string?> RunAsync(ReadinessCheck check, CancellationToken aborted)

@@ -36,6 +36,8 @@ internal static class HealthRoutes
 
     private static async ValueTask<string?> FindFaultAsync(RestCall call, bool local, HashSet<string> excluded, CancellationToken stop)
     {
+        if (!local && call.Api.Health.IsDraining)
+            return "STOPPING";
         var status = await call.Api.Node.StatusAsync(stop);
         if (status.OutOfSpace && !excluded.Contains(AlarmNames.NoSpace))
             return $"ALARM {AlarmNames.NoSpace}";

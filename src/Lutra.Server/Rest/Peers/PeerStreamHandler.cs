@@ -16,6 +16,9 @@ namespace Lutra.Server.Rest.Peers;
 /// </summary>
 internal sealed class PeerStreamHandler(Func<Stream, string, PeerProof, Task>? open, ILogger logger, CancellationToken stopping)
 {
+    /// <summary>Called when a connection has become the stream of a peer.</summary>
+    public Action<HttpContext>? Upgraded { get; init; }
+
     public async Task OpenAsync(RestCall call)
     {
         var http = call.Http;
@@ -31,6 +34,7 @@ internal sealed class PeerStreamHandler(Func<Stream, string, PeerProof, Task>? o
         http.Response.Headers.Upgrade = LutraHeaders.PeerProtocol;
         var remote = new IPEndPoint(http.Connection.RemoteIpAddress ?? IPAddress.None, http.Connection.RemotePort).ToString();
         await using var stream = await upgrade.UpgradeAsync();
+        Upgraded?.Invoke(http);
         await using var hangUp = stopping.UnsafeRegister(static state => ((HttpContext)state!).Abort(), http);
         try
         {
