@@ -113,7 +113,7 @@ public sealed class ThreeNodesTests
     }
 
     [Fact]
-    public void C03_a_forwarded_write_whose_leader_was_replaced_is_certainly_not_done()
+    public void C03_a_forwarded_write_whose_leader_was_replaced_is_sent_again_and_applied_once()
     {
         var cluster = Started(seed: 6, nodes: 3);
         var leader = cluster.Leader!;
@@ -122,12 +122,39 @@ public sealed class ThreeNodesTests
         cluster.Network.Cut(leader.Host, follower.Host);
         foreach (var other in cluster.Nodes.Where(node => node != leader && node != follower))
             cluster.Network.CutBoth(leader.Host, other.Host);
+        var before = follower.Loop!.Replica!.Keyspace.Revision.Value;
         Response? ended = null;
         follower.Requests.Write(new Keyspace.Commands.WriteCommand(new PutOperation(Bytes("name"), Bytes("otter"))), null, response => ended = response);
         Assert.True(cluster.Scheduler.RunUntil(() => ended is not null, Long));
-        Assert.Equal(LutraError.Unavailable, ended!.Error);
+        Assert.Null(ended!.Error);
         cluster.Network.HealAll();
         Assert.True(cluster.Converge(Long));
-        Assert.Null(cluster.Get(follower, "name"));
+        Assert.Equal("otter", cluster.Get(follower, "name"));
+        Assert.Equal(before + 1, follower.Loop.Replica.Keyspace.Revision.Value);
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void A_leadership_transfer_fails_no_write_and_repeats_none(int nodes)
+    {
+        var cluster = Started(seed: 8, nodes);
+        var replica = cluster.Leader!.Loop!.Replica!;
+        var before = replica.Keyspace.Revision.Value;
+        var responses = new List<Response>();
+        for (var round = 0; round < 100; round++)
+        {
+            foreach (var node in cluster.Nodes)
+                node.Requests.Write(new Keyspace.Commands.WriteCommand(new PutOperation(Bytes("name"), Bytes("otter"))), null, responses.Add);
+            if (round == 20)
+                Assert.True(replica.Raft.TransferLeadership(null));
+            cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(1));
+        }
+
+        Assert.True(cluster.Scheduler.RunUntil(() => responses.Count == 100 * nodes, Long));
+        Assert.All(responses, response => Assert.Null(response.Error));
+        Assert.True(cluster.Converge(Long));
+        Assert.NotSame(replica, cluster.Leader!.Loop!.Replica);
+        Assert.Equal(before + responses.Count, replica.Keyspace.Revision.Value);
     }
 }
