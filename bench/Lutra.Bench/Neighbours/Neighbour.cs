@@ -31,7 +31,7 @@ internal sealed record Neighbour(
 
     /// <summary>An endless schedule in order of start, which depends only on the arguments. Each round has every workload once.</summary>
     /// <param name="fitsEtcd">Leaves out what etcd cannot serve.</param>
-    public static IEnumerable<Neighbour> Schedule(int seed, int nodes, bool fitsEtcd)
+    public static IEnumerable<Neighbour> Schedule(int seed, int nodes, int[] counts, bool fitsEtcd)
     {
         var random = new Random(seed);
         T Pick<T>(params IReadOnlyList<T> choices) => choices[random.Next(choices.Count)];
@@ -46,7 +46,7 @@ internal sealed record Neighbour(
 
             // Not every API has every method.
             api = workload.Requests(new RequestBuilder(api, DataSet.All[0], 0, 1, 1))[0].Api;
-            var callers = Math.Min(Pick(1, 10, 100, 1000), fitsEtcd && workload.Scans ? EtcdScansMax : int.MaxValue);
+            var callers = Math.Min(Pick<int>(counts), fitsEtcd && workload.Scans ? EtcdScansMax : int.MaxValue);
             var connections = api == Api.Grpc ? Math.Min(callers, Pick(1, 1, 10, 1000)) : callers;
 
             // About six are active at a time. Some outlast every timeout of the server.

@@ -11,7 +11,7 @@ internal static class ClientMetrics
     public static void Write(MetricsText text, ClientAccounts accounts, bool showsPrefixes)
     {
         (string Name, ReservationPool Pool)[] pools =
-            [("requests", accounts.Requests), ("work", accounts.Work), ("responses", accounts.Responses), ("snapshots", accounts.Snapshots)];
+            [("requests", accounts.Requests), ("writes", accounts.Writes.Pool), ("work", accounts.Work), ("responses", accounts.Responses), ("snapshots", accounts.Snapshots)];
         WritePools("lutra_client_memory_bytes", MetricKind.Gauge, "Memory that is reserved for or charged to clients.", pool => pool.UsedBytes);
         text.Sample(accounts.ChargedBytes, "pool", "streams");
         WritePools("lutra_client_memory_limit_bytes", MetricKind.Gauge, "The part of the memory limit that each pool has.", pool => pool.CapacityBytes);

@@ -17,10 +17,11 @@ internal static class MetricsRoutes
     {
         call.Http.Response.Headers.Vary = "Accept";
         string? accept = call.Http.Request.Headers.Accept;
+        var report = call.Api.Report is { } ask ? await ask(LoopTimeout, call.Aborted) : null;
+        using var turn = await call.Client.TurnAsync(call.Aborted);
         var text = new MetricsText(accept is not null && accept.Contains("application/openmetrics-text", StringComparison.OrdinalIgnoreCase));
-        if (call.Api.Report is { } ask)
+        if (report is not null)
         {
-            var report = await ask(LoopTimeout, call.Aborted);
             ConsensusMetrics.Write(text, report);
             StoreMetrics.Write(text, report);
             EtcdMetrics.Write(text, report, call.Api.Etcd?.Node?.Standing);
