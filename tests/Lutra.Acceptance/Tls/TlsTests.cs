@@ -24,7 +24,7 @@ public sealed class TlsTests : IDisposable
         Assert.Equal("otter", (await LutraProcess.RunAsync(["get", "name", "--server", $"https://localhost:{ports[2]}", .. shown])).Output.Trim());
 
         // A node requests the reports of the others with its peer certificate.
-        await WhenReadyAsync(["doctor", "--server", $"https://localhost:{ports[1]}", .. shown], "3 of 3 members answer. Nothing is wrong.");
+        await WhenReadyAsync(["doctor", "--server", $"https://localhost:{ports[1]}", .. shown], "3 of 3 members are reachable. No problems found.");
 
         var (nameless, said) = await LutraProcess.RunAsync("get", "name", "--server", $"https://localhost:{ports[1]}", "--cacert", shown[1]);
         Assert.Equal(6, nameless);
