@@ -1,4 +1,5 @@
 using System.Buffers;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Node.Watches;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
@@ -14,8 +15,8 @@ namespace Lutra.Server.Etcd.Watches;
 /// <param name="messageSizeBytesMax">Larger responses are fragmented, if the watch allows it.</param>
 internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeader> headerAt, Func<Revision> compactRevision, int messageSizeBytesMax)
 {
-    /// <summary>The number of bytes after which the stream must be flushed.</summary>
-    public const int FlushBytes = 64 * 1024;
+    /// <summary>The number of bytes after which the stream must be flushed. More would need a reservation.</summary>
+    public const int FlushBytes = ClientAccount.SmallBytes;
 
     /// <summary>The id in responses that belong to no watch: refusals, and progress of the whole stream.</summary>
     public const long NoWatch = -1;

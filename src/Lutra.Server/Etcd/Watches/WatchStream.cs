@@ -160,7 +160,10 @@ internal sealed class WatchStream : IDisposable
             watch.ClearSignal();
             if (watch.IsClosed)
                 continue;
-            worked |= await sender.SendEventsAsync(watch, stop);
+
+            // No status can follow half a message, so a deadline or a shutdown takes effect between responses.
+            stop.ThrowIfCancellationRequested();
+            worked |= await sender.SendEventsAsync(watch, call.Aborted);
             if (sender.UnflushedBytes >= WatchSender.FlushBytes && !await FlushAsync(stop))
                 throw new OperationCanceledException(stop);
         }

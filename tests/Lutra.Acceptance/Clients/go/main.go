@@ -127,10 +127,6 @@ func call(ctx context.Context, connection *grpc.ClientConn, random *rand.Rand, v
 			watch.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: key}}})
 			_, err = watch.Recv()
 		}
-		// The server resets a watch whose deadline expires in the middle of an event.
-		if deadline, _ := ctx.Deadline(); status.Code(err) == codes.Internal && time.Until(deadline) < 10*time.Millisecond {
-			return status.Error(codes.DeadlineExceeded, err.Error())
-		}
 	}
 	return err
 }
