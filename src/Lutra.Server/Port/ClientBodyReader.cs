@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Hosting;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 
 namespace Lutra.Server.Port;
@@ -53,6 +54,11 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
             keptBytes = result.Buffer.Length;
             return true;
         }
+        catch (BadHttpRequestException)
+        {
+            EndKeepAlive();
+            throw;
+        }
         catch (IOException reset) when (IsPlain(reset))
         {
             throw Gone(reset);
@@ -68,6 +74,11 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
             var result = await body.ReadAsync(cancellationToken);
             keptBytes = result.Buffer.Length;
             return result;
+        }
+        catch (BadHttpRequestException)
+        {
+            EndKeepAlive();
+            throw;
         }
         catch (IOException reset) when (IsPlain(reset))
         {
@@ -115,6 +126,13 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
         {
             account.Release(KestrelSetup.UnreadBytesMax);
         }
+    }
+
+    // After a truncated body Kestrel would fail to read the next request, and log that with a stack trace.
+    private void EndKeepAlive()
+    {
+        if (http is not null && HttpProtocol.IsHttp11(http.Request.Protocol))
+            http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
     }
 
     private static bool IsPlain(IOException failure) => failure is not (ConnectionResetException or BadHttpRequestException);

@@ -155,10 +155,6 @@ internal sealed class RestApi
         catch (BadHttpRequestException refused)
         {
             Refuse(http, FromHost(refused));
-
-            // After a truncated body Kestrel would fail to read the next request, and log that with a stack trace.
-            if (!http.Response.HasStarted && HttpProtocol.IsHttp11(http.Request.Protocol))
-                http.Response.Headers.Connection = "close";
         }
         catch (Exception broken) when (broken is ConnectionResetException or OperationCanceledException || http.RequestAborted.IsCancellationRequested)
         {
