@@ -82,6 +82,7 @@ public sealed class LutraServer : IAsyncDisposable
         {
             sockets.CreateBoundListenSocket = BoundedSockets.Listen;
             sockets.MaxReadBufferSize = KestrelSetup.UnreadBytesMax;
+            sockets.MaxWriteBufferSize = KestrelSetup.UnsentBytesMax;
         });
         builder.Services.AddSingleton<IHostLifetime, SilentLifetime>();
         var own = options.EtcdNode ?? (() => node as LutraNode);

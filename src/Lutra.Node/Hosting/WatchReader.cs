@@ -16,6 +16,8 @@ internal sealed class WatchReader(Watcher watcher, CorruptionGuard damage, Clien
 
     public Watcher Watcher => watcher;
 
+    public ClientAccount? Client => client;
+
     /// <summary>Ends the call if it stalls while others need its memory. Null if batches go to the embedding program, which then owns them.</summary>
     public Action? Abort { get; set; }
 

@@ -23,6 +23,9 @@ internal static class KestrelSetup
     /// <summary>What a connection may send before its request is read. No memory is reserved for it.</summary>
     public const int UnreadBytesMax = 64 * 1024;
 
+    /// <summary>What a connection may still hold when a flush has completed and its reservation ends.</summary>
+    public const int UnsentBytesMax = ClientAccount.SmallBytes;
+
     // A small message fits in the window of its stream. With more memory the windows are larger, so long as this many fit when they are full.
     private const int StreamWindowBytesMin = ClientAccount.SmallBytes + (4 * 1024);
     private const int StreamWindowBytesMax = 256 * 1024;

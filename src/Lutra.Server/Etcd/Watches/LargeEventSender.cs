@@ -2,6 +2,7 @@ using System.Buffers;
 using Lutra.Node.Watches;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
+using Lutra.Server.Results;
 
 namespace Lutra.Server.Etcd.Watches;
 
@@ -64,12 +65,11 @@ internal sealed class LargeEventSender(MessageWriter reply, StreamWatch watch, R
 
     private ValueTask<SharedBatch?> NextAsync(SharedBatch part) => part.Batch.IsPartial ? watch.Reader.TakeAsync(stop) : default;
 
-    // In chunks, so that a client that does not read holds no copy of events that others share.
     private async ValueTask WriteAsync(IBufferWriter<byte> message, ReadOnlyMemory<byte> events)
     {
-        for (var at = 0; at < events.Length; at += WatchSender.FlushBytes)
+        for (var at = 0; at < events.Length; at += EventChunks.ChunkBytes)
         {
-            message.Write(events.Span.Slice(at, Math.Min(WatchSender.FlushBytes, events.Length - at)));
+            message.Write((await EventChunks.TakeAsync(events, at, watch.Reader.Client, stop)).Span);
             if (!await reply.FlushAsync(stop))
                 throw new OperationCanceledException(stop);
         }

@@ -6,14 +6,13 @@ using Lutra.Node.Watches;
 using Lutra.Protocol;
 using Lutra.Server.Rest.Keys;
 using Lutra.Server.Rest.Replies;
+using Lutra.Server.Results;
 
 namespace Lutra.Server.Rest.Watches;
 
 /// <summary>Writes Server-Sent Events (WHATWG HTML, section 9.2) to a response. A slow client makes the sender wait.</summary>
 internal sealed class EventStreamWriter(RestCall call)
 {
-    private const int ChunkBytes = 32 * 1024;
-
     // The last batch was partial, so its message has not ended.
     private bool isWithinMessage;
 
@@ -33,10 +32,8 @@ internal sealed class EventStreamWriter(RestCall call)
     {
         var encoded = isWithinMessage ? Encode(shared.Batch, isContinued: true) : shared.Encoded(static batch => Encode(batch, isContinued: false));
         isWithinMessage = shared.Batch.IsPartial;
-
-        // In chunks, so that a client that does not read holds no copy of events that others share.
-        for (var at = 0; at < encoded.Length; at += ChunkBytes)
-            await call.Http.Response.BodyWriter.WriteAsync(encoded.Slice(at, Math.Min(ChunkBytes, encoded.Length - at)), cancellationToken);
+        for (var at = 0; at < encoded.Length; at += EventChunks.ChunkBytes)
+            await call.Http.Response.BodyWriter.WriteAsync(await EventChunks.TakeAsync(encoded, at, call.Client, cancellationToken), cancellationToken);
     }
 
     public async Task EndAsync(Problem problem, CancellationToken cancellationToken)
