@@ -14,8 +14,8 @@ internal readonly record struct MemoryBudget(long LimitBytes)
 
     private long DividedBytes => Math.Max(LimitBytes, LimitBytesMin) - FixedBytes;
 
-    /// <summary>A smaller share of a small limit, because the cache is always full, and the system caches the same files.</summary>
-    public long BlockCacheBytes => Math.Max(DividedBytes / 8, (DividedBytes / 4) - (20L * 1024 * 1024));
+    /// <summary>A quarter, falling to an eighth at the lowest limit, because the cache is always full, and the system caches the same files.</summary>
+    public long BlockCacheBytes => Math.Min(DividedBytes / 4, (DividedBytes / 2) - (60L * 1024 * 1024));
 
     /// <summary>
     /// The largest that fits: three may be in memory, and others that were flushed until the next collection. The least limit has room for
