@@ -45,7 +45,7 @@ internal sealed class LogRetention(ReplicaContext context, RaftNode raft, Replic
         if (upTo <= truncated)
             return;
         truncated = upTo;
-        storage.Log.Cut(upTo);
+        storage.Log.CutThrough(upTo);
     }
 
     private LogIndex OldestNeeded()

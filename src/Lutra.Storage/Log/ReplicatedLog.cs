@@ -183,10 +183,10 @@ public sealed class ReplicatedLog : IStage, IDisposable
     /// <summary>
     /// The tables contain everything up to <paramref name="upTo"/>, so whole segments below it may be recycled. Thread-safe.
     /// </summary>
-    public void Cut(LogPosition upTo) => Cut(upTo.Index);
+    public void Cut(LogPosition upTo) => CutThrough(upTo.Index);
 
-    /// <inheritdoc cref="Cut(LogPosition)"/>
-    public void Cut(LogIndex upTo)
+    /// <inheritdoc cref="Cut"/>
+    public void CutThrough(LogIndex upTo)
     {
         queue.AddCut(upTo);
         scheduler.Ready(this);
