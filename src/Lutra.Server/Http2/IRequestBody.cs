@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Lutra.Server.Http2;
 
-/// <summary>The body of a request, for one reader. Its methods throw <see cref="ConnectionResetException"/> once the stream was reset.</summary>
+/// <summary>The body of a request, for one reader. Reading throws <see cref="ConnectionResetException"/> once the stream was reset.</summary>
 internal interface IRequestBody
 {
     /// <summary>Waits until this many bytes can be read.</summary>

@@ -76,9 +76,9 @@ internal sealed class RequestBody(Http2Connection connection, Http2Stream stream
     {
         lock (connection.Gate)
         {
-            ThrowIfClosed();
             expectedBytes = bytes;
-            Changed();
+            if (!isClosed)
+                Changed();
         }
     }
 

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Hosting;
+using Lutra.Server.Http2;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
@@ -119,7 +120,9 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
             throw ClientAccount.Overloaded();
         try
         {
-            reserved = await account.ReserveRequestAsync(Math.Min(request.Request.ContentLength ?? sizeBytesMax, sizeBytesMax), cancellationToken);
+            var length = (int)Math.Min(request.Request.ContentLength ?? sizeBytesMax, sizeBytesMax);
+            var reserving = account.ReserveRequestAsync(length, cancellationToken);
+            reserved = await (request.Request.ContentLength is not null && request.Features.Get<IRequestBody>() is { } stream ? stream.AdmitAsync(account, length, reserving) : reserving);
             reserved.BeginTransfer(request.Abort);
         }
         finally

@@ -128,11 +128,24 @@ public sealed class ConnectionModelTests : IAsyncLifetime
         var put = Put(1_000_000);
         put.SendCredit += 100_000;
 
-        // The window is not widened while the put waits for memory.
+        // The window is not widened while the put waits for memory and there is none to spare.
+        Accounts.Embedded.Charge(Accounts.ChargeCapacityBytes / 2);
         using (await Accounts.Embedded.ReserveRequestAsync(Accounts.Requests.CapacityBytes, default))
             await client.RunUntilAsync(() => put.Outcome is not null);
+        Accounts.Embedded.Release(Accounts.ChargeCapacityBytes / 2);
         Assert.Equal("FlowControlError", put.Outcome);
         await FinishAsync();
+    }
+
+    [Fact]
+    public async Task Requests_that_wait_for_memory_do_not_block_a_proxy()
+    {
+        Put(1_000_000);
+        client.Open([.. Request("PUT", "/key/k"), ("content-length", "1000000")], new byte[1_000_000]);
+        using (await Accounts.Embedded.ReserveRequestAsync(Accounts.Requests.CapacityBytes, default))
+            await client.RunUntilAsync(() => client.Exchanges.TrueForAll(request => request.Unsent.IsEmpty));
+        await FinishAsync();
+        Assert.Equal(("0", "200"), (client.Exchanges[0].Outcome, client.Exchanges[1].Outcome));
     }
 
     private static byte[] Message(IMessage message) => GrpcClient.Frame(message.ToByteArray());

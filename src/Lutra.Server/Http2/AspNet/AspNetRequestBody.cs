@@ -5,8 +5,6 @@ namespace Lutra.Server.Http2.AspNet;
 /// <summary>The body of a stream as ASP.NET Core reads it. As in Kestrel, it cannot be read synchronously.</summary>
 internal sealed class AspNetRequestBody(Http2Stream stream, AspNetResponse response) : Stream
 {
-    private const int ExpectedBytesMax = 1024 * 1024;
-
     private static readonly HeaderField[] Continue = [new(":status", "100")];
 
     private bool hasBegun;
@@ -45,11 +43,9 @@ internal sealed class AspNetRequestBody(Http2Stream stream, AspNetResponse respo
     {
     }
 
-    // Handlers reserve the memory of a body with a known length before they read it.
     private void Begin()
     {
         hasBegun = true;
-        stream.Body.Expect((int)Math.Min(stream.Head.ContentLength ?? 0, ExpectedBytesMax));
         if (response.HasStarted || !"100-continue".Equals(stream.Head.Find("expect"), StringComparison.OrdinalIgnoreCase))
             return;
         lock (stream.Connection.Gate)

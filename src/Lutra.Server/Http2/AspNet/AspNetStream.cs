@@ -55,6 +55,7 @@ internal sealed class AspNetStream(AspNetServer server, Http2Connection connecti
         });
         features.Set<IHttpResponseFeature>(response);
         features.Set<IHttpResponseBodyFeature>(response);
+        features.Set<IRequestBody>(Body);
         features.Set<IHttpRequestLifetimeFeature>(this);
         await server.ProcessAsync(features, response);
     }

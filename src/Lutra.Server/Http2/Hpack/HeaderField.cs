@@ -24,7 +24,8 @@ internal sealed record HeaderField(string Name, string Value)
 
     private static bool IsValidName(string name) => name.Length > 0 && !name.AsSpan(name[0] == ':' ? 1 : 0).ContainsAnyExcept(NameCharacters);
 
-    private static bool IsValidValue(string value) => value is not ([' ' or '\t', ..] or [.., ' ' or '\t']) && !value.AsSpan().ContainsAny('\0', '\r', '\n');
+    // The RFC also forbids white space at either end, but gRPC clients send it, and etcd and Kestrel accept it.
+    private static bool IsValidValue(string value) => !value.AsSpan().ContainsAny('\0', '\r', '\n');
 
     private static bool IsConnectionSpecific(string name, string value) =>
         name is "connection" or "proxy-connection" or "keep-alive" or "transfer-encoding" or "upgrade"
