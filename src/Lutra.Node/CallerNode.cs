@@ -109,7 +109,7 @@ public sealed class CallerNode : ILutraClient
     public async IAsyncEnumerable<WatchBatch> WatchAsync(WatchOperation watch, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         await foreach (var shared in WatchAsync(watch, abort: null, cancellationToken))
-            yield return shared.Batch;
+            yield return shared.Value!.Batch;
     }
 
     /// <summary>Throws if the caller may not watch the range.</summary>
@@ -200,7 +200,7 @@ public sealed class CallerNode : ILutraClient
     public void CheckRoot() => ThrowIf(node.Auth.CheckRoot(Caller));
 
     /// <inheritdoc cref="WatchHandler.WatchAsync"/>
-    internal IAsyncEnumerable<SharedBatch> WatchAsync(WatchOperation watch, Action? abort, CancellationToken cancellationToken)
+    internal IAsyncEnumerable<StrongBox<SharedBatch?>> WatchAsync(WatchOperation watch, Action? abort, CancellationToken cancellationToken)
     {
         CheckWatch(watch.Range);
         return node.WatchHandler.WatchAsync(watch, Client, abort, cancellationToken);

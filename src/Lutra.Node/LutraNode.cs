@@ -155,7 +155,7 @@ public sealed class LutraNode : ILutraClient
     public ValueTask<ImmutableArray<long>> LeasesAsync(CancellationToken cancellationToken = default) => Host.Leases.ListAsync(cancellationToken);
 
     public IAsyncEnumerable<WatchBatch> WatchAsync(WatchOperation watch, CancellationToken cancellationToken = default) =>
-        Host.Watches.WatchAsync(watch, Clients.Embedded, abort: null, cancellationToken).Select(static shared => shared.Batch);
+        Host.Watches.WatchAsync(watch, Clients.Embedded, abort: null, cancellationToken).Select(static shared => shared.Value!.Batch);
 
     /// <summary>
     /// Watches a range like <see cref="WatchAsync"/>, starting at this node's current state, for callers that poll. Throws <see

@@ -15,7 +15,8 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
     private readonly WatchWakeups turns = new();
 
     /// <param name="abort">See <see cref="WatchReader.Abort"/>.</param>
-    public async IAsyncEnumerable<SharedBatch> WatchAsync(
+    /// <returns>Boxes that are emptied at the next step, because a waiting enumerator keeps its last element alive.</returns>
+    public async IAsyncEnumerable<StrongBox<SharedBatch?>> WatchAsync(
         WatchOperation watch, ClientAccount client, Action? abort, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         Check(watch);
@@ -29,12 +30,15 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
         yield return ProgressAt(new Revision(reader.Watcher.Before));
         wait.Told();
         using var cancelled = cancellationToken.UnsafeRegister(static wait => ((WatchSignal)wait!).Call(), wait);
+        var current = new StrongBox<SharedBatch?>();
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (await reader.TakeAsync(cancellationToken) is { } batch)
+            current.Value = await reader.TakeAsync(cancellationToken);
+            if (current.Value is not null)
             {
-                yield return batch;
+                yield return current;
+                current.Value = null;
                 wait.Told();
             }
             else if (wait.IsQuiet)
@@ -61,7 +65,7 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
         throw ClientAccount.Overloaded();
     }
 
-    private static SharedBatch ProgressAt(Revision revision) => new(new WatchBatch(revision, []), sizeBytes: 0);
+    private static StrongBox<SharedBatch?> ProgressAt(Revision revision) => new(new(new WatchBatch(revision, []), sizeBytes: 0));
 
     private WatchHub Hub =>
         loop.Replica?.Watches ?? throw new LutraException(LutraError.Unavailable, "This node does not belong to a cluster yet.");

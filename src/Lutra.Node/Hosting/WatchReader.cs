@@ -12,6 +12,7 @@ namespace Lutra.Node.Hosting;
 internal sealed class WatchReader(Watcher watcher, CorruptionGuard damage, ClientAccount? client = null, long chargedBytes = 0) : IDisposable
 {
     private Reservation? memory;
+    private SharedBatch? lastRead;
     private int isDisposed;
 
     public Watcher Watcher => watcher;
@@ -30,7 +31,7 @@ internal sealed class WatchReader(Watcher watcher, CorruptionGuard damage, Clien
     /// <inheritdoc cref="Watcher.TryTake"/>
     public WatchBatch? TryTake() => damage.Read(watcher, static each => each.TryTake());
 
-    /// <summary>Like <see cref="TryTake"/>, and never null after a partial batch. The batch is accounted for until the next call.</summary>
+    /// <summary>Like <see cref="TryTake"/>, and never null after a partial batch. The batch is valid and accounted for until the next call.</summary>
     public ValueTask<SharedBatch?> TakeAsync(CancellationToken cancellationToken)
     {
         ReleaseMemory();
@@ -42,7 +43,8 @@ internal sealed class WatchReader(Watcher watcher, CorruptionGuard damage, Clien
     public void ReleaseMemory()
     {
         memory?.Dispose();
-        memory = null;
+        lastRead?.Discard();
+        (memory, lastRead) = (null, null);
     }
 
     public void Dispose()
@@ -84,7 +86,7 @@ internal sealed class WatchReader(Watcher watcher, CorruptionGuard damage, Clien
             if (damage.Read(unread, static each => each.Step()) is not { } batch)
                 continue;
             memory?.BeginTransfer(Abort!);
-            return batch;
+            return lastRead = batch;
         }
 
         return null;

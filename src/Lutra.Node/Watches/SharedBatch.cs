@@ -17,10 +17,11 @@ internal sealed class SharedBatch(WatchBatch batch, long sizeBytes, int watches 
     private readonly Lock encoding = new();
     private readonly IWatchMemory?[] holders = new IWatchMemory?[watches];
     private (Delegate Encoder, ReadOnlyMemory<byte> Bytes)[] encodings = [];
+    private WatchBatch? batch = batch;
     private int slots;
     private int payer = -1;
 
-    public WatchBatch Batch => batch;
+    public WatchBatch Batch => batch ?? throw new InvalidOperationException("The batch was discarded.");
 
     public long SizeBytes => sizeBytes;
 
@@ -64,6 +65,9 @@ internal sealed class SharedBatch(WatchBatch batch, long sizeBytes, int watches 
         }
     }
 
+    /// <summary>Frees the events of a batch that only one watch had, even if waiting callers still refer to it.</summary>
+    public void Discard() => (batch, encodings) = (null, []);
+
     /// <summary>The result of <paramref name="encoder"/>, which must depend on the batch alone.</summary>
     public ReadOnlyMemory<byte> Encoded(Func<WatchBatch, ReadOnlyMemory<byte>> encoder)
     {
@@ -76,7 +80,7 @@ internal sealed class SharedBatch(WatchBatch batch, long sizeBytes, int watches 
                     return known.Bytes;
             }
 
-            encodings = [.. encodings, (encoder, encoder(batch))];
+            encodings = [.. encodings, (encoder, encoder(Batch))];
             return encodings[^1].Bytes;
         }
     }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Lutra.Node.Watches;
 using Lutra.Server.Auth;
 using Lutra.Server.Rest.Replies;
@@ -28,18 +29,18 @@ internal static class WatchRoutes
         using var either = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping);
         var source = call.Node is CallerNode local
             ? local.WatchAsync(watch, call.Http.Abort, either.Token)
-            : call.Node.WatchAsync(watch, either.Token).Select(static batch => new SharedBatch(batch, sizeBytes: 0));
+            : call.Node.WatchAsync(watch, either.Token).Select(static batch => new StrongBox<SharedBatch?>(new(batch, sizeBytes: 0)));
         await using var batches = source.GetAsyncEnumerator(either.Token);
 
         // Wait for the first message before the answer starts, so that a refusal still gets its own status.
         if (!await batches.MoveNextAsync())
             return;
         var stream = new EventStreamWriter(call);
-        await stream.BeginAsync(batches.Current.Batch.Revision);
+        await stream.BeginAsync(batches.Current.Value!.Batch.Revision);
         try
         {
             do
-                await stream.SendAsync(batches.Current, either.Token);
+                await stream.SendAsync(batches.Current.Value!, either.Token);
             while (await batches.MoveNextAsync());
         }
         catch (LutraException ended)
