@@ -34,9 +34,12 @@ internal static class KestrelSetup
     // etcd's clients put all watches on one connection, some of them each on its own stream.
     private const int Http2StreamsMax = 20_000;
 
+    // With little memory the limit is lower, so that clients queue the calls that their account would refuse.
+    private const int BytesPerStream = 8 * 1024;
+
     public static ConnectionLimits LimitsFor(EtcdFaceOptions etcd, ClientAccounts accounts) => new()
     {
-        StreamsMax = Http2StreamsMax,
+        StreamsMax = (int)Math.Min(Http2StreamsMax, accounts.ChargeCapacityBytes / BytesPerStream),
         StreamWindowBytes = (int)Math.Clamp(accounts.ChargeCapacityBytes / FullStreamWindows, StreamWindowBytesMin, StreamWindowBytesMax),
         HeadersSizeBytesMax = HeadersSizeBytesMax,
         IdleTimeout = new KestrelServerLimits().KeepAliveTimeout,

@@ -14,7 +14,7 @@ internal sealed class StreamTable(Http2Connection connection, TimeProvider time)
 
     public StreamIds Ids { get; } = new();
 
-    /// <summary>The streams that are open, or whose handler still runs. A client that resets streams cannot start more handlers.</summary>
+    /// <summary>The streams that are open, or whose handler still runs.</summary>
     public int Count { get; private set; }
 
     /// <summary>The highest stream that was passed to a handler.</summary>
@@ -27,7 +27,9 @@ internal sealed class StreamTable(Http2Connection connection, TimeProvider time)
     /// <returns>Null if the stream is refused.</returns>
     public Http2Stream? TryOpen(RequestHead head, Func<Http2Connection, RequestHead, Http2Stream> create)
     {
-        if (RefusesNew || Count >= connection.Limits.StreamsMax || !connection.Client.TryCharge(Http2Stream.ChargeFor(head)))
+        // A client cannot see handlers that outlive their streams, so there is room for as many again.
+        var isFull = Math.Max(open.Count, Count / 2) >= connection.Limits.StreamsMax;
+        if (RefusesNew || isFull || !connection.Client.TryCharge(Http2Stream.ChargeFor(head)))
             return null;
         Count++;
         LastAccepted = head.Stream;

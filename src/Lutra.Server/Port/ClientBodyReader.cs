@@ -115,19 +115,21 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
 
     private async ValueTask ReserveAsync(ClientAccount account, HttpContext request, CancellationToken cancellationToken)
     {
-        // The beginning of the body arrives while it waits.
-        if (!account.TryCharge(KestrelSetup.UnreadBytesMax))
+        // The beginning of the body arrives while it waits. An HTTP/2 stream is charged for that already.
+        var stream = request.Features.Get<IRequestBody>();
+        var unreadBytes = stream is null ? KestrelSetup.UnreadBytesMax : 0;
+        if (unreadBytes > 0 && !account.TryCharge(unreadBytes))
             throw ClientAccount.Overloaded();
         try
         {
             var length = (int)Math.Min(request.Request.ContentLength ?? sizeBytesMax, sizeBytesMax);
             var reserving = account.ReserveRequestAsync(length, cancellationToken);
-            reserved = await (request.Request.ContentLength is not null && request.Features.Get<IRequestBody>() is { } stream ? stream.AdmitAsync(account, length, reserving) : reserving);
+            reserved = await (request.Request.ContentLength is not null && stream is not null ? stream.AdmitAsync(account, length, reserving) : reserving);
             reserved.BeginTransfer(request.Abort);
         }
         finally
         {
-            account.Release(KestrelSetup.UnreadBytesMax);
+            account.Release(unreadBytes);
         }
     }
 

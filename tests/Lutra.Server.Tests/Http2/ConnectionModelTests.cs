@@ -148,6 +148,29 @@ public sealed class ConnectionModelTests : IAsyncLifetime
         Assert.Equal(("0", "200"), (client.Exchanges[0].Outcome, client.Exchanges[1].Outcome));
     }
 
+    [Fact]
+    public async Task A_deletion_whose_body_turns_out_too_short_is_not_executed()
+    {
+        var deletion = client.Open([.. Request("DELETE", "/key/large"), ("content-length", "5")], [0]);
+        await client.ReadAsync();
+        await node.PutAsync("later", "");
+        await FinishAsync();
+        Assert.Equal("ProtocolError", deletion.Outcome);
+        Assert.Single((await node.RangeAsync(new RangeOperation(KeyRange.Single("large"u8.ToArray())))).KeyValues);
+    }
+
+    [Fact]
+    public async Task Streams_beyond_the_announced_limit_are_refused()
+    {
+        var limit = Server.Hosting.KestrelSetup.LimitsFor(new(), Accounts).StreamsMax;
+        for (var count = 0; count <= limit; count++)
+            client.Open(Call("KV/Range"), [0]);
+        await client.ReadAsync();
+        Assert.Equal((null, "RefusedStream"), (client.Exchanges[^2].Outcome, client.Exchanges[^1].Outcome));
+        client.Exchanges.ForEach(client.Cancel);
+        await FinishAsync();
+    }
+
     private static byte[] Message(IMessage message) => GrpcClient.Frame(message.ToByteArray());
 
     private ModelClient.Exchange Put(int valueBytes, string key = "k", params (string, string)[] fields) =>

@@ -127,9 +127,6 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
         return true;
     }
 
-    /// <summary>Charges something that the call can do without, if that leaves most of the memory for streams free.</summary>
-    public bool TryChargeSpare(long bytes) => Accounts.ChargedBytes + bytes <= Accounts.ChargeCapacityBytes * 2 / 5 && TryCharge(bytes);
-
     /// <summary>Charges memory that is in use already. Above the limit, calls of the heaviest connections are aborted.</summary>
     public void Charge(long bytes)
     {

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Port;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
@@ -32,6 +34,8 @@ internal sealed class AspNetStream(AspNetServer server, Http2Connection connecti
             return;
         }
 
+        if (!await AwaitShortBodyAsync())
+            return;
         var (local, remote) = (Connection.Transport.LocalEndPoint as IPEndPoint, Connection.Transport.RemoteEndPoint as IPEndPoint);
         var features = new FeatureCollection(Connection.Transport.Features);
         features.Set<IHttpRequestFeature>(new HttpRequestFeature
@@ -58,6 +62,21 @@ internal sealed class AspNetStream(AspNetServer server, Http2Connection connecti
         features.Set<IRequestBody>(Body);
         features.Set<IHttpRequestLifetimeFeature>(this);
         await server.ProcessAsync(features, response);
+    }
+
+    // A request may turn out to be malformed at its end, which a handler that ignores the body would not wait for.
+    private async ValueTask<bool> AwaitShortBodyAsync()
+    {
+        try
+        {
+            if (Head.Find("expect") is null && (Head.ContentLength <= ClientAccount.SmallBytes || HttpMethods.IsDelete(Head.Method)))
+                await Body.WaitAsync(ClientAccount.SmallBytes + 1, CancellationToken.None);
+            return true;
+        }
+        catch (ConnectionResetException)
+        {
+            return false;
+        }
     }
 
     private int? RefusalOf(string path) =>
