@@ -1,3 +1,5 @@
+using System.Runtime;
+
 namespace Lutra.Cli.Serve;
 
 /// <summary>
@@ -37,6 +39,10 @@ internal sealed class HeapTrimmer : IDisposable
     public static HeapTrimmer Start(long limitBytes)
     {
         NativeHeap.Configure();
+
+        // A forced collection waits for a running background one, while the process allocates more than a small headroom.
+        if (limitBytes / 16 <= HeadroomBytesMin)
+            GCSettings.LatencyMode = GCLatencyMode.Batch;
         var trimmer = new HeapTrimmer(
             limitBytes - Math.Max(limitBytes / 16, HeadroomBytesMin),
             static () => new HeapUse(Environment.WorkingSet, GC.GetTotalMemory(forceFullCollection: false), GC.GetTotalAllocatedBytes()),
@@ -63,7 +69,9 @@ internal sealed class HeapTrimmer : IDisposable
             Collect();
 
             // This is in use. Another collection helps only when there is more.
-            nextBytes = Math.Max(limitBytes, measure().ProcessBytes + (limitBytes / 8));
+            var keptBytes = measure().ProcessBytes;
+            var isFarAbove = keptBytes > limitBytes + (limitBytes / 32);
+            nextBytes = Math.Max(limitBytes, keptBytes + (limitBytes / (isFarAbove ? 16 : 8)));
         }
         else if (quietChecks >= IdleChecks && allocatedBytes - collectedAtBytes >= IdleGarbageBytes && use.HeapBytes <= IdleHeapBytesMax)
         {

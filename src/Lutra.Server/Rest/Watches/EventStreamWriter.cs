@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Lutra.Node.Watches;
 using Lutra.Protocol;
+using Lutra.Server.Http2;
 using Lutra.Server.Rest.Keys;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Results;
@@ -55,7 +56,7 @@ internal sealed class EventStreamWriter(RestCall call)
     /// <param name="isContinued">The first message began in an earlier batch.</param>
     private static byte[] Encode(WatchBatch batch, bool isContinued)
     {
-        var messages = new ArrayBufferWriter<byte>();
+        var messages = new SegmentedBuffer();
         var revision = batch.Events is [var first, ..] ? first.Current.ModRevision : batch.Revision;
         if (batch.Events.IsEmpty)
             Encoding.ASCII.GetBytes($"event: {WatchMessages.Progress}\n", messages);
@@ -82,14 +83,15 @@ internal sealed class EventStreamWriter(RestCall call)
 
         if (!batch.IsPartial)
             EndMessage(messages);
-        // The buffer can be several times as large, and the result stays in memory for as long as the batch.
-        return messages.WrittenSpan.ToArray();
+        var encoded = GC.AllocateUninitializedArray<byte>(messages.Length);
+        messages.Read(encoded);
+        return encoded;
     }
 
-    private static void BeginMessage(ArrayBufferWriter<byte> messages, Revision revision) => Encoding.ASCII.GetBytes(
+    private static void BeginMessage(SegmentedBuffer messages, Revision revision) => Encoding.ASCII.GetBytes(
         string.Create(CultureInfo.InvariantCulture, $"id: {revision.Value}\ndata: {{\"revision\":{revision.Value},\"events\":["), messages);
 
-    private static void EndMessage(ArrayBufferWriter<byte> messages) => messages.Write("]}\n\n"u8);
+    private static void EndMessage(SegmentedBuffer messages) => messages.Write("]}\n\n"u8);
 
     private static WatchEventReply ToReply(WatchEvent change) => new(
         change.IsDelete ? WatchEventTypes.Delete : WatchEventTypes.Put, change.Current.ToBody(), change.Previous?.ToBody());
