@@ -56,10 +56,10 @@ public sealed class RestEndpointTests
     }
 
     [Fact]
-    public async Task A_name_that_nobody_knows_is_certain_too()
+    public async Task A_write_to_an_unresolvable_host_is_certainly_not_applied()
     {
         await using var transport = new RestTransport();
-        var failure = await Assert.ThrowsAsync<LutraException>(() => transport.Open(new Uri("http://no-such-otter.invalid:1")).PutAsync(Put).AsTask());
+        var failure = await Assert.ThrowsAsync<LutraException>(() => transport.Open(new Uri($"http://{Unresolvable.Address}")).PutAsync(Put).AsTask());
         Assert.Equal(LutraError.Unavailable, failure.Error);
     }
 

@@ -48,7 +48,7 @@ public sealed class ClusterServiceTests(EtcdNode node) : IClassFixture<EtcdNode>
         const string NotEnough = "etcdserver: re-configuration failed due to not enough started members";
         var last = new Pb.MemberRemoveRequest { ID = node.Node.Standing!.Member };
         await node.RefusedAsync(Cluster + "MemberRemove", last, 9, NotEnough);
-        var added = await node.Client.CallAsync<Pb.MemberAddResponse>(Cluster + "MemberAdd", new Pb.MemberAddRequest { PeerURLs = { "http://beside:2380" } });
+        var added = await node.Client.CallAsync<Pb.MemberAddResponse>(Cluster + "MemberAdd", new Pb.MemberAddRequest { PeerURLs = { UnusedUrl() } });
         await node.RefusedAsync(Cluster + "MemberRemove", last, 9, NotEnough);
         await node.Client.CallAsync<Pb.MemberRemoveResponse>(Cluster + "MemberRemove", new Pb.MemberRemoveRequest { ID = added.Member.ID });
     }
@@ -56,10 +56,10 @@ public sealed class ClusterServiceTests(EtcdNode node) : IClassFixture<EtcdNode>
     [Fact]
     public async Task The_address_of_a_stopped_member_can_be_updated()
     {
-        var added = await node.Client.CallAsync<Pb.MemberAddResponse>(Cluster + "MemberAdd", new Pb.MemberAddRequest { PeerURLs = { "http://wrong:2380" }, IsLearner = true });
-        var update = new Pb.MemberUpdateRequest { ID = added.Member.ID, PeerURLs = { "http://right:2380" } };
+        var added = await node.Client.CallAsync<Pb.MemberAddResponse>(Cluster + "MemberAdd", new Pb.MemberAddRequest { PeerURLs = { UnusedUrl() }, IsLearner = true });
+        var update = new Pb.MemberUpdateRequest { ID = added.Member.ID, PeerURLs = { UnusedUrl() } };
         var updated = await node.Client.CallAsync<Pb.MemberUpdateResponse>(Cluster + "MemberUpdate", update);
-        Assert.Equal("http://right:2380", updated.Members.Single(member => member.ID == added.Member.ID).PeerURLs.Single());
+        Assert.Equal(update.PeerURLs[0], updated.Members.Single(member => member.ID == added.Member.ID).PeerURLs.Single());
         update.ID = node.Node.Standing!.Member;
         await node.RefusedAsync(Cluster + "MemberUpdate", update, 9, "etcdserver: Peer URLs already exists");
         await node.Client.CallAsync<Pb.MemberRemoveResponse>(Cluster + "MemberRemove", new Pb.MemberRemoveRequest { ID = added.Member.ID });
@@ -68,12 +68,13 @@ public sealed class ClusterServiceTests(EtcdNode node) : IClassFixture<EtcdNode>
     [Fact]
     public async Task Only_one_learner_is_allowed_and_future_voters_do_not_count()
     {
-        var learner = await AddAsync("http://first:2380", isLearner: true);
+        var second = UnusedUrl();
+        var learner = await AddAsync(UnusedUrl(), isLearner: true);
         await node.RefusedAsync(
-            Cluster + "MemberAdd", new Pb.MemberAddRequest { PeerURLs = { "http://second:2380" }, IsLearner = true }, 9, "etcdserver: too many learner members in cluster");
-        var voter = await AddAsync("http://third:2380", isLearner: false);
+            Cluster + "MemberAdd", new Pb.MemberAddRequest { PeerURLs = { second }, IsLearner = true }, 9, "etcdserver: too many learner members in cluster");
+        var voter = await AddAsync(UnusedUrl(), isLearner: false);
         await RemoveAsync(learner);
-        var next = await AddAsync("http://second:2380", isLearner: true);
+        var next = await AddAsync(second, isLearner: true);
         await RemoveAsync(voter);
         await RemoveAsync(next);
     }
@@ -154,4 +155,7 @@ public sealed class ClusterServiceTests(EtcdNode node) : IClassFixture<EtcdNode>
 
     private async Task RemoveAsync(ulong member) =>
         await node.Client.CallAsync<Pb.MemberRemoveResponse>(Cluster + "MemberRemove", new Pb.MemberRemoveRequest { ID = member });
+
+    // The node connects to every member that is added.
+    private static string UnusedUrl() => $"http://127.0.0.1:{LoopbackPorts.Next()}";
 }

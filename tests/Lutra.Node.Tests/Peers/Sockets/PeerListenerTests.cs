@@ -94,7 +94,7 @@ public sealed class PeerListenerTests : IDisposable
 
     [Theory]
     [InlineData("192.0.2.1:1", "no such address")]
-    [InlineData("no-such-host.invalid:1", "the host name cannot be resolved")]
+    [InlineData(Unresolvable.Address, "the host name cannot be resolved")]
     public void An_address_of_somebody_else_is_said(string address, string expected)
     {
         var fault = Assert.Throws<PeerListenException>(() => PeerListener.Start(address, (_, _, _) => Task.CompletedTask, tls: null, _ => { }));

@@ -105,7 +105,7 @@ public sealed class SocketNetworkTests : IDisposable
     }
 
     [Theory]
-    [InlineData("no-such-host.invalid:1")]
+    [InlineData(Unresolvable.Address)]
     [InlineData("127.0.0.1")]
     [InlineData("127.0.0.1:99999")]
     public async Task An_address_that_cannot_be_dialled_fails(string address)
