@@ -34,8 +34,8 @@ internal static class EtcdFlags
         // Addresses.
         Url("listen-client-urls", "where to listen for clients, with REST and gRPC at each address; http:// beyond this machine counts as `--insecure-listen` [`http://localhost:2379`]"),
         Url("advertise-client-urls", "the address that clients use (`--addr`); the first if there are several [`http://localhost:2379`]"),
-        Url("listen-peer-urls", "where to listen for peers (`--peer-listen`), which may be a client URL; of several, the one that others use [`http://localhost:2380`]"),
-        Url("initial-advertise-peer-urls", "the address that peers use (`--peer-addr`); one [`http://localhost:2380`]"),
+        Url("listen-peer-urls", "where to listen for peers (`--peer-listen`), which may be a client URL; with several URLs, the one that peers connect to [`http://localhost:2380`]"),
+        Url("initial-advertise-peer-urls", "the address that peers use (`--peer-addr`); only one URL [`http://localhost:2380`]"),
         Url("listen-metrics-urls", "more addresses, which serve only `/metrics`, `/health`, `/livez` and `/readyz` (`--listen-metrics`)"),
         Url("listen-client-http-urls", "more addresses for clients"),
 
@@ -51,7 +51,7 @@ internal static class EtcdFlags
         .. new[] { "discovery-cert", "discovery-key", "discovery-cacert", "discovery-user", "discovery-password" }.Select(name => NoEffect(name, Text, NoDiscovery)),
         NoEffect("discovery-fallback", Text, NoDiscovery, "exit", "proxy"),
         NoEffect("strict-reconfig-check", Switch, "changes that would leave the cluster without a majority are always refused", "true"),
-        NoEffect("max-learners", Number, "members are added one after the other", "1"),
+        NoEffect("max-learners", Number, "etcd's API allows one learner at a time", "1"),
         Refused("force-new-cluster", "stop the node and use lutra recover", Switch),
 
         // Consensus.
@@ -97,8 +97,8 @@ internal static class EtcdFlags
             "tls-max-version", "self-signed-cert-validity",
         }.Select(name => As(name, name, "the same")),
         .. new[] { "client-cert-auth", "peer-skip-client-san-verification" }.Select(name => As(name, name, "the same", Switch)),
-        As("auto-tls", "auto-tls", "creates a certificate for clients at the start", Switch),
-        As("peer-auto-tls", "peer-auto-tls", "creates a certificate for peers at the start", Switch),
+        As("auto-tls", "auto-tls", "creates a certificate for clients at startup", Switch),
+        As("peer-auto-tls", "peer-auto-tls", "creates a certificate for peers at startup", Switch),
         Url("peer-client-cert-auth", "always true if peers have certificates", Switch),
         NoEffect("client-cert-file", Text, OneConnection),
         NoEffect("client-key-file", Text, OneConnection),
@@ -108,8 +108,8 @@ internal static class EtcdFlags
 
         // HTTP.
         NoEffect("enable-grpc-gateway", Switch, "the JSON gateway is always on", "true"),
-        Only("cors", ["", "*"], "`*`: pages of other origins can only read what needs no permission", "use a proxy in front of the node"),
-        Only("host-whitelist", ["", "*"], "`*`", "use a proxy in front of the node"),
+        Only("cors", ["", "*"], "only `*` is accepted; pages of other origins can still only read what needs no permission", "use a proxy in front of the node"),
+        Only("host-whitelist", ["", "*"], "only `*` is accepted", "use a proxy in front of the node"),
         NoEffect("enable-pprof", Switch, "use dotnet-trace and dotnet-counters", "false"),
         NoEffect("metrics", Text, "all metrics are always collected", "basic", "extensive"),
         As("watch-progress-notify-interval", "watch-progress-interval", "a duration such as `5s` [`10m`]", Duration),
@@ -141,7 +141,7 @@ internal static class EtcdFlags
         // The v2 API and its proxy.
         NoEffect("v2-deprecation", Text, NoV2, "gone", "write-only-drop-data", "write-only", "not-yet"),
         NoEffect("enable-v2", Switch, NoV2, "false"),
-        Only("proxy", ["off"], "`off`", "the proxy of the v2 API does not exist; use lutra serve, or a TCP proxy"),
+        Only("proxy", ["off"], "only `off` is accepted", "the proxy of the v2 API does not exist; use lutra serve, or a TCP proxy"),
         .. new[] { "failure-wait", "refresh-interval", "dial-timeout", "write-timeout", "read-timeout" }
             .Select(name => new EtcdFlag($"proxy-{name}", Number, "no effect: there is no `--proxy`", Silently)),
         NoEffect("max-result-buffer", Number, "etcd ignores it too"),
@@ -164,8 +164,8 @@ internal static class EtcdFlags
         NoEffect("experimental-warning-unary-request-duration", Duration, Durations),
         NoEffect("experimental-downgrade-check-time", Duration, "there are no downgrades"),
         new("experimental-snapshot-catchup-entries", Number, $"no effect: {NoSnapshots}", Silently),
-        NoEffect("experimental-max-learners", Number, "members are added one after the other", "1"),
-        NoEffect("experimental-peer-skip-client-san-verification", Switch, "peers must have a certificate that covers their address, or one of --peer-cert-allowed-cn", "false"),
+        NoEffect("experimental-max-learners", Number, "etcd's API allows one learner at a time", "1"),
+        NoEffect("experimental-peer-skip-client-san-verification", Switch, "use --peer-skip-client-san-verification", "false"),
         NoEffect("experimental-memory-mlock", Switch, "limit swapping in the system instead (MemorySwapMax)", "false"),
         NoEffect("experimental-bootstrap-defrag-threshold-megabytes", Number, "there is nothing to defragment", "0"),
         NoEffect("experimental-enable-lease-checkpoint", Switch, "the remaining time of leases is always stored", "true"),

@@ -48,6 +48,13 @@ internal sealed class MemberAddCommand : ClientCommand
     internal static string HowToStart(ClusterMember added, MemberList members)
     {
         var peers = string.Join(',', members.Members.Where(member => member.HasStarted).Select(member => member.PeerAddress));
-        return $"Now start its node: lutra serve --id={(added.Label.Length > 0 ? added.Label : "ID")} --addr={added.PeerAddress} --join --peers={peers}";
+        var addresses = added.ClientAddress.Length == 0 || added.ClientAddress == added.PeerAddress
+            ? $"--addr={added.PeerAddress}"
+            : $"--addr={added.ClientAddress} --peer-addr={added.PeerAddress}";
+        return string.Join(
+            Environment.NewLine,
+            $"Now start its node: lutra serve --id={(added.Label.Length > 0 ? added.Label : "ID")} {addresses} --join --peers={peers}",
+            "Use an empty data directory, and set --cluster, --listen and TLS as on the other members.",
+            "With lutra etcd, use --initial-cluster-state=existing and list all members in --initial-cluster. For an embedded node, set Join.");
     }
 }

@@ -66,7 +66,7 @@ internal sealed class RecoverCommand : OfflineCommand
         var directory = parsed.GetValue(to) ?? Path.GetDirectoryName(best.Folder) + "-recovered";
         if (target?.Exists == true)
             throw new LutraException(LutraError.InvalidArgument, $"{target.Path} already exists. Specify another file.");
-        if (!parsed.GetValue(yes) && !Confirm(target is null ? $"Make a new cluster from {best.Folder}, in {Path.Combine(directory, best.Label)}?" : $"Write the state of {best.Folder} into {target.Path}?"))
+        if (!parsed.GetValue(yes) && !Confirm(target is null ? $"Create a new cluster from {best.Folder}, in {Path.Combine(directory, best.Label)}?" : $"Write the state of {best.Folder} into {target.Path}?"))
             return ExitCode.Error;
 
         var made = target is null ? MakeNode(recovery, directory, options.RevisionJump, writer) : MakeSnapshot(recovery, target, writer);
@@ -91,8 +91,9 @@ internal sealed class RecoverCommand : OfflineCommand
         {
             Console.Out.WriteLine($"Created {made.Folder}: cluster {made.Cluster}, {made.Keys} keys, {made.Leases} leases; it starts at revision {made.Revision}.");
             ErrorOutput.Hint(
-                $"Start it alone, and then add the other members with empty directories:{Environment.NewLine}  lutra serve "
-                + $"--id={made.Label} --dir={directory} --addr=HOST:PORT{Environment.NewLine}Nodes of the old cluster cannot join it. The "
+                $"Start it alone, and then add the other members with empty directories:{Environment.NewLine}"
+                + StartAdvice.For(made.Label, directory, recovery.ClusterName, withPeers: false)
+                + $"{Environment.NewLine}Nodes of the old cluster cannot join it. The "
                 + "old directories were not changed; keep them until you have checked the new cluster.");
         }
         return new JsonObject

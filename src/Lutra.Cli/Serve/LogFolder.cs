@@ -1,7 +1,7 @@
 namespace Lutra.Cli.Serve;
 
 /// <summary>
-/// Places a node's replicated log in another folder (<c>--log-dir</c>), such as one on a disk of its own. The node's folder contains a
+/// Places a node's replicated log in another folder (<c>--log-dir</c>), such as one on a dedicated disk. The node's folder contains a
 /// link to it.
 /// </summary>
 internal static class LogFolder

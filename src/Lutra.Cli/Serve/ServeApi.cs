@@ -104,7 +104,7 @@ internal sealed record ServeApi(
         if (File.Exists(Path.Combine(folder, "_framework", "blazor.webassembly.js")))
             return folder;
         if (given is not null)
-            errors.Add($"{given.Origin} is \"{given.Text}\", but there is no lab in that directory. './pack lab' makes one.");
+            errors.Add($"{given.Origin} is \"{given.Text}\", but there is no lab in that directory. Build it with './pack artifacts lab'.");
         return null;
     }
 

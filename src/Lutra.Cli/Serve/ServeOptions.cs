@@ -33,7 +33,7 @@ internal sealed record ServeOptions(
         ("id", "LABEL", "The node's id, a number or a name [default: 1]"),
         ("addr", "HOST:PORT", "The address for clients and peers [default: localhost:2379]"),
         ("dir", "DIR", "The data directory. Each node uses the subdirectory named by its id [default: ./lutra-data]"),
-        ("log-dir", "DIR", "The directory of the replicated log, for example on a disk of its own [default: in the node's directory]"),
+        ("log-dir", "DIR", "The directory of the replicated log, for example on a dedicated disk [default: in the node's directory]"),
         ("peers", "LIST", "The nodes of a new cluster: 1=host:port,2=host:port or host:port,host:port or 2,3 [default: a single node]"),
         ("join", "true|false", "Join an existing cluster [default: false]"),
         ("cluster", "NAME", "The name of the cluster, the same for all nodes [default: 1]"),

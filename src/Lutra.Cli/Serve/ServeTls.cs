@@ -33,7 +33,7 @@ internal sealed record ServeTls(ServerTlsOptions? Server, PeerTlsOptions? Peers)
         ("auto-tls", "true|false", "Use TLS with a generated certificate. Identities are not verified, so it is only for tests [default: false]"),
         ("peer-auto-tls", "true|false",
             "Use a generated certificate for peer connections [default: as --auto-tls, unless there is --peer-cert-file]"),
-        ("self-signed-cert-validity", "YEARS", "How long the generated certificate is valid. It is renewed at a start in its last month [default: 1]"),
+        ("self-signed-cert-validity", "YEARS", "The validity of the generated certificate in years. It is renewed at startup during its last month [default: 1]"),
         ("tls-min-version", "TLS1.2|TLS1.3", "The lowest accepted version of TLS [default: the system's]"),
         ("tls-max-version", "TLS1.2|TLS1.3", "The highest accepted version of TLS [default: the system's]"),
         ("cipher-suites", "LIST", "The accepted cipher suites of TLS 1.2, such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 [default: the system's]"),
@@ -116,7 +116,7 @@ internal sealed record ServeTls(ServerTlsOptions? Server, PeerTlsOptions? Peers)
         }
         else if (onlyOneIsGenerated && hasPeers)
         {
-            errors.Add("Clients and peers use the same address, so both need certificates from files, or both --auto-tls. Or give peers an address of their own with --peer-addr.");
+            errors.Add("Clients and peers use the same address, so both need certificates from files, or both --auto-tls. Or give peers a separate address with --peer-addr.");
         }
     }
 

@@ -74,7 +74,7 @@ internal sealed class SnapshotRestoreCommand : OfflineCommand
                 : $"The new cluster starts at revision {restored.Revision}; all earlier revisions are compacted.");
         ErrorOutput.Hint(
             $"Restore the other nodes from the same file, each with its own --id. Then start all with the same --peers, this one with:{Environment.NewLine}"
-            + $"  lutra serve --id={restored.Label} --dir={options.Directory}{(options.ClusterName == "1" ? "" : $" --cluster={options.ClusterName}")} --addr=HOST:PORT --peers=…{Environment.NewLine}"
+            + StartAdvice.For(restored.Label, options.Directory, options.ClusterName, withPeers: true) + Environment.NewLine
             + "For a single node omit --peers. Nodes of the old cluster cannot join.");
         return ExitCode.Ok;
     }

@@ -30,6 +30,9 @@ public sealed class Recovery : IDisposable
     /// <summary>What may be lost; null if no folder is usable.</summary>
     public LossReport? Loss { get; private set; }
 
+    /// <summary>The recovered node keeps this name, and must be started with it.</summary>
+    internal string ClusterName => Chosen.Identity.ClusterName;
+
     private Survivor Chosen => best ?? throw new LutraException(LutraError.InvalidArgument, "None of the data directories is usable.");
 
     /// <exception cref="FolderInUseException">A node runs on one of them.</exception>

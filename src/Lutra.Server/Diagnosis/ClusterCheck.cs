@@ -94,7 +94,10 @@ internal sealed class ClusterCheck
                 var command = names == OptionNames.Serve ? $"lutra serve --id={id} --addr={address} --join --peers={peers}" : null;
                 Add(
                     FindingLevel.Warning, $"Node {member.Name} was added, but has never started.",
-                    command is null ? $"Start it at {address} with --id={id} and --join, and list all members in --peers." : "Start it:", command,
+                    command is null
+                        ? $"Start it at {address} with --id={id} and --join, and list all members in --peers."
+                        : "Start it, with --cluster, --listen and TLS set as on the other members:",
+                    command,
                     over: $"Node {member.Name} has started.");
             }
             else if (member.IsSilent)

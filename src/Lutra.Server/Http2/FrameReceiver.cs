@@ -61,7 +61,7 @@ internal sealed class FrameReceiver(Http2Connection connection, Func<Http2Connec
         }
 
         if (frame.Length > FrameHeader.PayloadBytesMax)
-            throw new Http2Exception(Http2Error.FrameSizeError, "The frame is too long.");
+            throw new Http2Exception(Http2Error.FrameSizeError, "The frame exceeds SETTINGS_MAX_FRAME_SIZE.");
         if (rest.Length < FrameHeader.SizeBytes + frame.Length)
             return false;
         payload = rest.Slice(FrameHeader.SizeBytes, frame.Length);
@@ -87,7 +87,7 @@ internal sealed class FrameReceiver(Http2Connection connection, Func<Http2Connec
     private void Handle(FrameHeader frame, in ReadOnlySequence<byte> payload)
     {
         Require(hasSettings || frame is { Type: FrameType.Settings, IsAcknowledgement: false }, "The first frame is not SETTINGS.");
-        Require(frame.Type == FrameType.Continuation ? frame.Stream == unfinished?.Stream : unfinished is null, "A header block is interrupted or has not begun.");
+        Require(frame.Type == FrameType.Continuation ? frame.Stream == unfinished?.Stream : unfinished is null, "A CONTINUATION frame is missing or unexpected.");
         switch (frame.Type)
         {
             case FrameType.Data:
@@ -238,8 +238,8 @@ internal sealed class FrameReceiver(Http2Connection connection, Func<Http2Connec
         var bytes = Number(payload);
         if (frame.Stream == 0)
         {
-            Require(bytes > 0, "A window is widened by 0.");
-            Require(Flow.TryWiden(bytes), "The connection's window overflows.", Http2Error.FlowControlError);
+            Require(bytes > 0, "WINDOW_UPDATE has an increment of 0.");
+            Require(Flow.TryWiden(bytes), "The connection's flow-control window exceeds 2^31-1 bytes.", Http2Error.FlowControlError);
             connection.Queue.Resume();
         }
         else if (Streams.Find(frame.Stream) is { } stream)
@@ -276,7 +276,7 @@ internal sealed class FrameReceiver(Http2Connection connection, Func<Http2Connec
                 connection.Output.SetTableSize(value);
                 break;
             case SettingId.InitialWindowSize:
-                Require(Flow.TrySetInitialSendWindow(value), "The window of a stream overflows.", Http2Error.FlowControlError);
+                Require(Flow.TrySetInitialSendWindow(value), "A stream's flow-control window exceeds 2^31-1 bytes.", Http2Error.FlowControlError);
                 break;
             case SettingId.EnablePush:
                 Require(value <= 1, "SETTINGS_ENABLE_PUSH is out of range.");

@@ -29,7 +29,7 @@ internal sealed class StoredValue
         byte[] tableKey = [Space, .. key];
         var tables = replica.Tables;
         if (Find(tables, tableKey, ulong.MaxValue) is not { } found)
-            throw new ArgumentException("There is no such key.", nameof(key));
+            throw new ArgumentException("Key not found.", nameof(key));
         var stored = new StoredValue(tableKey, found.Version, found.Value);
         stored.Put(tables, stored.wrong);
         return stored;

@@ -54,7 +54,7 @@ internal sealed class IdleWatches(WorkloadContext context, Action<string> violat
             while (watcher.TryTake() is { } batch)
             {
                 if (!batch.Events.IsEmpty)
-                    violated($"I11: a watch of a key that nobody writes was told of {batch.Events.Length} changes (on node {node.Label} at {context.Scheduler.Now})");
+                    violated($"I11: a watch of an unchanged key received {batch.Events.Length} changes (on node {node.Label} at {context.Scheduler.Now})");
             }
         }
         catch (LutraException)

@@ -94,7 +94,7 @@ public sealed class BrokenStateTests
         AppendBehindItsBack(EntryKind.Configuration, same);
         AppendBehindItsBack(EntryKind.Configuration, same);
         watch.CheckAll();
-        Assert.StartsWith("I9 one configuration", watch.Violation, StringComparison.Ordinal);
+        Assert.StartsWith("I9 at most one uncommitted configuration", watch.Violation, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -42,8 +42,8 @@ public sealed class WatchedHistoryTests
     [Fact]
     public void I11_what_nobody_did_is_seen()
     {
-        Assert.Contains("nobody made", Verify(2, 6, first, second, Put("a9", 4, 1, null), last), StringComparison.Ordinal);
-        Assert.Contains("nobody made", Verify(2, 6, first, second, last, last), StringComparison.Ordinal);
+        Assert.Contains("no client wrote", Verify(2, 6, first, second, Put("a9", 4, 1, null), last), StringComparison.Ordinal);
+        Assert.Contains("no client wrote", Verify(2, 6, first, second, last, last), StringComparison.Ordinal);
         Assert.Contains("told version 3 of a1", Verify(2, 6, first, Put("a1", 3, 3, first.Current), last), StringComparison.Ordinal);
     }
 

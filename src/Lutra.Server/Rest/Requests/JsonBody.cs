@@ -32,7 +32,7 @@ internal static class JsonBody
             var reader = new Utf8JsonReader(WithoutByteOrderMark(bytes), new JsonReaderOptions { MaxDepth = LutraJson.DepthMax });
             var body = JsonSerializer.Deserialize(ref reader, shape);
             if (reader.Read())
-                throw new JsonException("There is data after the object.");
+                throw new JsonException("Unexpected data after the JSON object.");
             return body ?? throw new JsonException("The body is null.");
         }
         catch (JsonException broken)

@@ -65,19 +65,19 @@ internal static class ValueBody
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             if (reader.ValueTextEquals("value"u8))
-                Set(ref value, Text(ref reader));
+                Set(ref value, Text(ref reader), "value");
             else if (reader.ValueTextEquals("value_base64"u8))
-                Set(ref value, Base64(ref reader));
+                Set(ref value, Base64(ref reader), "value");
             else if (withKey && reader.ValueTextEquals("key"u8))
-                Set(ref key, Text(ref reader));
+                Set(ref key, Text(ref reader), "key");
             else if (withKey && reader.ValueTextEquals("key_base64"u8))
-                Set(ref key, Base64(ref reader));
+                Set(ref key, Base64(ref reader), "key");
             else if (reader.ValueTextEquals("client_id"u8))
-                Set(ref client, Number(ref reader));
+                Set(ref client, Number(ref reader), "client_id");
             else if (reader.ValueTextEquals("request_id"u8))
-                Set(ref request, Number(ref reader));
+                Set(ref request, Number(ref reader), "request_id");
             else
-                throw new JsonException("There is an unknown member.");
+                throw new JsonException($"Unknown member: {Quoted.Of(reader.GetString()!)}.");
         }
 
         // Throws if anything follows the object.
@@ -109,10 +109,10 @@ internal static class ValueBody
             : throw new JsonException("'client_id' and 'request_id' must be non-negative integers.");
     }
 
-    private static void Set<T>(ref T? place, T value)
+    private static void Set<T>(ref T? place, T value, string name)
     {
         if (place is not null)
-            throw new JsonException("There is more than one value.");
+            throw new JsonException($"'{name}' is specified more than once.");
         place = value;
     }
 }

@@ -33,7 +33,7 @@ internal static class PeriodicChecks
         if (inForce is not null && !inForce.Encode().AsSpan().SequenceEqual(raft.Configuration.Encode()))
             cluster.Fail("I9 the configuration in force is the log's last", $"the configuration of node {node.Label} differs from the one in its log");
         if (uncommitted > 1)
-            cluster.Fail("I9 one configuration is uncommitted at most", $"the log of node {node.Label} holds {uncommitted} that are not committed");
+            cluster.Fail("I9 at most one uncommitted configuration", $"the log of node {node.Label} holds {uncommitted} that are not committed");
     }
 
     /// <summary>I14: what is in flight to a follower, dead or slow, is bounded in appends and in bytes (pitfall F03).</summary>

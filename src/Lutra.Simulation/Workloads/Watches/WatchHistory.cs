@@ -51,7 +51,7 @@ internal sealed class WatchHistory
             if (!segment.Wants(changes[at]))
                 continue;
             if (told == segment.Events.Count || !IsSame(changes[at], segment.Events[told]))
-                return $"I11: {segment} was told {(told == segment.Events.Count ? "nothing more" : Describe(segment.Events[told]))} at revision {revision}, and there was {Describe(changes[at])}";
+                return $"I11: {segment} received {(told == segment.Events.Count ? "nothing more" : Describe(segment.Events[told]))} at revision {revision}, and there was {Describe(changes[at])}";
             var was = segment.Events[told++];
             if (olds is not null && IsWrongBefore(segment, was, olds[at]))
                 return $"I11: {segment} was told that before {Describe(was)} there was {Describe(was.Previous)}, and it was {Describe(olds[at])}";
@@ -66,7 +66,7 @@ internal sealed class WatchHistory
         for (; told < segment.Events.Count && segment.Events[told].Current.ModRevision.Value is var other && other < revision; told++)
         {
             if (revisions.ContainsKey(other))
-                return $"I11: {segment} was told {Describe(segment.Events[told])}, which nobody made";
+                return $"I11: {segment} received {Describe(segment.Events[told])}, which no client wrote";
         }
 
         return null;
