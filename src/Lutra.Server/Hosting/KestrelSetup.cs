@@ -39,7 +39,7 @@ internal static class KestrelSetup
 
     public static ConnectionLimits LimitsFor(EtcdFaceOptions etcd, ClientAccounts accounts) => new()
     {
-        StreamsMax = (int)Math.Min(Http2StreamsMax, accounts.ChargeCapacityBytes / BytesPerStream),
+        StreamsMax = (int)Math.Min(Http2StreamsMax + ConnectionLimits.ShortCallStreams, accounts.ChargeCapacityBytes / BytesPerStream),
         StreamWindowBytes = (int)Math.Clamp(accounts.ChargeCapacityBytes / FullStreamWindows, StreamWindowBytesMin, StreamWindowBytesMax),
         HeadersSizeBytesMax = HeadersSizeBytesMax,
         IdleTimeout = new KestrelServerLimits().KeepAliveTimeout,

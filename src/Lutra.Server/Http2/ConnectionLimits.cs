@@ -3,6 +3,9 @@ namespace Lutra.Server.Http2;
 /// <summary>What an HTTP/2 client may do.</summary>
 internal sealed record ConnectionLimits
 {
+    /// <summary>The last streams are only for short calls. At the limit a client queues all calls, and watches would never make room.</summary>
+    public const int ShortCallStreams = 64;
+
     /// <summary>The requests of one connection that may be under way at once.</summary>
     public required int StreamsMax { get; init; }
 

@@ -155,6 +155,8 @@ internal sealed class Http2Connection
             }
 
             Streams.ResetLingering();
+            if (silent > GraceTimeout)
+                Streams.CheckStall();
             if (drainingSince is { } since && time.GetElapsedTime(since) > GraceTimeout)
                 RefuseNewStreams(Http2Error.None);
             if (silent > Limits.IdleTimeout && Streams.Count == 0)

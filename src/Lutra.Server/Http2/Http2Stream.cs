@@ -40,6 +40,8 @@ internal abstract class Http2Stream : IThreadPoolWorkItem
     /// <summary>Whether the client may finish its request after the response has ended. Otherwise the stream is reset at once.</summary>
     public virtual bool Lingers => false;
 
+    public virtual bool IsLongRunning => false;
+
     /// <summary>What the client's account is charged for it. This and the next two properties are guarded by the connection's lock.</summary>
     public int ChargedBytes { get; private set; }
 

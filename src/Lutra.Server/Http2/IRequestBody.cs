@@ -5,6 +5,9 @@ namespace Lutra.Server.Http2;
 /// <summary>The body of a request, for one reader. Reading throws <see cref="ConnectionResetException"/> once the stream was reset.</summary>
 internal interface IRequestBody
 {
+    /// <summary>Cancelled when the connection has gone silent in the middle of a request that was expected.</summary>
+    CancellationToken ConnectionStalled { get; }
+
     /// <summary>Waits until this many bytes can be read.</summary>
     /// <returns>The number that can be read. It is lower only at the end of the body.</returns>
     ValueTask<int> WaitAsync(int bytes, CancellationToken cancellationToken);

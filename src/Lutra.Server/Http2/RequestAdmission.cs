@@ -2,23 +2,33 @@ using Lutra.Node.Hosting.Clients;
 
 namespace Lutra.Server.Http2;
 
+/// <summary>
+/// Admits large requests. HAProxy stops reading all streams of a client while the window of one is closed, so a request that waits for memory
+/// could block those that hold it. It may therefore arrive while it waits, if there is memory to spare, and is otherwise refused on a stall.
+/// </summary>
 internal static class RequestAdmission
 {
-    /// <summary>
-    /// Waits for the memory of a large request, and lets it arrive meanwhile if there is memory to spare. HAProxy stops reading all streams of
-    /// a client while the window of one is closed, so the requests that hold the memory could not finish.
-    /// </summary>
-    /// <param name="length">The number of bytes that the client will send.</param>
-    public static async ValueTask<Reservation> AdmitAsync(this IRequestBody body, ClientAccount client, int length, ValueTask<Reservation> reserving)
+    /// <param name="length">The most bytes that the client will send.</param>
+    /// <param name="sizeBytes">Their size after decompression.</param>
+    /// <exception cref="LutraException">Overloaded.</exception>
+    public static async ValueTask<Reservation> AdmitAsync(this IRequestBody body, ClientAccount client, int length, int sizeBytes, CancellationToken cancellationToken)
     {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var reserving = client.ReserveRequestAsync(sizeBytes, waiting.Token);
         var buffers = !reserving.IsCompleted && client.TryChargeSpare(length);
-        if (buffers)
-            body.Expect(length);
+        using var refusal = buffers || reserving.IsCompleted ? default : body.ConnectionStalled.Register(waiting.Cancel);
         try
         {
+            if (buffers)
+                body.Expect(length);
             var reserved = await reserving;
             body.Expect(length);
             return reserved;
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            client.Accounts.Refused.Add();
+            throw ClientAccount.Overloaded();
         }
         finally
         {

@@ -20,6 +20,17 @@ internal sealed class RequestBody(Http2Connection connection, Http2Stream stream
     /// <summary>Buffered bytes for which the reader has no reservation.</summary>
     public int UnreservedBytes => Math.Max(0, arrived.Length - expectedBytes);
 
+    public bool AwaitsExpected => waiting is not null && expectedBytes > 0;
+
+    public CancellationToken ConnectionStalled
+    {
+        get
+        {
+            lock (connection.Gate)
+                return connection.Streams.Stalled;
+        }
+    }
+
     public void Add(in ReadOnlySequence<byte> data, bool isLast)
     {
         ReceivedBytes += data.Length;

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using Lutra.Server.Http2.Hpack;
 
@@ -6,6 +7,11 @@ namespace Lutra.Server.Http2;
 /// <summary>The header section of a well-formed request (RFC 9113, section 8.3).</summary>
 internal sealed class RequestHead
 {
+    private const string Alphanumerics = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+
+    private static readonly SearchValues<char> MethodCharacters = SearchValues.Create(Alphanumerics + "!#$%&'*+-.^_`|~");
+    private static readonly SearchValues<char> SchemeCharacters = SearchValues.Create(Alphanumerics + "+-.");
+
     private string? method;
     private string? path;
     private string? scheme;
@@ -74,9 +80,9 @@ internal sealed class RequestHead
 
     private bool TryTake(HeaderField field) => field.Name switch
     {
-        ":method" => TrySet(ref method, field.Value),
-        ":scheme" => TrySet(ref scheme, field.Value),
-        ":path" => TrySet(ref path, field.Value),
+        ":method" => TrySet(ref method, field.Value) && !method.AsSpan().ContainsAnyExcept(MethodCharacters),
+        ":scheme" => TrySet(ref scheme, field.Value) && !scheme.AsSpan().ContainsAnyExcept(SchemeCharacters),
+        ":path" => TrySet(ref path, field.Value) && !path.AsSpan().ContainsAnyInRange('\0', ' '),
         ":authority" => TrySet(ref authority, field.Value),
         "content-length" => long.TryParse(field.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var length) && (ContentLength ??= length) == length,
         _ => !field.IsPseudo,

@@ -1,9 +1,12 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Lutra.Server.Http2;
 
 /// <summary>
 /// The streams of a connection from their opening to their end (RFC 9113, section 5.1). However a stream ends, <see cref="Close"/> frees
 /// what it holds. Guarded by the connection's lock.
 /// </summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "A token source without timer or link holds nothing to dispose of.")]
 internal sealed class StreamTable(Http2Connection connection, TimeProvider time)
 {
     // Some clients discard a complete response if its stream is reset while they still send.
@@ -11,16 +14,23 @@ internal sealed class StreamTable(Http2Connection connection, TimeProvider time)
 
     private readonly Dictionary<int, Http2Stream> open = [];
     private readonly Dictionary<Http2Stream, long> lingering = [];
+    private CancellationTokenSource? stalled;
 
     public StreamIds Ids { get; } = new();
 
     /// <summary>The streams that are open, or whose handler still runs.</summary>
     public int Count { get; private set; }
 
+    /// <summary>The open streams that do not end by themselves.</summary>
+    public int LongRunning { get; private set; }
+
     /// <summary>The highest stream that was passed to a handler.</summary>
     public int LastAccepted { get; private set; }
 
     public bool RefusesNew { get; set; }
+
+    /// <inheritdoc cref="IRequestBody.ConnectionStalled"/>
+    public CancellationToken Stalled => (stalled ??= new()).Token;
 
     public Http2Stream? Find(int id) => open.GetValueOrDefault(id);
 
@@ -33,7 +43,9 @@ internal sealed class StreamTable(Http2Connection connection, TimeProvider time)
             return null;
         Count++;
         LastAccepted = head.Stream;
-        return open[head.Stream] = create(connection, head);
+        var stream = open[head.Stream] = create(connection, head);
+        LongRunning += stream.IsLongRunning ? 1 : 0;
+        return stream;
     }
 
     /// <summary>Resets a stream that is not open.</summary>
@@ -85,8 +97,8 @@ internal sealed class StreamTable(Http2Connection connection, TimeProvider time)
             return;
         if (stream.Body.IsComplete)
             Close(stream);
-        else if (stream.Lingers && stream.Windows.Receive > 0)
-            lingering.TryAdd(stream, time.GetTimestamp());
+        else if (stream.Lingers)
+            Linger(stream);
         else
             Reset(stream, Http2Error.None);
     }
@@ -100,6 +112,15 @@ internal sealed class StreamTable(Http2Connection connection, TimeProvider time)
         }
     }
 
+    /// <summary>Called while the client is silent.</summary>
+    public void CheckStall()
+    {
+        if (stalled is null || !open.Values.Any(static stream => stream.Body.AwaitsExpected))
+            return;
+        _ = stalled.CancelAsync();
+        stalled = null;
+    }
+
     public void HandlerEnded(Http2Stream stream)
     {
         if (!stream.Response.IsComplete)
@@ -108,10 +129,19 @@ internal sealed class StreamTable(Http2Connection connection, TimeProvider time)
         Release(stream);
     }
 
+    // The rest of the request is discarded as it arrives.
+    private void Linger(Http2Stream stream)
+    {
+        lingering.TryAdd(stream, time.GetTimestamp());
+        stream.Body.Close();
+        connection.Flow.Replenish(stream.Windows, bufferedBytes: 0, wantedBytes: 0);
+    }
+
     private void Close(Http2Stream stream)
     {
         stream.IsClosed = true;
         open.Remove(stream.Id);
+        LongRunning -= stream.IsLongRunning ? 1 : 0;
         if (stream.Lingers)
             lingering.Remove(stream);
         connection.Queue.Remove(stream);

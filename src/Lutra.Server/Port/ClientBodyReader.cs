@@ -19,6 +19,7 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
     private readonly HttpContext? http;
     private readonly ClientAccount? client;
     private readonly long sizeBytesMax;
+    private IRequestBody? stream;
     private Reservation? reserved;
     private long keptBytes;
 
@@ -39,6 +40,7 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
     /// <summary>Called when a part of the body is no longer in use; otherwise its memory is released with the response.</summary>
     public void Release()
     {
+        stream?.Expect(0);
         reserved?.Dispose();
         reserved = null;
     }
@@ -116,15 +118,14 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
     private async ValueTask ReserveAsync(ClientAccount account, HttpContext request, CancellationToken cancellationToken)
     {
         // The beginning of the body arrives while it waits. An HTTP/2 stream is charged for that already.
-        var stream = request.Features.Get<IRequestBody>();
+        stream = request.Features.Get<IRequestBody>();
         var unreadBytes = stream is null ? KestrelSetup.UnreadBytesMax : 0;
         if (unreadBytes > 0 && !account.TryCharge(unreadBytes))
             throw ClientAccount.Overloaded();
         try
         {
             var length = (int)Math.Min(request.Request.ContentLength ?? sizeBytesMax, sizeBytesMax);
-            var reserving = account.ReserveRequestAsync(length, cancellationToken);
-            reserved = await (request.Request.ContentLength is not null && stream is not null ? stream.AdmitAsync(account, length, reserving) : reserving);
+            reserved = await (stream?.AdmitAsync(account, length, length, cancellationToken) ?? account.ReserveRequestAsync(length, cancellationToken));
             reserved.BeginTransfer(request.Abort);
         }
         finally

@@ -195,6 +195,8 @@ internal sealed class EtcdRequestTarget : FuzzTarget
 
     private sealed class CompleteBody(ReadOnlyMemory<byte> rest, int pieceBytes) : IRequestBody
     {
+        public CancellationToken ConnectionStalled => CancellationToken.None;
+
         public ValueTask<int> WaitAsync(int bytes, CancellationToken cancellationToken) => new(Math.Min(rest.Length, Math.Max(bytes, pieceBytes)));
 
         public void Read(Span<byte> target)

@@ -129,10 +129,10 @@ public sealed class ConnectionModelTests : IAsyncLifetime
         put.SendCredit += 100_000;
 
         // The window is not widened while the put waits for memory and there is none to spare.
-        Accounts.Embedded.Charge(Accounts.ChargeCapacityBytes / 2);
+        Accounts.Embedded.Charge(Accounts.ChargeCapacityBytes / 8 * 7);
         using (await Accounts.Embedded.ReserveRequestAsync(Accounts.Requests.CapacityBytes, default))
             await client.RunUntilAsync(() => put.Outcome is not null);
-        Accounts.Embedded.Release(Accounts.ChargeCapacityBytes / 2);
+        Accounts.Embedded.Release(Accounts.ChargeCapacityBytes / 8 * 7);
         Assert.Equal("FlowControlError", put.Outcome);
         await FinishAsync();
     }
@@ -169,6 +169,29 @@ public sealed class ConnectionModelTests : IAsyncLifetime
         Assert.Equal((null, "RefusedStream"), (client.Exchanges[^2].Outcome, client.Exchanges[^1].Outcome));
         client.Exchanges.ForEach(client.Cancel);
         await FinishAsync();
+    }
+
+    [Fact]
+    public async Task Waiting_requests_are_refused_when_their_connection_stalls()
+    {
+        Accounts.Embedded.Charge(Accounts.ChargeCapacityBytes / 8 * 7);
+        for (var count = 0; count < 6; count++)
+            client.SendData(Put(1_400_000));
+        await client.ReadSilentlyUntilAsync(() => client.Exchanges.Exists(put => put.Outcome is not null));
+        Accounts.Embedded.Release(Accounts.ChargeCapacityBytes / 8 * 7);
+        await FinishAsync();
+        Assert.Equal(["0", "8"], client.Exchanges.Select(put => put.Outcome).Distinct().Order());
+    }
+
+    [Fact]
+    public async Task Watches_leave_streams_for_short_calls()
+    {
+        for (var count = Server.Hosting.KestrelSetup.LimitsFor(new(), Accounts).StreamsMax; count > 0; count--)
+            client.Open(Call("Watch/Watch"), [0]).Unsent = default;
+        await client.RunUntilAsync(() => client.Exchanges.Count(watch => watch.Outcome == "8") == ConnectionLimits.ShortCallStreams);
+        var put = Put(10);
+        await client.RunUntilAsync(() => put.Outcome is not null);
+        Assert.Equal("0", put.Outcome);
     }
 
     private static byte[] Message(IMessage message) => GrpcClient.Frame(message.ToByteArray());

@@ -62,6 +62,7 @@ public sealed class KestrelComparisonTests(KestrelComparisonTests.Servers server
         ["SETTINGS make a window overflow"] =
             ([.. Open, .. WindowUpdate(1, 1), .. Setting(SettingId.InitialWindowSize, int.MaxValue)], "connection FlowControlError", null),
         ["no :method"] = (Headers(1, true, Put[1..]), Malformed, null),
+        ["a space in :method"] = (Headers(1, true, Request("G T", "/")), Malformed, null),
         ["an empty :path"] = (Headers(1, true, Request("GET", "")), Malformed, null),
         ["a body below its length"] = (With(("content-length", "2")), Malformed, null),
         ["a body above its length"] = (With(("content-length", "0")), Malformed, null),

@@ -78,6 +78,13 @@ internal sealed class ModelClient(RawHttp2 connection)
             Handle(frame, payload);
     }
 
+    public async Task ReadSilentlyUntilAsync(Func<bool> condition)
+    {
+        await FlushAsync();
+        while (!condition() && Assert.NotNull(await connection.NextAsync()) is var (frame, payload))
+            Handle(frame, payload);
+    }
+
     /// <summary>Sends one frame of each body in turn, as grpc-go does, until the condition holds.</summary>
     public async Task RunUntilAsync(Func<bool> condition)
     {
@@ -94,7 +101,7 @@ internal sealed class ModelClient(RawHttp2 connection)
     private void Handle(FrameHeader frame, byte[] payload)
     {
         var exchange = frame.Stream == 0 ? null : Exchanges[frame.Stream / 2];
-        Assert.False(exchange is { HasServerEnded: true } && frame.Type != FrameType.ResetStream, $"{frame} follows the end of its stream");
+        Assert.False(exchange is { HasServerEnded: true } && frame.Type is FrameType.Headers or FrameType.Data, $"{frame} follows the end of its stream");
         switch (frame.Type)
         {
             case FrameType.Settings when frame.IsAcknowledgement:

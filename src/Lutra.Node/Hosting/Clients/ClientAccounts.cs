@@ -87,7 +87,7 @@ internal sealed class ClientAccounts
     public void Close(ClientAccount client) => open.TryRemove(client, out _);
 
     /// <summary>Whether a client may be charged this much in all. The more it has, the more must stay free for others.</summary>
-    public bool Admits(long clientBytes) => clientBytes <= LightBytes || clientBytes / 2 <= ChargeCapacityBytes - ChargedBytes;
+    public bool Admits(long clientBytes) => clientBytes <= LightBytes || clientBytes / 4 <= ChargeCapacityBytes - ChargedBytes;
 
     /// <param name="bytes">Negative to release them.</param>
     public void Charge(long bytes)

@@ -73,7 +73,7 @@ internal sealed class GrpcMessageReader(
     /// <returns>The number of bytes that are missing at the end of the body.</returns>
     private async ValueTask<int> ReceiveLargeAsync(int length, bool isCompressed, CancellationToken cancellationToken)
     {
-        reserved = await body.AdmitAsync(client, length, client.ReserveRequestAsync(isCompressed ? messageSizeBytesMax : length, cancellationToken));
+        reserved = await body.AdmitAsync(client, length, isCompressed ? messageSizeBytesMax : length, cancellationToken);
         reserved.BeginTransfer(body.Abort);
         while (length > 0 && Math.Min(length, await body.WaitAsync(1, cancellationToken)) is > 0 and var count)
         {

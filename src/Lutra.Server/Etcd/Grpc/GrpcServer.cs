@@ -88,6 +88,8 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
 
     private async Task RunAsync(GrpcStream call, EtcdMethod method, GrpcMessageWriter reply, GrpcMethodCounters? counters)
     {
+        if (call is { IsLongRunning: true, MustBeShort: true })
+            throw EtcdErrors.TooManyRequests;
         var encoding = EncodingOf(call, reply);
         using var deadline = DeadlineOf(call, method);
         using var requests = new GrpcMessageReader(call.Body, call.Connection.Client, encoding, api.Options.MessageSizeBytesMax, counters, method.IsShort);

@@ -13,6 +13,11 @@ internal sealed class GrpcStream(GrpcServer server, Http2Connection connection, 
     /// <summary>Null if there is none at this path.</summary>
     public EtcdMethod? Method { get; } = server.Find(head.Path);
 
+    /// <summary>Whether long-running calls had taken all but the <see cref="ConnectionLimits.ShortCallStreams"/> when it began.</summary>
+    public bool MustBeShort { get; } = connection.Streams.LongRunning >= connection.Limits.StreamsMax - ConnectionLimits.ShortCallStreams;
+
+    public override bool IsLongRunning => Method is { IsShort: false };
+
     protected override bool StartsInline => Method is { BeginsAtOnce: true };
 
     /// <inheritdoc cref="RequestHead.Find"/>
