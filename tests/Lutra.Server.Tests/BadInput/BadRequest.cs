@@ -32,7 +32,12 @@ internal sealed class Askable
             return;
         var json = body.GetProperty("content").GetProperty("application/json");
         BodySchema = document.Resolve(json.GetProperty("schema"));
-        Example = json.GetProperty("example");
+
+        // A node dials the members that the examples add.
+        var example = json.GetProperty("example").GetRawText();
+        foreach (var address in ((string[])["localhost:8001", "localhost:8004"]).Where(example.Contains))
+            example = example.Replace(address, $"localhost:{LoopbackPorts.Next()}", StringComparison.Ordinal);
+        Example = JsonElement.Parse(example);
         TakesBytes = body.GetProperty("content").TryGetProperty("application/octet-stream", out _);
         IsBodyRequired = body.TryGetProperty("required", out var required) && required.GetBoolean();
     }
