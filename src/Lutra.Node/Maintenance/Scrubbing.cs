@@ -13,6 +13,9 @@ internal sealed class Scrubbing(TableStore tables, LogScrubber log, NodeClock cl
     private readonly long bytesPerTick = Math.Max(1, (long)tuning.ScrubBytesPerSecond * tickMillis / 1000);
     private long beginsMillis = clock.NowMillis + tuning.ScrubPauseMillisMin;
     private long rounds;
+
+    // A round is timed in ticks, so that time in which the process was suspended does not lengthen the pause.
+    private long roundTicks;
     private long lastWallMillis;
 
     /// <summary>When the last full round ended, as the wall clock says; 0: none since the start. Thread-safe.</summary>
@@ -25,6 +28,7 @@ internal sealed class Scrubbing(TableStore tables, LogScrubber log, NodeClock cl
             return;
         if (tables.ScrubProgress.Rounds == rounds)
         {
+            roundTicks++;
             tables.Scrub(bytesPerTick);
             log.Allow(bytesPerTick);
             return;
@@ -33,6 +37,7 @@ internal sealed class Scrubbing(TableStore tables, LogScrubber log, NodeClock cl
         log.BeginRound();
         rounds = tables.ScrubProgress.Rounds;
         Volatile.Write(ref lastWallMillis, clock.WallMillis);
-        beginsMillis = nowMillis + Math.Max(tuning.ScrubPauseMillisMin, PausePerRound * (nowMillis - beginsMillis));
+        beginsMillis = nowMillis + Math.Max(tuning.ScrubPauseMillisMin, PausePerRound * roundTicks * tickMillis);
+        roundTicks = 0;
     }
 }
