@@ -206,6 +206,18 @@ public sealed class KeyspaceStore : IDisposable
     /// <summary>For reads that pause. Take it before the view on which they begin. Thread-safe.</summary>
     internal HistoryHold Hold() => new(tables, held);
 
+    /// <summary>The state for a read that has taken its hold. Thread-safe.</summary>
+    internal ReadState BeginRead()
+    {
+        var now = Volatile.Read(ref published);
+        if (now.Applied == tables.Applied)
+            return new ReadState(now.State, now.Applied, counter, pinNewest, Measures);
+
+        // The tables are published first, and a watch may already have seen them.
+        using var view = Pin();
+        return view.Reads;
+    }
+
     /// <summary>Whether the caller may run a range or a read-only transaction. Thread-safe.</summary>
     internal Refusal? CheckRead(in Caller caller, Operation read) =>
         read is RangeOperation range ? Auth.CheckRead(caller, range.Range) : AuthCheck.Check(Auth, pinNewest, caller, new WriteCommand(read));

@@ -235,11 +235,18 @@ public sealed class CallerNode : ILutraClient
     /// <summary>Executes an operation and leaves its keys to be read in slices. Dispose the result.</summary>
     internal ValueTask<ResultReader> RunAsync(Operation operation, ReadOptions read, WriteOptions write, CancellationToken cancellationToken) => again is null
         ? node.RunAsync(new(operation, Client, read, write), Caller, cancellationToken)
-        : RepeatAsync(caller => node.RunAsync(new(operation, Client, read, write), caller, cancellationToken));
+        : RepeatRunAsync(new(operation, Client, read, write), cancellationToken);
 
     private ValueTask<OperationResult> WriteAsync(Operation operation, WriteOptions options, CancellationToken cancellationToken) => again is null
         ? node.WriteAsync(new(operation, Client, Write: options), Caller, cancellationToken)
-        : RepeatAsync(caller => node.WriteAsync(new(operation, Client, Write: options), caller, cancellationToken));
+        : RepeatWriteAsync(new(operation, Client, Write: options), cancellationToken);
+
+    // Separate methods, so that calls without retries allocate no closure.
+    private ValueTask<ResultReader> RepeatRunAsync(OperationRequest request, CancellationToken cancellationToken) =>
+        RepeatAsync(caller => node.RunAsync(request, caller, cancellationToken));
+
+    private ValueTask<OperationResult> RepeatWriteAsync(OperationRequest request, CancellationToken cancellationToken) =>
+        RepeatAsync(caller => node.WriteAsync(request, caller, cancellationToken));
 
     // The write was refused because users changed in the meantime, so it was not done and is safe to retry. This node may not have applied
     // that change yet.

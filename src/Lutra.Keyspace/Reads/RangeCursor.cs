@@ -9,6 +9,7 @@ internal sealed class RangeCursor : ResultCursor
 
     private readonly RangeOperation range;
     private readonly ReadPoint at;
+    private readonly bool isFiltered;
     private readonly RangeCounter? counter;
     private readonly SortedKeys? sorted;
 
@@ -27,6 +28,7 @@ internal sealed class RangeCursor : ResultCursor
         (this.range, this.at, this.counter) = (range with { Range = default }, at, counter);
         from = [TableKeys.User, .. range.Range.From.Span];
         next = from.AsMemory(1);
+        isFiltered = RevisionFilter.IsSet(range);
         if (range.Range.End is not { } last)
             return;
         end = last.ToArray();
@@ -47,7 +49,7 @@ internal sealed class RangeCursor : ResultCursor
     private bool IsFull => range.Limit > 0 && returned == range.Limit;
 
     // With a filter, versions are read beyond the limit until one passes, because only that one sets More.
-    private bool OnlyCounts => range.CountOnly || (IsFull && (More || !RevisionFilter.IsSet(range)));
+    private bool OnlyCounts => range.CountOnly || (IsFull && (More || !isFiltered));
 
     public override void Read(TableView view, IKeySink sink, ref long budget, long memoryBytesMax)
     {
@@ -80,7 +82,7 @@ internal sealed class RangeCursor : ResultCursor
             next = counter.Start(view, ref budget);
         var walk = new LiveKeyCursor(view, new KeyRange(next, end), at) { Budget = budget - LookupCost };
         var (isRefused, isEmpty) = (false, seen == 0);
-        for (; OnlyCounts ? walk.MoveNextKey() : walk.MoveNext(); seen++)
+        for (bool onlyCounts; (onlyCounts = OnlyCounts) ? walk.MoveNextKey() : walk.MoveNext(); seen++)
         {
             if (seen == 0)
             {
@@ -89,7 +91,7 @@ internal sealed class RangeCursor : ResultCursor
                 isEmpty = false;
             }
 
-            if (OnlyCounts)
+            if (onlyCounts)
             {
                 More = !range.CountOnly;
                 count ??= counter?.Total(view, walk.Key, before: seen);
@@ -120,7 +122,7 @@ internal sealed class RangeCursor : ResultCursor
     private bool Offer(LiveKeyCursor walk, IKeySink sink, long memoryBytesMax)
     {
         var version = walk.Version;
-        if (!RevisionFilter.Passes(range, version))
+        if (isFiltered && !RevisionFilter.Passes(range, version))
             return true;
         if (sorted is not null)
             sorted.Add(walk.Key, version, range.Limit > 0 ? range.Limit - returned : long.MaxValue, memoryBytesMax);

@@ -35,8 +35,8 @@ internal sealed class ReadAdmission(NodeLoop loop, LutraNodeOptions options)
     public static ReadState Begin(KeyspaceStore keyspace, Operation read, in Caller caller)
     {
         CallerNode.ThrowIf(keyspace.CheckRead(caller, read));
-        using var view = keyspace.Pin();
+        var state = keyspace.BeginRead();
         CallerNode.ThrowIf(keyspace.Auth.CheckUser(caller));
-        return view.Reads;
+        return state;
     }
 }

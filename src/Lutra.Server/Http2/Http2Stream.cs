@@ -8,9 +8,11 @@ namespace Lutra.Server.Http2;
 [SuppressMessage("Reliability", "CA1001", Justification = "A token source without timer or link holds nothing to dispose of.")]
 internal abstract class Http2Stream : IThreadPoolWorkItem
 {
-    // The objects of a stream and its handler, and buffers of less than one step.
+    /// <summary>Smaller buffers are part of the overhead.</summary>
+    public const int ChargeStepBytes = 1024;
+
+    // The objects of a stream and its handler.
     private const int OverheadBytes = 4 * 1024;
-    private const int ChargeStepBytes = 1024;
 
     private readonly CancellationTokenSource aborted = new();
 

@@ -97,7 +97,8 @@ internal sealed class RequestBody(Http2Connection connection, Http2Stream stream
 
     private async ValueTask<int> WaitAsync(Task more, int bytes, CancellationToken cancellationToken)
     {
-        await more.WaitAsync(cancellationToken);
+        // A reset ends the wait anyway.
+        await (cancellationToken == stream.Aborted ? more : more.WaitAsync(cancellationToken));
         return await WaitAsync(bytes, cancellationToken);
     }
 

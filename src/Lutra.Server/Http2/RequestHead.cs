@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using Lutra.Server.Http2.Hpack;
 
@@ -7,15 +6,13 @@ namespace Lutra.Server.Http2;
 /// <summary>The header section of a well-formed request (RFC 9113, section 8.3).</summary>
 internal sealed class RequestHead
 {
-    private const string Alphanumerics = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-
-    private static readonly SearchValues<char> MethodCharacters = SearchValues.Create(Alphanumerics + "!#$%&'*+-.^_`|~");
-    private static readonly SearchValues<char> SchemeCharacters = SearchValues.Create(Alphanumerics + "+-.");
-
     private string? method;
     private string? path;
     private string? scheme;
     private string? authority;
+
+    // A bit for the length of each name. Most lookups are for absent fields, and end here.
+    private ulong nameLengths;
 
     private RequestHead(int stream, HeaderField[] fields) => (Stream, Fields) = (stream, fields);
 
@@ -53,6 +50,7 @@ internal sealed class RequestHead
             if (!field.IsValid || (field.IsPseudo && hasRegular) || !head.TryTake(field))
                 return null;
             hasRegular = !field.IsPseudo;
+            head.nameLengths |= 1UL << field.Name.Length;
             head.SizeBytes += field.SizeBytes;
         }
 
@@ -62,6 +60,8 @@ internal sealed class RequestHead
     /// <returns>The value of a field by its lower-case name, or null.</returns>
     public string? Find(string name)
     {
+        if ((nameLengths & (1UL << name.Length)) == 0)
+            return null;
         foreach (var field in Fields)
         {
             if (field.Name == name)
@@ -80,9 +80,9 @@ internal sealed class RequestHead
 
     private bool TryTake(HeaderField field) => field.Name switch
     {
-        ":method" => TrySet(ref method, field.Value) && !method.AsSpan().ContainsAnyExcept(MethodCharacters),
-        ":scheme" => TrySet(ref scheme, field.Value) && !scheme.AsSpan().ContainsAnyExcept(SchemeCharacters),
-        ":path" => TrySet(ref path, field.Value) && !path.AsSpan().ContainsAnyInRange('\0', ' '),
+        ":method" => TrySet(ref method, field.Value),
+        ":scheme" => TrySet(ref scheme, field.Value),
+        ":path" => TrySet(ref path, field.Value),
         ":authority" => TrySet(ref authority, field.Value),
         "content-length" => long.TryParse(field.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var length) && (ContentLength ??= length) == length,
         _ => !field.IsPseudo,

@@ -45,7 +45,9 @@ public ref struct ByteReader(ReadOnlyMemory<byte> source)
     public ulong UInt64BigEndian() => BinaryPrimitives.ReadUInt64BigEndian(Take(sizeof(ulong)));
 
     /// <summary>Only the shortest encoding is accepted, so that equal values have equal bytes.</summary>
-    public ulong Varint()
+    public ulong Varint() => (uint)position < (uint)span.Length && span[position] < 0x80 ? span[position++] : LongVarint();
+
+    private ulong LongVarint()
     {
         ulong value = 0;
         for (var shift = 0; shift < 64; shift += 7)

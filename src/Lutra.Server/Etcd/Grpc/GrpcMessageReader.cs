@@ -65,7 +65,8 @@ internal sealed class GrpcMessageReader(
         // A long call with a large request releases it before it waits.
         if (isShort || (isOnly && Message.Length > ClientAccount.SmallBytes))
             return true;
-        client.Charge(chargedBytes = Message.Length);
+        if (Message.Length >= Http2Stream.ChargeStepBytes)
+            client.Charge(chargedBytes = Message.Length);
         reserved?.Dispose();
         return true;
     }

@@ -39,7 +39,32 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
         var counters = api.Counters.Of(call.Path);
         var began = counters?.Begin() ?? 0;
         var span = GrpcTrace.Begin(call);
-        var ended = await EndAsync(call, counters);
+        var isLutraClient = call.Find(LutraHeaders.GrpcClient) is not null;
+        var reply = new GrpcMessageWriter(call, isLutraClient ? lutraHeaders : headers, counters);
+        CancellationTokenSource? deadline = null;
+        GrpcStatusCode? ended = GrpcStatusCode.Ok;
+        try
+        {
+            var method = MethodOf(call);
+            var client = call.Connection.Client;
+            using var requests = new GrpcMessageReader(call.Body, client, EncodingOf(call, reply), api.Options.MessageSizeBytesMax, counters, method.IsShort);
+            deadline = DeadlineOf(call, method);
+            if (method is SingleRequestMethod)
+                await requests.ReadOnlyMessageAsync(deadline?.Token ?? call.Aborted);
+            await new EtcdInvocation(api, client, call.Head.Find, call.User, reply, deadline, call.Aborted).RunAsync(method, requests);
+            reply.End(GrpcTrailers.Of(GrpcStatusCode.Ok, "", null));
+        }
+        catch (Exception failure)
+        {
+            var error = ErrorOf(failure, call, deadline);
+            ended = error?.Code;
+            if (error is null)
+                reply.Drop();
+            else
+                reply.End(GrpcTrailers.Of(error.Code, error.Message, isLutraClient ? error.Refusal : null));
+        }
+
+        deadline?.Dispose();
         GrpcTrace.End(span, ended);
         counters?.End(began, ended ?? GrpcStatusCode.Cancelled);
     }
@@ -49,64 +74,25 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
         : !IsProtobuf(call.Find("content-type")!) ? StatusCodes.Status415UnsupportedMediaType
         : null;
 
-    /// <summary>Runs the call and sends its status. Returns null if the client has disconnected.</summary>
-    private async Task<GrpcStatusCode?> EndAsync(GrpcStream call, GrpcMethodCounters? counters)
-    {
-        var isLutraClient = call.Find(LutraHeaders.GrpcClient) is not null;
-        var reply = new GrpcMessageWriter(call, isLutraClient ? lutraHeaders : headers, counters);
-        LutraException? refusal = null;
-        var (code, message) = (GrpcStatusCode.Ok, "");
-        try
-        {
-            await RunAsync(call, call.Method ?? throw Unknown(call.Path), reply, counters);
-        }
-        catch (GrpcException ended)
-        {
-            (code, message) = (ended.Code, ended.Message);
-            refusal = ended.Refusal;
-        }
-        catch (LutraException refused)
-        {
-            var ended = EtcdErrorMap.Of(refused, writes: false);
-            (code, message, refusal) = (ended.Code, ended.Message, refused);
-        }
-        catch (Exception) when (call.Aborted.IsCancellationRequested)
-        {
-            // The client disconnected or cancelled the call.
-            reply.Drop();
-            return null;
-        }
-        catch (Exception failure)
-        {
-            logger.EtcdCallFailed(call.Path, failure);
-            (code, message) = (GrpcStatusCode.Internal, "internal error: see the node's log");
-        }
+    private EtcdMethod MethodOf(GrpcStream call) =>
+        call is { MustBeShort: true, IsLongRunning: true } ? throw EtcdErrors.TooManyRequests : call.Method ?? throw Unknown(call.Path);
 
-        reply.End(GrpcTrailers.Of(code, message, isLutraClient ? refusal : null));
-        return code;
-    }
-
-    private async Task RunAsync(GrpcStream call, EtcdMethod method, GrpcMessageWriter reply, GrpcMethodCounters? counters)
+    /// <returns>Null if the client has disconnected or cancelled the call.</returns>
+    private GrpcException? ErrorOf(Exception failure, GrpcStream call, CancellationTokenSource? deadline)
     {
-        if (call is { IsLongRunning: true, MustBeShort: true })
-            throw EtcdErrors.TooManyRequests;
-        var encoding = EncodingOf(call, reply);
-        using var deadline = DeadlineOf(call, method);
-        using var requests = new GrpcMessageReader(call.Body, call.Connection.Client, encoding, api.Options.MessageSizeBytesMax, counters, method.IsShort);
-        if (method is SingleRequestMethod)
-            await ReadOnlyMessageAsync(requests, deadline, call.Aborted);
-        await new EtcdInvocation(api, call.Connection.Client, call.Find, call.User, reply, deadline, call.Aborted).RunAsync(method, requests);
-    }
-
-    private static async ValueTask ReadOnlyMessageAsync(GrpcMessageReader requests, CancellationTokenSource? deadline, CancellationToken aborted)
-    {
-        try
+        switch (failure)
         {
-            await requests.ReadOnlyMessageAsync(deadline?.Token ?? aborted);
-        }
-        catch (OperationCanceledException) when (deadline is { IsCancellationRequested: true })
-        {
-            throw EtcdErrors.DeadlineExceeded;
+            case GrpcException error:
+                return error;
+            case LutraException refused:
+                return EtcdErrorMap.Of(refused, writes: false);
+            case OperationCanceledException when deadline is { IsCancellationRequested: true }:
+                return EtcdErrors.DeadlineExceeded;
+            case var _ when call.Aborted.IsCancellationRequested:
+                return null;
+            default:
+                logger.EtcdCallFailed(call.Path, failure);
+                return new GrpcException(GrpcStatusCode.Internal, "internal error: see the node's log");
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Lutra.Server.Etcd.Wire;
 
@@ -18,5 +19,6 @@ internal static class ProtoSize
     public static int Message(int sizeBytes) => checked(1 + Varint((ulong)sizeBytes) + sizeBytes);
 
     // ceil(bits / 7): 9/64 is slightly more than 1/7, and exact for up to 64 bits.
-    private static int Varint(ulong value) => ((BitOperations.Log2(value | 1) * 9) + 73) / 64;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int Varint(ulong value) => value < 1 << 7 ? 1 : value < 1 << 14 ? 2 : ((BitOperations.Log2(value | 1) * 9) + 73) / 64;
 }

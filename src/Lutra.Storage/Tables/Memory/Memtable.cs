@@ -27,6 +27,9 @@ internal sealed class Memtable
 
     // The last node of each level; null unless keys are expected in ascending order.
     private readonly uint[]? tails;
+
+    // The last node that was put under each first byte of a key. An index that grows in order mostly needs no search.
+    private readonly uint[] recent = new uint[byte.MaxValue + 1];
     private int levels = 1;
 
     // Deterministic: the same puts build the same list in every run.
@@ -59,12 +62,15 @@ internal sealed class Memtable
         var size = LinksAt + (height * sizeof(uint)) + key.Length + value.Length;
         Span<uint> before = stackalloc uint[HeightMax];
         before.Fill(head);
+        ref var previous = ref recent[key.IsEmpty ? 0 : key[0]];
         if (tails is not null && Count > 0 && Compare(tails[0], key, version) < 0)
             tails.CopyTo(before);
+        else if (previous != 0 && height <= HeightOf(previous) && IsDirectlyAfter(previous, key, version))
+            before.Fill(previous);
         else
             Search(key, version, before, out _);
 
-        var reference = arena.Allocate(size);
+        var reference = previous = arena.Allocate(size);
         ref var node = ref arena.At(reference);
         Unsafe.WriteUnaligned(ref node, version);
         Unsafe.WriteUnaligned(ref Unsafe.Add(ref node, SequenceAt), Count);
@@ -156,6 +162,9 @@ internal sealed class Memtable
         ref var start = ref arena.At(node);
         return arena.Memory(node, KeyAt(ref start) + Int(ref start, KeyLengthAt), Int(ref start, ValueLengthAt));
     }
+
+    private bool IsDirectlyAfter(uint node, ReadOnlySpan<byte> key, ulong version) =>
+        Compare(node, key, version) < 0 && (After(node) is not (> 0 and var next) || Compare(next, key, version) >= 0);
 
     private int HeightOf(uint node) => Int(ref arena.At(node), HeightAt);
 
