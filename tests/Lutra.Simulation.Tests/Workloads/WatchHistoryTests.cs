@@ -44,7 +44,7 @@ public sealed class WatchedHistoryTests
     {
         Assert.Contains("no client wrote", Verify(2, 6, first, second, Put("a9", 4, 1, null), last), StringComparison.Ordinal);
         Assert.Contains("no client wrote", Verify(2, 6, first, second, last, last), StringComparison.Ordinal);
-        Assert.Contains("told version 3 of a1", Verify(2, 6, first, Put("a1", 3, 3, first.Current), last), StringComparison.Ordinal);
+        Assert.Contains("received version 3 of a1", Verify(2, 6, first, Put("a1", 3, 3, first.Current), last), StringComparison.Ordinal);
     }
 
     [Fact]
