@@ -23,7 +23,7 @@ public sealed partial class InstallTests : IDisposable
         var address = $"localhost:{LoopbackPorts.Next()}";
         using (var node = Start(lutra, "serve", "--addr", address, "--dir", "data"))
         {
-            await UntilAsync(node, "leads in term");
+            await UntilAsync(node, "is the leader in term");
             Assert.Equal("OK", Run(lutra, "put", "name", "otter", "--endpoints", address).Trim());
             Assert.Equal("otter", Run(lutra, "get", "name", "--endpoints", address).Trim());
             node.Kill();
