@@ -87,7 +87,7 @@ public sealed class KeyspaceStore : IDisposable
     /// </summary>
     public uint FeatureLevel => Volatile.Read(ref published).State.FeatureLevel;
 
-    /// <summary>The highest timestamp of any applied entry, in Unix milliseconds. Leaders never stamp an earlier time.</summary>
+    /// <summary>The highest timestamp of any applied entry, in Unix milliseconds.</summary>
     public long LogTimeMillis => Volatile.Read(ref published).State.TimeMillis;
 
     /// <summary>

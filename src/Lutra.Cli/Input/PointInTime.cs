@@ -1,0 +1,88 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Lutra.Cli.Output;
+
+namespace Lutra.Cli.Input;
+
+/// <summary>Parses the times that people type: RFC 3339, a local date and time, or a duration and "ago".</summary>
+internal static partial class PointInTime
+{
+    /// <summary>For the descriptions of options.</summary>
+    public const string Examples = "'10m ago', '2026-03-14 14:02' (local time) or 2026-03-14T13:02:00Z";
+
+    private const double AgoSecondsMax = 36_500d * 86_400;
+
+    /// <param name="clock">The current time and the local time zone.</param>
+    /// <exception cref="FormatException">The text is not a time, or could mean more than one.</exception>
+    public static DateTimeOffset Parse(string text, TimeProvider clock)
+    {
+        var trimmed = text.Trim();
+        if (Relative().Match(trimmed) is { Success: true } relative)
+            return clock.GetUtcNow() - Duration(relative, text);
+        if (Absolute().Match(trimmed) is not { Success: true } absolute)
+            throw Refused(text, $"is not a time. Use a form such as {Examples}");
+        try
+        {
+            var local = DateAndTime(absolute);
+            return new DateTimeOffset(local, absolute.Groups["zone"].Success ? Offset(absolute) : LocalOffset(local, clock.LocalTimeZone, text));
+        }
+        catch (ArgumentOutOfRangeException)
+        {
+            throw Refused(text, "has a date, time or UTC offset that does not exist");
+        }
+    }
+
+    /// <summary>RFC 3339 with milliseconds, which <see cref="Parse"/> reads back.</summary>
+    public static string Format(DateTimeOffset time) =>
+        time.ToString(time.Offset == TimeSpan.Zero ? "yyyy-MM-dd'T'HH:mm:ss.fff'Z'" : "yyyy-MM-dd'T'HH:mm:ss.fffzzz", CultureInfo.InvariantCulture);
+
+    private static TimeSpan Duration(Match match, string text)
+    {
+        var seconds = match.Groups["count"].Captures
+            .Zip(match.Groups["unit"].Captures, (count, unit) => double.Parse(count.Value, CultureInfo.InvariantCulture) * SecondsOf(unit.Value, text))
+            .Sum();
+        return seconds <= AgoSecondsMax ? TimeSpan.FromSeconds(seconds) : throw Refused(text, "is more than 100 years ago");
+    }
+
+    private static double SecondsOf(string unit, string text) => unit switch
+    {
+        "ms" => 0.001,
+        "s" or "sec" or "second" or "seconds" => 1,
+        "m" or "min" or "minute" or "minutes" => 60,
+        "h" or "hour" or "hours" => 3_600,
+        "d" or "day" or "days" => 86_400,
+        _ => throw Refused(text, $"has the unknown unit '{unit}'. Use ms, s, m (minutes), h or d"),
+    };
+
+    private static DateTime DateAndTime(Match match)
+    {
+        var fraction = match.Groups["fraction"].Value.PadRight(7, '0')[..7];
+        return new DateTime(
+                Number(match, "year"), Number(match, "month"), Number(match, "day"), Number(match, "hour"), Number(match, "minute"), Number(match, "second"),
+                DateTimeKind.Unspecified)
+            .AddTicks(long.Parse(fraction, CultureInfo.InvariantCulture));
+    }
+
+    private static TimeSpan Offset(Match match) => new TimeSpan(Number(match, "hours"), Number(match, "minutes"), 0) * (match.Groups["sign"].Value == "-" ? -1 : 1);
+
+    private static TimeSpan LocalOffset(DateTime local, TimeZoneInfo zone, string text)
+    {
+        if (zone.IsInvalidTime(local))
+            throw Refused(text, $"does not exist in the time zone {zone.Id}, because the clocks were set forward. Add a UTC offset");
+        if (!zone.IsAmbiguousTime(local))
+            return zone.GetUtcOffset(local);
+        var both = zone.GetAmbiguousTimeOffsets(local).Select(offset => new DateTimeOffset(local, offset)).Order().Select(Format);
+        throw Refused(text, $"is ambiguous in the time zone {zone.Id}, because the clocks were set back. Use {string.Join(" or ", both)}");
+    }
+
+    private static int Number(Match match, string group) => match.Groups[group] is { Success: true } found ? int.Parse(found.Value, CultureInfo.InvariantCulture) : 0;
+
+    private static FormatException Refused(string text, string reason) => new($"'{ResultWriter.Text(text)}' {reason}.");
+
+    [GeneratedRegex(@"^(?:(?<count>[0-9]{1,12}(?:\.[0-9]{1,9})?) ?(?<unit>[a-zA-Z]+) ?)+ ago\z")]
+    private static partial Regex Relative();
+
+    [GeneratedRegex(@"^(?<year>[0-9]{4})-(?<month>[0-9]{2})-(?<day>[0-9]{2})[Tt ](?<hour>[0-9]{2}):(?<minute>[0-9]{2})(?::(?<second>[0-9]{2})(?:\.(?<fraction>[0-9]+))?)?"
+        + @"(?<zone> ?(?:[Zz]|UTC|(?<sign>[+-])(?<hours>[0-9]{2}):(?<minutes>[0-5][0-9])))?\z")]
+    private static partial Regex Absolute();
+}
