@@ -109,7 +109,16 @@ public sealed class KeyspaceView : IDisposable
     /// A hash of the whole state: equal on all nodes that applied the same entries, no matter what is flushed or merged. Reads everything
     /// in bounded memory.
     /// </summary>
-    public UInt128 HashOfState() => StateHash.Of(tables);
+    public UInt128 HashOfState()
+    {
+        using var scan = OpenStateScan();
+        while (scan.Hash is null)
+            scan.Next();
+        return scan.Hash.Value;
+    }
+
+    /// <summary>The entries of that hash. Dispose it before this view.</summary>
+    internal StateScan OpenStateScan() => new(tables.OpenScan());
 
     /// <summary>
     /// etcd's hash of all versions up to <paramref name="revision"/> (0: the newest). Throws <see cref="LutraException"/> if the revision
