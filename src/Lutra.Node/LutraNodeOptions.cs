@@ -149,6 +149,9 @@ public sealed record LutraNodeOptions
     /// <summary>Seconds after which a token that was not used at this node expires there. Option: --auth-token-ttl.</summary>
     public int TokenTtlSeconds { get; init; } = 300;
 
+    /// <summary>Backs up every write continuously; null: no backup.</summary>
+    public BackupOptions? Backup { get; init; }
+
     internal bool HasRetention => HistoryRetention is not null || HistoryRetentionRevisions > 0;
 
     internal TlsProtocols PeerSecretProtocols { get; init; } = new();
@@ -215,6 +218,12 @@ public sealed record LutraNodeOptions
             Check(HistoryRetentionRevisions == 0, nameof(HistoryRetentionRevisions), HistoryRetentionRevisions, $"must be 0 if {nameof(HistoryRetention)} is set");
         }
         Check(HistoryRetentionRevisions >= 0, nameof(HistoryRetentionRevisions), HistoryRetentionRevisions, "must not be negative");
+        if (Backup is { } backup)
+        {
+            Check(backup.Retention >= TimeSpan.FromSeconds(1), "--backup-retention", backup.Retention, "must be at least 1 second");
+            Check(!(backup.VerifyInterval < TimeSpan.FromSeconds(1)), "--backup-verify-interval", backup.VerifyInterval ?? default, "must be at least 1 second");
+            Check(backup.VerifyInterval is null || !InMemory, "--backup-verify-interval", "set", "a node without a data directory has no place to restore to");
+        }
         Check(QuotaBytes >= 0, "--quota", QuotaBytes, "must not be negative");
         Check(ClusterName.Length is > 0 and <= 64, "--cluster", ClusterName, "must have from 1 to 64 characters");
         Check(Directory.Length > 0, "--dir", Directory, "must name a directory");

@@ -28,8 +28,14 @@ internal sealed record NodeTuning
     /// <summary>How long the tables and the log are kept for an interrupted transfer, so that it can resume.</summary>
     public int CatchUpIdleMillisMax { get; init; } = 120_000;
 
-    /// <summary>The log may grow to this size, or to twice the size of the tables, for a follower that is catching up.</summary>
+    /// <summary>The log may grow to this size, or to twice the size of the tables, for a follower that is catching up or for the backup.</summary>
     public long RetainedLogBytes { get; init; } = 1L << 30;
+
+    /// <summary>The size of an object of the backup before compression, unless a single entry is larger.</summary>
+    public int BackupObjectBytes { get; init; } = 8 * 1024 * 1024;
+
+    /// <summary>Below this <see cref="Node.Backup.LogObject.Cost"/>, the log in a backup is no reason for a new base copy.</summary>
+    public long BackupLogCostMin { get; init; } = 256L << 20;
 
     /// <summary>The approximate number of keys per counted bucket, from 1.</summary>
     public int CountBucketKeys { get; init; } = 512;

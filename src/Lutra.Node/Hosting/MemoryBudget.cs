@@ -44,6 +44,9 @@ internal readonly record struct MemoryBudget(long LimitBytes)
     /// <summary>For the flushed memtables that snapshots keep in memory.</summary>
     public long SnapshotBytes => DividedBytes / 10;
 
+    /// <summary>The log and a base copy each hold two or three objects.</summary>
+    public long BackupObjectBytes => DividedBytes / 160;
+
     /// <summary>For open streams and watches, with their headers and small messages.</summary>
     public long StreamBytes => DividedBytes / 5;
 
@@ -69,6 +72,7 @@ internal readonly record struct MemoryBudget(long LimitBytes)
             {
                 Tables = tuning.Tables with { BlockCacheBytes = BlockCacheBytes },
                 Raft = tuning.Raft with { UncommittedBytesMax = (int)Math.Min(tuning.Raft.UncommittedBytesMax, QueueBytes) },
+                BackupObjectBytes = (int)Math.Min(tuning.BackupObjectBytes, BackupObjectBytes),
                 ResponseBytesMax = Math.Min(tuning.ResponseBytesMax, ResponseBytes),
             },
         };

@@ -1,4 +1,5 @@
 using Lutra.Keyspace;
+using Lutra.Node.Backup;
 using Lutra.Node.Hosting.Network;
 using Lutra.Node.Identity;
 using Lutra.Node.Loop;
@@ -33,6 +34,7 @@ internal sealed class NodeHost : IDisposable
     {
         Options = options;
         this.tell = tell ?? (_ => { });
+        var backupKey = BackupKey.Load(options.Backup?.KeyFile);
         clock = new NodeClock(TimeProvider.System);
         var random = new SystemRandom();
         var origin = (ulong)random.NextInt64(long.MaxValue);
@@ -65,6 +67,7 @@ internal sealed class NodeHost : IDisposable
         Alarms = new AlarmHandler(loop, Writes);
         Members = new MemberHandler(loop, clock, options);
         ticker = new Ticker(options.HeartbeatIntervalMillis, loop.Tick);
+        Backup = options.Backup is null ? null : new BackupHost(this, loop, clock, backupKey, this.tell);
         loop.Start();
         lock (making)
         {
@@ -102,6 +105,9 @@ internal sealed class NodeHost : IDisposable
     public WatchHandler Watches { get; }
 
     public SnapshotHandler Snapshots { get; }
+
+    /// <summary>Null without the option.</summary>
+    public BackupHost? Backup { get; }
 
     public MemberHandler Members { get; }
 
@@ -197,6 +203,8 @@ internal sealed class NodeHost : IDisposable
         var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         loop.Post(new ActionInput(asked => asked.Drain(drainMillis, () => drained.TrySetResult())));
         await drained.Task.WaitAsync(TimeSpan.FromMilliseconds(drainMillis + 500)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (Backup is not null)
+            await Backup.FinishAsync().ConfigureAwait(false);
         Dispose();
         stopped.TrySetResult();
     }
@@ -250,6 +258,7 @@ internal sealed class NodeHost : IDisposable
 
     public void Dispose()
     {
+        Backup?.Dispose();
         ticker.Dispose();
         listener?.Dispose();
         scheduler.Dispose();

@@ -25,6 +25,9 @@ public sealed record NodeReport(
     /// <summary>Leader only: leases that expired.</summary>
     public long LeasesExpired { get; init; }
 
+    /// <summary>Null without <see cref="LutraNodeOptions.Backup"/>.</summary>
+    public BackupStatus? Backup { get; init; }
+
     /// <summary>Peers can connect without TLS, and the user has not accepted that.</summary>
     internal bool IsPeerAddressExposed { get; init; }
 }

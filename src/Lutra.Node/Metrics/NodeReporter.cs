@@ -21,6 +21,7 @@ internal static class NodeReporter
         {
             QuotaBytes = host.Options.QuotaBytes,
             IsPeerAddressExposed = PeerSecurity.IsExposed(host.Options),
+            Backup = host.Backup?.Status,
             IsDamaged = loop.Repair is not null,
             LeasesRenewed = measures.LeasesRenewed.Value,
             LeasesExpired = measures.LeasesExpired.Value,

@@ -94,6 +94,9 @@ internal sealed class LogReplication : IDisposable
     /// <inheritdoc cref="LogRetention.Suspend"/>
     public void RetainLog() => retention.Suspend();
 
+    /// <inheritdoc cref="LogRetention.RetainForBackup"/>
+    public void RetainForBackup(LogIndex after) => retention.RetainForBackup(after);
+
     /// <summary>Thread-safe.</summary>
     public void ConfigurationApplied(LogIndex index, Configuration configuration) => transfers.ConfigurationApplied(index, configuration);
 

@@ -6,7 +6,7 @@ namespace Lutra.Node.Restore;
 /// <param name="count">The total number of entries.</param>
 internal sealed class CountedEntries(ISnapshotEntries entries, long count, Action<double> progress) : ISnapshotEntries
 {
-    private const int TellEvery = 10_000;
+    private const int TellEvery = 100;
 
     private long passed;
 

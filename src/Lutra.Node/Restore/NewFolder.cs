@@ -22,6 +22,22 @@ internal static class NewFolder
     public static Revision Make(IFiles files, ISnapshotEntries entries, long keyCountMax, long revisionJump, NodeIdentity identity) =>
         Make(files, identity, () => StateImport.Write(entries, files, keyCountMax, revisionJump));
 
+    /// <summary>The same for the state of a store, which is read twice: first its entries are counted.</summary>
+    /// <param name="progress">From 0 to 1.</param>
+    public static Revision Make(IFiles files, Func<SurvivingState> pin, long revisionJump, NodeIdentity identity, Action<double> progress)
+    {
+        RequireFree(files);
+        long count;
+        using (var counting = pin())
+        {
+            for (count = 0; counting.Entries.Next();)
+                count++;
+        }
+
+        using var state = pin();
+        return Make(files, new CountedEntries(state.Entries, count, progress), count, revisionJump, identity);
+    }
+
     /// <param name="writeTables">Writes durable tables into the empty folder; its result is returned.</param>
     public static T Make<T>(IFiles files, NodeIdentity identity, Func<T> writeTables)
     {

@@ -59,20 +59,11 @@ public sealed class Recovery : IDisposable
     internal RestoredNode Make(IFiles target, long revisionJump, long nowMillis, Random random, Action<double> progress)
     {
         var chosen = Chosen;
-        NewFolder.RequireFree(target);
-        long count;
-        using (var counting = chosen.PinState(nowMillis))
-        {
-            for (count = 0; counting.Entries.Next();)
-                count++;
-        }
-
-        using var state = chosen.PinState(nowMillis);
         var identity = NewIdentity(chosen, random);
         var cluster = ((Begun)identity.Formation).ClusterProposal.Cluster;
-        var revision = NewFolder.Make(target, new CountedEntries(state.Entries, count, progress), count, revisionJump, identity);
+        var revision = NewFolder.Make(target, () => chosen.PinState(nowMillis), revisionJump, identity, progress);
         return new RestoredNode(
-            target.Location, identity.Label.Text, identity.Node.ToString(), cluster.ToString(), state.Entries.Header.Revision, chosen.Keys, chosen.Leases, revision);
+            target.Location, identity.Label.Text, identity.Node.ToString(), cluster.ToString(), chosen.Revision, chosen.Keys, chosen.Leases, revision);
     }
 
     /// <summary>The state of <see cref="Best"/> as the bytes of a snapshot, for a new cluster of several nodes.</summary>

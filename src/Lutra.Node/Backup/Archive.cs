@@ -1,0 +1,99 @@
+namespace Lutra.Node.Backup;
+
+/// <summary>A destination with a key, for one thread that may block.</summary>
+/// <param name="random">For nonces.</param>
+internal sealed class Archive(IBackupDestination destination, BackupKey? key, Random random, CancellationToken cancellationToken)
+{
+    private const int ReadAheadMax = 16;
+    private const long ReadAheadBytesMax = 16 * 1024 * 1024;
+
+    private readonly ObjectEnvelope envelope = new(key, random);
+    private long uploadedBytes;
+
+    public string Location => destination.Location;
+
+    public string? KeyId => key?.Id;
+
+    /// <summary>Thread-safe.</summary>
+    public long UploadedBytes => Interlocked.Read(ref uploadedBytes);
+
+    public Timeline this[TimelineName name] => new(this, name);
+
+    /// <summary>Takes one request for each timeline, however many objects it has.</summary>
+    public IReadOnlyList<TimelineName> Timelines()
+    {
+        List<TimelineName> found = [];
+        for (var after = ""; List(TimelineName.DirectoryPrefix, after).Select(each => TimelineName.Of(each.Name)).FirstOrDefault(name => name is not null) is { } next;)
+        {
+            found.Add(next);
+            after = $"{next.Directory}~";
+        }
+
+        return found;
+    }
+
+    public IEnumerable<BackupObject> List(string prefix, string after) =>
+        destination.ListAsync(prefix, after, cancellationToken).ToBlockingEnumerable(cancellationToken);
+
+    /// <returns>The stored size.</returns>
+    public int Put(string name, ReadOnlySpan<byte> content)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var stored = envelope.Seal(name, content);
+        destination.PutAsync(name, stored, cancellationToken).GetAwaiter().GetResult();
+        Interlocked.Add(ref uploadedBytes, stored.Length);
+        return stored.Length;
+    }
+
+    /// <summary>Requests several objects at a time, because a day of log can be 86,400 small ones.</summary>
+    /// <returns>In order, each with a function that waits for its content or throws <see cref="BackupDamageException"/>.</returns>
+    public IEnumerable<(T Item, Func<byte[]> Content)> Read<T>(IEnumerable<T> items, Func<T, BackupObject> objectOf)
+    {
+        Queue<(T Item, BackupObject Object, Task<byte[]?> Stored)> ahead = [];
+        using var rest = items.GetEnumerator();
+        for (var (bytes, hasMore) = (0L, true); ;)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            while (hasMore && ahead.Count < ReadAheadMax && bytes < ReadAheadBytesMax && (hasMore = rest.MoveNext()))
+            {
+                var wanted = objectOf(rest.Current);
+                ahead.Enqueue((rest.Current, wanted, Get(wanted)));
+                bytes += wanted.SizeBytes;
+            }
+
+            if (!ahead.TryDequeue(out var next))
+                yield break;
+            bytes -= next.Object.SizeBytes;
+            yield return (next.Item, () => Open(next.Object.Name, next.Stored));
+        }
+    }
+
+    /// <exception cref="BackupDamageException">It is missing or corrupt.</exception>
+    public byte[] Read(BackupObject wanted) => Open(wanted.Name, Get(wanted));
+
+    public void Delete(string name)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        destination.DeleteAsync(name, cancellationToken).GetAwaiter().GetResult();
+    }
+
+    public BackupDamageException Missing(string name) => new($"The backup object {Location}/{name} is missing.");
+
+    public BackupDamageException Corrupt(string name, Exception reason) => new($"The backup object {Location}/{name} is corrupt: {reason.Message.TrimEnd('.')}.", reason);
+
+    private Task<byte[]?> Get(BackupObject wanted) => wanted.SizeBytes > BackupObject.SizeBytesMax
+        ? Task.FromException<byte[]?>(Corrupt(wanted.Name, new FormatException($"it has {wanted.SizeBytes} bytes, more than Lutra writes")))
+        : destination.GetAsync(wanted.Name, cancellationToken);
+
+    private byte[] Open(string name, Task<byte[]?> stored)
+    {
+        try
+        {
+            return envelope.Open(name, stored.GetAwaiter().GetResult() ?? throw Missing(name));
+        }
+        catch (FormatException damage)
+        {
+            throw Corrupt(name, damage);
+        }
+    }
+}

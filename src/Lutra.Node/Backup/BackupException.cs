@@ -1,0 +1,7 @@
+namespace Lutra.Node.Backup;
+
+/// <summary>The backup cannot do what was asked. The message says why, and what can be done instead.</summary>
+internal class BackupException(string message, Exception? inner = null) : IOException(message, inner);
+
+/// <summary>An object of the backup is missing or is not what was written.</summary>
+internal sealed class BackupDamageException(string message, Exception? inner = null) : BackupException(message, inner);

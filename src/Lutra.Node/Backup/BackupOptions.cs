@@ -1,0 +1,26 @@
+namespace Lutra;
+
+/// <summary>The settings of continuous backup. Use the same on every node: whichever leads writes the backup.</summary>
+/// <param name="Destination">Option: --backup-to.</param>
+public sealed record BackupOptions(IBackupDestination Destination)
+{
+    internal static readonly TimeSpan RetentionDefault = TimeSpan.FromDays(7);
+
+    /// <summary>Backs up to a directory, which is created if it does not exist.</summary>
+    public BackupOptions(string directory)
+        : this(new DirectoryDestination(directory))
+    {
+    }
+
+    /// <summary>How far back the store can be restored; at least a second. Option: --backup-retention.</summary>
+    public TimeSpan Retention { get; init; } = RetentionDefault;
+
+    /// <summary>
+    /// A file with at least 32 random bytes or characters, which encrypt and authenticate the backup. It is read at the start. Null: no
+    /// encryption. Option: --backup-key-file.
+    /// </summary>
+    public string? KeyFile { get; init; }
+
+    /// <summary>How often the leader rehearses a restore in its data directory; null: never. Option: --backup-verify-interval.</summary>
+    public TimeSpan? VerifyInterval { get; init; }
+}

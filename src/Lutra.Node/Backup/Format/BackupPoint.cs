@@ -1,0 +1,21 @@
+using System.Globalization;
+
+namespace Lutra.Node.Backup;
+
+/// <summary>A moment in the life of a cluster.</summary>
+/// <param name="Index">The last log entry up to this moment.</param>
+/// <param name="TimeMillis">By the leader's clock, in Unix milliseconds.</param>
+internal readonly record struct BackupPoint(long Index, long Revision, long TimeMillis)
+{
+    // The end of the year 9999.
+    private const long TimeMillisMax = 253_402_300_799_999;
+
+    public long TimeMillis { get; init; } = Math.Clamp(TimeMillis, 0, TimeMillisMax);
+
+    public DateTimeOffset Time => DateTimeOffset.FromUnixTimeMilliseconds(TimeMillis);
+
+    /// <summary>RFC 3339 in UTC, as <c>--time</c> accepts it.</summary>
+    public static string Format(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
+    public override string ToString() => $"revision {Revision} at {Format(Time)}";
+}

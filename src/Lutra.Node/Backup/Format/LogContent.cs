@@ -1,0 +1,61 @@
+using Lutra.Keyspace;
+using Lutra.Keyspace.Commands;
+using Lutra.Raft;
+using Lutra.Storage.Bytes;
+
+namespace Lutra.Node.Backup;
+
+/// <summary>
+/// The content of a <see cref="LogObject"/>: u128 hash of the entry before it, for each entry varint term, u8 kind and bytes payload, then
+/// varint revision after the last one (0: unknown).
+/// </summary>
+internal sealed record LogContent(UInt128 Previous, IReadOnlyList<Entry> Entries, long Revision)
+{
+    /// <summary>What the next object must have as <see cref="Previous"/>.</summary>
+    public UInt128 Link => Entries is [.., var last] ? HashOf(last) : Previous;
+
+    public static UInt128 HashOf(in Entry entry)
+    {
+        using var hash = new EntryHash();
+        hash.Entry.Varint(entry.Index.Value);
+        Write(entry, hash.Entry);
+        return hash.End();
+    }
+
+    /// <summary>The leader's time; null for entries that have none.</summary>
+    public static long? TimeOf(in Entry entry)
+    {
+        if (entry.Kind != EntryKind.Command)
+            return null;
+        var source = new ByteReader(entry.Payload);
+        return CommandHeader.Read(ref source).TimeMillis;
+    }
+
+    /// <exception cref="FormatException">It is not the content of this object.</exception>
+    public static LogContent Read(LogObject name, ReadOnlyMemory<byte> content)
+    {
+        var source = new ByteReader(content);
+        var previous = source.UInt128();
+        List<Entry> entries = [];
+        while (entries.Count < name.Count)
+            entries.Add(new Entry(new LogIndex((ulong)(name.First + entries.Count)), new Term(source.Varint()), (EntryKind)source.Byte(), source.Bytes()));
+        var revision = source.VarintSigned();
+        source.ExpectEnd();
+        return new LogContent(previous, entries, revision);
+    }
+
+    public void Write(ByteWriter target)
+    {
+        target.UInt128(Previous);
+        foreach (var entry in Entries)
+            Write(entry, target);
+        target.Varint(Revision);
+    }
+
+    private static void Write(in Entry entry, ByteWriter target)
+    {
+        target.Varint(entry.Term.Value);
+        target.Byte((byte)entry.Kind);
+        target.Bytes(entry.Payload.Span);
+    }
+}

@@ -1,0 +1,127 @@
+namespace Lutra.Node.Backup;
+
+/// <summary>Finds the timeline and the objects for a request. Where more than one could be meant, it asks instead of guessing.</summary>
+internal static class RestorePlanner
+{
+    private const int ListedMax = 10;
+
+    /// <exception cref="BackupException">The point cannot be restored.</exception>
+    public static RestorePlan Plan(Archive archive, RestoreRequest request)
+    {
+        var (survey, plan) = Choose(archive, request);
+        return plan ?? throw Refusal([survey], request);
+    }
+
+    /// <summary>The timeline that is meant, which the archive's key fits, and the plan if it can restore the point.</summary>
+    /// <exception cref="BackupException">There is no such timeline, or more than one.</exception>
+    public static (Survey Survey, RestorePlan? Plan) Choose(Archive archive, RestoreRequest request)
+    {
+        var all = TimelinesOf(archive, request.Timeline).Select(name => Plan(archive[name], request)).ToList();
+        // A node that was started without its data begins a timeline, which must not hide the one with the data.
+        if (all.Exists(each => each.Survey.End?.Revision > 1))
+            all.RemoveAll(each => !(each.Survey.End?.Revision > 1));
+        var candidates = all.FindAll(each => request.IsForNewest || each.Plan is not null);
+        if (candidates.Count == 0)
+            throw Refusal([.. all.Select(each => each.Survey)], request);
+        var chosen = candidates.OrderByDescending(each => each.Survey.End?.TimeMillis).FirstOrDefault(each => candidates.TrueForAll(other => Replaces(each.Survey, other.Survey)));
+        if (chosen.Survey is null)
+            throw new BackupException($"{archive.Location} has more than one timeline that could be meant. Choose one with --timeline:{Describe(candidates.Select(each => each.Survey))}");
+        RequireKey(archive, chosen.Survey.Timeline.Name);
+        return chosen;
+
+        bool Replaces(Survey one, Survey other) =>
+            one == other || (request.IsForNewest ? one.Succeeds(other) : one.Timeline.Name.HasHistoryOf(other.Timeline.Name));
+    }
+
+    /// <exception cref="BackupException">The newest point of the timeline cannot be restored.</exception>
+    public static RestorePlan PlanNewest(Survey survey) => ForNewest(survey) ?? throw Refusal([survey], new RestoreRequest());
+
+    /// <exception cref="BackupException">There is none.</exception>
+    public static IReadOnlyList<TimelineName> TimelinesOf(Archive archive, string? wanted)
+    {
+        var names = archive.Timelines();
+        if (names.Count == 0)
+            throw new BackupException($"{archive.Location} contains no backup. Use the destination that the nodes have as --backup-to.");
+        TimelineName[] exact = [.. names.Where(name => name.ToString() == wanted)];
+        TimelineName[] matching = exact.Length > 0 ? exact : [.. names.Where(name => name.ToString().StartsWith(wanted ?? "", StringComparison.Ordinal))];
+        return matching.Length > 0 ? matching : throw new BackupException($"{archive.Location} has no timeline {wanted}. It has: {string.Join(", ", names)}.");
+    }
+
+    /// <summary>Names the point and the options that restore it.</summary>
+    public static string Advice(Timeline timeline, BackupPoint? last) => last is { } point
+        ? $"The last point before it that can be restored is {point}: use --timeline {timeline.Name} --index {point.Index}."
+        : "No point before it can be restored from this timeline.";
+
+    private static (Survey Survey, RestorePlan? Plan) Plan(Timeline timeline, RestoreRequest request)
+    {
+        var timeMillis = request.Time?.ToUnixTimeMilliseconds();
+        var crossing = new TimeCrossing(timeMillis ?? 0);
+        var survey = new Survey(timeline, log => crossing.Add(log.End));
+        return (survey, timeMillis is { } time ? ForTime(survey, crossing, time)
+            : request.Revision is { } revision ? ForRevision(survey, revision)
+            : request.Index is { } index ? ForIndex(survey, index)
+            : ForNewest(survey));
+    }
+
+    private static RestorePlan? ForNewest(Survey survey) => survey.IsEndRestorable ? ForIndex(survey, survey.Intervals[^1].End.Index) : null;
+
+    private static RestorePlan? ForIndex(Survey survey, long index) =>
+        survey.Intervals.LastOrDefault(each => each.Start.Index <= index && index <= each.End.Index) is { } interval
+            ? From(survey, interval, copy => copy.Index <= index, interval.End with { Index = index })
+            : null;
+
+    private static RestorePlan? ForRevision(Survey survey, long revision) =>
+        survey.Intervals.LastOrDefault(each => each.Start.Revision <= revision && revision <= Math.Max(each.End.Revision, each.Bases[^1].Point.Revision)) is { } interval
+            ? From(survey, interval, copy => copy.Revision <= revision, interval.End) with { Revision = revision }
+            : null;
+
+    private static RestorePlan? ForTime(Survey survey, TimeCrossing crossing, long timeMillis)
+    {
+        var (before, after) = crossing.Found;
+        var (from, to) = (before?.Index ?? 0, after?.Index ?? long.MaxValue);
+        foreach (var interval in survey.Intervals.Reverse())
+        {
+            // Beyond the end of an interval nobody knows what was written.
+            if (from <= interval.End.Index && (to <= interval.End.Index || timeMillis <= interval.End.TimeMillis) && IsEarlier(interval.Start))
+                return From(survey, interval, IsEarlier, interval.End with { Index = Math.Min(to, interval.End.Index) }) with { Time = (from, timeMillis) };
+        }
+
+        return null;
+
+        bool IsEarlier(BackupPoint copy) => copy.Index <= from || (copy.Index <= to && copy.TimeMillis <= timeMillis);
+    }
+
+    private static RestorePlan From(Survey survey, RestorableInterval interval, Func<BackupPoint, bool> isEarlier, BackupPoint until) =>
+        new(survey, [.. interval.Bases.Where(copy => isEarlier(copy.Point)).Reverse()], until);
+
+    private static void RequireKey(Archive archive, TimelineName name)
+    {
+        if (name.KeyId == archive.KeyId)
+            return;
+        throw new BackupException((name.KeyId, archive.KeyId) switch
+        {
+            (_, null) => $"The backup {archive.Location}/{name.Directory} is encrypted with the key {name.KeyId}. Pass that key's file with --key-file.",
+            (null, _) => $"The backup {archive.Location}/{name.Directory} is not encrypted, so the key cannot authenticate it. If you expect that, omit --key-file.",
+            _ => $"Wrong key: the backup {archive.Location}/{name.Directory} is encrypted with the key {name.KeyId}, but the key file has the key {archive.KeyId}.",
+        });
+    }
+
+    private static BackupException Refusal(IReadOnlyList<Survey> surveys, RestoreRequest request)
+    {
+        var damage = string.Concat(surveys.SelectMany(survey => survey.Damage).TakeLast(ListedMax).Select(missing => $" {missing.Message}"));
+        if (surveys is not [var only] || !request.IsForNewest)
+        {
+            var isLate = surveys.All(survey => request.Time > survey.End?.Time);
+            return new BackupException(
+                $"{request} cannot be restored.{(isLate ? " It is after the end of the backup; omit --time to restore the newest point." : damage)} The backup has:{Describe(surveys)}");
+        }
+
+        var reason = damage.Length > 0 ? damage
+            : $" No base copy in {only.Timeline.Archive.Location}/{only.Timeline.Name.Directory}{BaseCopy.Directory} leads to it: one is missing, or still being written.";
+        return new BackupException($"The newest point cannot be restored.{reason} {Advice(only.Timeline, only.Intervals is [.., var last] ? last.End : null)}");
+    }
+
+    private static string Describe(IEnumerable<Survey> surveys) => string.Concat(surveys
+        .SelectMany(survey => survey.Intervals.Select(interval => $"from {interval.Start} to {interval.End}").DefaultIfEmpty("nothing restorable").Select(text => $"{survey.Timeline.Name}: {text}"))
+        .TakeLast(ListedMax).Select(line => $"{Environment.NewLine}  {line}"));
+}

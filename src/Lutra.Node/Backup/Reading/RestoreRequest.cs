@@ -1,0 +1,19 @@
+namespace Lutra.Node.Backup;
+
+/// <summary>Which point to restore: by at most one of time, revision and log index, otherwise the newest.</summary>
+internal sealed record RestoreRequest
+{
+    /// <summary>The id of a timeline, or its beginning. Null: the only one that can be meant.</summary>
+    public string? Timeline { get; init; }
+
+    public DateTimeOffset? Time { get; init; }
+
+    public long? Revision { get; init; }
+
+    public long? Index { get; init; }
+
+    public bool IsForNewest => (Time, Revision, Index) is (null, null, null);
+
+    public override string ToString() =>
+        Time is { } time ? BackupPoint.Format(time) : Revision is not null ? $"Revision {Revision}" : Index is not null ? $"Log index {Index}" : "The newest point";
+}

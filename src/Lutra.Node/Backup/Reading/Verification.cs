@@ -1,0 +1,109 @@
+using Lutra.Node.Restore;
+
+namespace Lutra.Node.Backup;
+
+/// <summary>
+/// Checks a timeline: reads every object, replays the log between the two newest base copies and compares the result with the hash that the
+/// cluster recorded, and restores the newest point as <c>lutra backup restore</c> does.
+/// </summary>
+internal sealed class Verification
+{
+    private const int ProblemsMax = 100;
+
+    private readonly Survey survey;
+    private readonly ReplayContext context;
+    private readonly List<(long Index, string Text)> problems = [];
+    private long objects;
+    private long readBytes;
+
+    private Verification(Survey survey, ReplayContext context) => (this.survey, this.context) = (survey, context);
+
+    private Timeline Timeline => survey.Timeline;
+
+    /// <exception cref="IOException">The destination or the disk failed.</exception>
+    public static VerificationResult Run(Survey survey, ReplayContext context, Random random)
+    {
+        var verification = new Verification(survey, context with { Warn = _ => { } });
+        verification.ReadAll();
+        verification.ReplayToNewestBase();
+        var (restored, failure) = verification.RestoreNewest(random);
+        // A running cluster may have deleted expired objects meanwhile.
+        var oldest = survey.Timeline.Bases().FirstOrDefault().Point.Index;
+        var found = survey.Damage.Select(damage => damage.Message).Concat(verification.problems.Where(problem => problem.Index >= oldest).Select(problem => problem.Text));
+        return new VerificationResult(verification.objects, restored, [.. found.Where(text => failure?.Contains(text, StringComparison.Ordinal) != true).Append(failure).OfType<string>().Distinct()]);
+    }
+
+    private void ReadAll()
+    {
+        foreach (var copy in survey.Bases)
+        {
+            Check(copy.Point.Index, 0, () => Timeline.Read(copy));
+            foreach (var (part, content) in Timeline.ReadParts(copy))
+                Check(copy.Point.Index, part.SizeBytes, () => content());
+        }
+
+        var (first, last) = (survey.Start?.Index ?? 0, survey.End?.Index ?? 0);
+        (long Index, UInt128 Hash)? link = null;
+        foreach (var (log, content) in Timeline.Read(Timeline.LogFrom(0).Where(log => log.End.Index >= first).TakeWhile(log => log.First <= last + 1)))
+        {
+            Check(log.End.Index, log.SizeBytes, () =>
+            {
+                var (read, before) = (content(), link);
+                link = (log.End.Index, read.Link);
+                if (!log.IsStart && before?.Index == log.First - 1 && before.Value.Hash != read.Previous)
+                    throw Timeline.Corrupt(log.Name, new FormatException("it does not continue the log before it"));
+            });
+        }
+    }
+
+    private void Check(long index, long sizeBytes, Action read)
+    {
+        (objects, readBytes) = (objects + 1, readBytes + sizeBytes);
+        Try(index, read);
+        context.Progress(0.3 * Math.Min(1, readBytes / (survey.SizeBytes + 1.0)));
+    }
+
+    private void ReplayToNewestBase()
+    {
+        // After damage, this would only repeat it.
+        if (problems.Count > 0 || survey.Intervals is not [.., { Bases: [.., var previous, var newest] }])
+            return;
+        Try(previous.Point.Index, () =>
+        {
+            using var replay = Replay.Run(new RestorePlan(survey, [previous], newest.Point), context.Between(0.3, 0.6));
+            replay.RequireHashOf(newest);
+        });
+    }
+
+    private (BackupPoint? Restored, string? Failure) RestoreNewest(Random random)
+    {
+        try
+        {
+            using var replay = Replay.Run(RestorePlanner.PlanNewest(survey), context.Between(0.6, 0.85), (imported, copy) => imported.RequireHashOf(copy));
+            BackupRestore.MakeNode(replay, Timeline.Name, context.EmptyDirectory("node"), new RestoreOptions(), random, context.Between(0.85, 1).Progress);
+            return (replay.Point, null);
+        }
+        catch (BackupException failure)
+        {
+            return (null, failure.Message);
+        }
+    }
+
+    private void Try(long index, Action check)
+    {
+        try
+        {
+            check();
+        }
+        catch (BackupException damage)
+        {
+            if (problems.Count < ProblemsMax)
+                problems.Add((index, damage.Message));
+        }
+    }
+}
+
+/// <param name="Objects">How many were read.</param>
+/// <param name="Restored">The newest point; null if it cannot be restored.</param>
+/// <param name="Problems">Empty if the timeline is intact.</param>
+internal sealed record VerificationResult(long Objects, BackupPoint? Restored, IReadOnlyList<string> Problems);

@@ -1,0 +1,149 @@
+namespace Lutra.Node.Backup;
+
+/// <summary>What a timeline can restore, judged by the names of its objects. Lists them once, without keeping those of the log.</summary>
+internal sealed class Survey
+{
+    /// <summary>A cluster that runs writes at least this often, even when it is idle.</summary>
+    public static readonly TimeSpan MarkerIntervalMax = TimeSpan.FromHours(1);
+
+    private readonly List<LogRun> runs = [];
+    private readonly List<SurveyedBase> bases = [];
+    private readonly List<BaseCopy> incomplete = [];
+    private readonly List<BackupDamageException> damage = [];
+    private long recordedMillis;
+
+    /// <param name="visit">Called for each object that extends the log, in order.</param>
+    public Survey(Timeline timeline, Action<LogObject>? visit = null)
+    {
+        Timeline = timeline;
+        // Each kind of object is listed before those that are written before it, so that a running leader seems to leave none out.
+        BaseCopy[] manifests = [.. timeline.Bases()];
+        SurveyParts(manifests);
+        var passed = 0;
+        foreach (var log in timeline.LogFrom(0))
+        {
+            SizeBytes += log.SizeBytes;
+            if (!Extend(log))
+                continue;
+            for (; passed < bases.Count && bases[passed].Copy.Point.Index <= log.End.Index; passed++)
+                bases[passed] = bases[passed] with { RecordedMillis = recordedMillis, LogCost = LogCost };
+            visit?.Invoke(log);
+        }
+
+        for (; passed < bases.Count; passed++)
+            bases[passed] = bases[passed] with { RecordedMillis = recordedMillis, LogCost = LogCost };
+        Intervals = [.. Bases.GroupBy(RunOf).Select(run => new RestorableInterval([.. run], run.Key.End))];
+        damage.AddRange(runs.Zip(runs.Skip(1), (before, run) => (before, run))
+            .Where(each => !each.run.IsMarked && each.run.Start.Index > (Intervals is [var oldest, ..] ? oldest.Start.Index : 0))
+            .Select(each => timeline.MissingLog(each.before.End.Index + 1)));
+    }
+
+    public Timeline Timeline { get; }
+
+    /// <summary>Oldest first.</summary>
+    public IReadOnlyList<RestorableInterval> Intervals { get; }
+
+    /// <summary>Those with all their parts, oldest first.</summary>
+    public IEnumerable<BaseCopy> Bases => bases.Select(each => each.Copy);
+
+    /// <summary>Manifests that lack parts.</summary>
+    public IReadOnlyList<BaseCopy> IncompleteBases => incomplete;
+
+    /// <summary>The objects that are missing.</summary>
+    public IReadOnlyList<BackupDamageException> Damage => damage;
+
+    public long SizeBytes { get; private set; }
+
+    /// <summary>The oldest point of which there is an object, restorable or not; null if there is none.</summary>
+    public BackupPoint? Start => Intervals is [var first, ..] ? first.Start : runs is [var run, ..] ? run.Start : null;
+
+    /// <summary>The newest such point.</summary>
+    public BackupPoint? End => runs is [.., var run] && (Intervals is not [.., var last] || run.End.Index >= last.End.Index)
+        ? run.End
+        : Intervals is [.., var newest] ? newest.End : null;
+
+    /// <summary>Whether a base copy and an unbroken log lead to <see cref="End"/>.</summary>
+    public bool IsEndRestorable => bases is [.., var newest] && (runs is not [.., var run] || newest.Copy.Point.Index >= run.Start.Index);
+
+    /// <summary>The <see cref="LogObject.Cost"/> of the log after the newest base copy.</summary>
+    public long CostSinceBase => LogCost - (bases is [.., var newest] ? newest.LogCost : 0);
+
+    private long LogCost { get; set; }
+
+    /// <summary>
+    /// For how long the cluster has run since a base copy. Downtime does not count, and neither do jumps of a leader's clock, so neither
+    /// makes a backup expire.
+    /// </summary>
+    public TimeSpan AgeOf(BaseCopy copy) => TimeSpan.FromMilliseconds(
+        Math.Min(recordedMillis - bases.First(each => each.Copy == copy).RecordedMillis, End!.Value.TimeMillis - copy.Point.TimeMillis));
+
+    /// <summary>Whether this timeline took the place of another one, after a restore or a change of the key.</summary>
+    public bool Succeeds(Survey other)
+    {
+        if ((Start, End, other.End) is not ({ } start, { } end, { } otherEnd))
+            return other.End is null;
+        var (name, otherName) = (Timeline.Name, other.Timeline.Name);
+        return name.HasHistoryOf(otherName)
+            ? end.Index >= otherEnd.Index
+            : start.TimeMillis >= otherEnd.TimeMillis && (name.Cluster == otherName.Cluster || start.Revision >= otherEnd.Revision);
+    }
+
+    private void SurveyParts(BaseCopy[] manifests)
+    {
+        // Of each copy, the number of parts before the first that is missing.
+        Dictionary<(long Index, ulong Writer), int> counts = [];
+        foreach (var found in Timeline.List(BaseCopy.PartsDirectory))
+        {
+            SizeBytes += found.SizeBytes;
+            if (BaseCopy.ParsePart(found.Name) is var (index, writer, part) && counts.GetValueOrDefault((index, writer)) == part)
+                counts[(index, writer)] = part + 1;
+        }
+
+        foreach (var copy in manifests)
+        {
+            if (counts.GetValueOrDefault((copy.Point.Index, copy.Writer)) is var count && count >= copy.Parts)
+            {
+                bases.Add(new SurveyedBase(copy, 0, 0));
+                continue;
+            }
+
+            incomplete.Add(copy);
+            damage.Add(Timeline.Missing(copy.PartName(count)));
+        }
+    }
+
+    /// <summary>False if the object adds nothing: two leaders may have written the same entries.</summary>
+    private bool Extend(LogObject log)
+    {
+        var run = runs.LastOrDefault();
+        if (run is not null && log.End.Index < run.End.Index + Math.Min(log.Count, 1))
+            return false;
+        recordedMillis += (long)Math.Clamp(log.End.TimeMillis - (run?.End ?? log.End).TimeMillis, 0, 2 * MarkerIntervalMax.TotalMilliseconds);
+        LogCost += log.Cost;
+        if (run is null || log.IsStart || log.First > run.End.Index + 1)
+            runs.Add(new LogRun(log.End with { Index = log.First - 1 }, log.End, log.IsStart));
+        else
+            runs[^1] = run with { End = log.End };
+        return true;
+    }
+
+    private LogRun RunOf(BaseCopy copy) =>
+        runs.LastOrDefault(run => run.Start.Index <= copy.Point.Index && copy.Point.Index <= run.End.Index) ?? new LogRun(copy.Point, copy.Point, IsMarked: true);
+
+    /// <summary>The unbroken log after <paramref name="Start"/>.</summary>
+    /// <param name="IsMarked">Its writer knew that it did not continue the log before it.</param>
+    private sealed record LogRun(BackupPoint Start, BackupPoint End, bool IsMarked);
+
+    private readonly record struct SurveyedBase(BaseCopy Copy, long RecordedMillis, long LogCost);
+}
+
+/// <summary>Base copies and the unbroken log after them: every point from the first copy to <see cref="End"/> can be restored.</summary>
+/// <param name="Bases">Oldest first.</param>
+/// <param name="LogEnd">The end of that log.</param>
+internal sealed record RestorableInterval(IReadOnlyList<BaseCopy> Bases, BackupPoint LogEnd)
+{
+    public BackupPoint Start => Bases[0].Point;
+
+    /// <summary>A copy of an idle store is newer than the last entry, and may know its revision better.</summary>
+    public BackupPoint End => Bases[^1].Point is var copy && copy.Index == LogEnd.Index && copy.TimeMillis > LogEnd.TimeMillis ? copy : LogEnd;
+}

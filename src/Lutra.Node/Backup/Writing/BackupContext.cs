@@ -1,0 +1,45 @@
+using Lutra.Node.Loop;
+using Lutra.Raft;
+
+namespace Lutra.Node.Backup;
+
+/// <summary>What the writers of a backup need from their node.</summary>
+/// <param name="CatchUp">
+/// Blocks until the node has applied everything that was committed before the call. Throws <see cref="LutraException"/> without a majority.
+/// </param>
+internal sealed record BackupContext(
+    Replica Replica, LutraNodeOptions Options, NodeClock Clock, Action CatchUp, Action<NodeEvent> Tell, CancellationToken Stopping)
+{
+    public BackupOptions Backup => Options.Backup!;
+
+    /// <summary>The term in which this node leads; null if it does not.</summary>
+    public ulong? LeaderTerm => Replica.Standing is { Role: NodeRole.Leader } standing ? standing.Term : null;
+
+    /// <summary>What the node has applied, and the time just before it looked.</summary>
+    public BackupPoint Applied()
+    {
+        var timeMillis = Clock.WallMillis;
+        using var view = Replica.Keyspace.Pin();
+        return new BackupPoint((long)view.Applied.Index.Value, view.Revision.Value, timeMillis);
+    }
+
+    /// <summary>The interval of some periodic work: a quarter of the retention, so that a short one is honoured too.</summary>
+    public long IntervalMillis(TimeSpan max) => (long)Math.Min(max.TotalMilliseconds, Backup.Retention.TotalMilliseconds / 4);
+
+    /// <summary>
+    /// Entries from <paramref name="first"/> on that fit one object. Empty if the first is not durable here yet; null if it is gone.
+    /// </summary>
+    public IReadOnlyList<Entry>? ReadLog(long first, long last)
+    {
+        try
+        {
+            var entries = Replica.Log.Read(new LogIndex((ulong)first), new LogIndex((ulong)Math.Min(last, first + LogObject.CountMax - 1)), Options.Tuning.BackupObjectBytes);
+            return entries.Count == 0 && (ulong)first <= Replica.Log.Start.Index.Value ? null : entries;
+        }
+        catch (Storage.Files.DamagedFileException)
+        {
+            // The scrubber reports it and has the segment deleted.
+            return null;
+        }
+    }
+}

@@ -1,0 +1,77 @@
+using Lutra.Keyspace;
+using Lutra.Raft;
+using Lutra.Storage.Bytes;
+
+namespace Lutra.Node.Backup;
+
+/// <summary>
+/// Writes one base copy from a pinned view, so that its position and its data agree. A step that throws can be repeated. One thread only.
+/// </summary>
+internal sealed class BaseWriter : IDisposable
+{
+    private readonly BackupContext context;
+    private readonly KeyspaceView view;
+    private readonly StateScan scan;
+    private readonly Term term;
+    private readonly ByteWriter part = new();
+    private long entries;
+    private bool isPinned = true;
+
+    public BaseWriter(BackupContext context, Timeline timeline)
+    {
+        (this.context, Timeline) = (context, timeline);
+        view = context.Replica.Keyspace.Pin();
+        scan = view.OpenStateScan();
+        term = view.Applied.Term;
+        Copy = new BaseCopy(new BackupPoint((long)view.Applied.Index.Value, view.Revision.Value, context.Clock.WallMillis), context.Replica.Raft.Id.Value, Parts: 0);
+    }
+
+    public Timeline Timeline { get; }
+
+    /// <summary>With the parts so far.</summary>
+    public BaseCopy Copy { get; private set; }
+
+    /// <summary>Only the manifest is left to write, and nothing is pinned any more.</summary>
+    public bool HasAllParts => !isPinned;
+
+    public void WritePart()
+    {
+        while (part.Length < context.Options.Tuning.BackupObjectBytes && scan.Next())
+        {
+            entries++;
+            part.Bytes(scan.Key);
+            part.Varint(scan.Version);
+            part.Bytes(scan.Value.Span);
+        }
+
+        if (part.Length > 0)
+        {
+            Timeline.Put(Copy.PartName(Copy.Parts), part.Written);
+            Copy = Copy with { Parts = Copy.Parts + 1 };
+            part.Clear();
+        }
+
+        if (scan.Hash is not null)
+            Dispose();
+    }
+
+    /// <summary>False if a later leader has deleted the parts meanwhile.</summary>
+    public bool TryWriteManifest()
+    {
+        if (Timeline.List(Copy.PartsPrefix).Count() < Copy.Parts)
+            return false;
+        var manifest = new ByteWriter();
+        new BaseManifest(context.Replica.Cluster, term, entries, scan.Hash!.Value).Write(manifest);
+        Timeline.Put(Copy.Name, manifest.Written);
+        return true;
+    }
+
+    public void Dispose()
+    {
+        if (!isPinned)
+            return;
+        isPinned = false;
+        scan.Dispose();
+        view.Dispose();
+    }
+}

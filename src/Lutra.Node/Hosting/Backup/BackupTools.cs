@@ -1,0 +1,57 @@
+using Lutra.Node.Backup;
+using Lutra.Node.Identity;
+using Lutra.Node.Restore;
+using Lutra.Storage.Files;
+
+namespace Lutra.Node.Hosting;
+
+/// <summary>Works on a backup without a cluster: the destination and the key are all that it needs. Blocks.</summary>
+internal sealed class BackupTools(IBackupDestination destination, string? keyFile, CancellationToken cancellationToken)
+{
+    private readonly Archive archive = new(destination, BackupKey.Load(keyFile), new SystemRandom(), cancellationToken);
+
+    /// <summary>From 0 to 1.</summary>
+    public Action<double> Progress { get; init; } = _ => { };
+
+    /// <inheritdoc cref="ReplayContext.Warn"/>
+    public Action<string> Warn { get; init; } = _ => { };
+
+    /// <summary>Oldest first. Needs no key.</summary>
+    public IReadOnlyList<Survey> List(string? timeline) =>
+        [.. RestorePlanner.TimelinesOf(archive, timeline).Select(name => new Survey(archive[name])).OrderBy(survey => survey.End?.TimeMillis)];
+
+    public (RestoredNode Node, TimelineName Timeline, BackupPoint Point) Restore(RestoreRequest request, RestoreOptions options)
+    {
+        if (options.Errors() is { Count: > 0 } errors)
+            throw new ArgumentException(string.Join(Environment.NewLine, errors), nameof(options));
+        var folder = Path.Combine(options.Directory, Label.Parse(options.Label).Text);
+        if (Directory.Exists(folder))
+            NewFolder.RequireFree(new OsFiles(folder));
+        var plan = RestorePlanner.Plan(archive, request);
+        // No label has this character, so it is no node's directory.
+        using var scratch = new ScratchDirectory($"{folder}~restoring");
+        var context = scratch.ContextOf(Progress, Warn, cancellationToken);
+        using var replay = Replay.Run(plan, context.Between(0, 0.6));
+        var node = BackupRestore.MakeNode(replay, plan.Timeline.Name, new OsFiles(folder), options, new SystemRandom(), context.Between(0.6, 1).Progress);
+        return (node, plan.Timeline.Name, replay.Point);
+    }
+
+    /// <param name="write">Is called only once the point has been reached.</param>
+    public BackupPoint Export(RestoreRequest request, KeyRange range, string workDirectory, Action<IEnumerable<KeyValue>> write)
+    {
+        var plan = RestorePlanner.Plan(archive, request);
+        using var scratch = ScratchIn(workDirectory);
+        using var replay = Replay.Run(plan, scratch.ContextOf(Progress, Warn, cancellationToken));
+        write(BackupRestore.KeysOf(replay, range, cancellationToken));
+        return replay.Point;
+    }
+
+    public (TimelineName Timeline, VerificationResult Result) Verify(string? timeline, string workDirectory)
+    {
+        var survey = RestorePlanner.Choose(archive, new RestoreRequest { Timeline = timeline }).Survey;
+        using var scratch = ScratchIn(workDirectory);
+        return (survey.Timeline.Name, Verification.Run(survey, scratch.ContextOf(Progress, Warn, cancellationToken), new SystemRandom()));
+    }
+
+    private static ScratchDirectory ScratchIn(string directory) => new(Path.Combine(directory, $"lutra-replay-{Guid.NewGuid():N}"));
+}

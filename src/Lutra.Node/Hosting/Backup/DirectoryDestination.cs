@@ -1,0 +1,169 @@
+using Lutra.Storage.Files;
+
+namespace Lutra;
+
+/// <summary>
+/// A backup in a directory, which all nodes should share. Its methods block, and return completed tasks. The directory is created at the
+/// first use only: if it disappears later, as an unmounted volume does, that is a failure and not an empty backup.
+/// </summary>
+public sealed class DirectoryDestination : IBackupDestination
+{
+    private const string TemporarySuffix = ".tmp";
+
+    private volatile bool mayCreate = true;
+
+    public DirectoryDestination(string path)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        Location = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+    }
+
+    public string Location { get; }
+
+    public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+    {
+        var files = Open();
+        RequireRoom(files.Room, content.Length, Location);
+        CreateDirectory(files, ParentOf(name));
+        var temporary = $"{name}.{Guid.NewGuid():N}{TemporarySuffix}";
+        try
+        {
+            using (var file = files.Create(temporary))
+                WriteDurably(file, content.Span);
+            files.Rename(temporary, name);
+        }
+        catch (DiskException) when (files.Exists(temporary))
+        {
+            files.Delete(temporary);
+            throw;
+        }
+
+        files.SyncDirectory(ParentOf(name));
+        return Task.CompletedTask;
+    }
+
+    public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken)
+    {
+        var files = Open();
+        if (!files.Exists(name))
+            return Task.FromResult<byte[]?>(null);
+        using var file = files.Open(name, writable: false);
+        if (file.Length > BackupObject.SizeBytesMax)
+            throw new DiskException(file.Path, "read", $"it has {file.Length} bytes, more than any object of a backup");
+        var content = new byte[file.Length];
+        Array.Resize(ref content, file.Read(content, 0));
+        return Task.FromResult<byte[]?>(content);
+    }
+
+    public async IAsyncEnumerable<BackupObject> ListAsync(
+        string prefix, string after, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        Open();
+        foreach (var found in Walk(prefix[..(prefix.LastIndexOf('/') + 1)], prefix, after))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            yield return found;
+        }
+    }
+
+    public Task DeleteAsync(string name, CancellationToken cancellationToken)
+    {
+        var files = Open();
+        if (files.Exists(name))
+            files.Delete(name);
+        for (var directory = ParentOf(name); directory.Length > 0 && IsEmpty(directory); directory = ParentOf(directory))
+            Directory.Delete(Path.Combine(Location, directory));
+        return Task.CompletedTask;
+    }
+
+    /// <summary>For commands that read a backup: the directory is never created.</summary>
+    internal static DirectoryDestination Existing(string path) => new(path) { mayCreate = false };
+
+    /// <summary>Leaves a twentieth of the disk free, at most 4 GiB, because it may also hold a node's data.</summary>
+    internal static void RequireRoom(DiskRoom room, long bytes, string location)
+    {
+        var reserveBytes = Math.Min(room.TotalBytes / 20, 4L << 30);
+        if (room.FreeBytes - bytes < reserveBytes)
+            throw new IOException($"The disk of {location} is nearly full: {room.FreeBytes >> 20} MiB are free, but {(bytes + reserveBytes) >> 20} MiB are needed. Free some space.");
+    }
+
+    private OsFiles Open()
+    {
+        if (!mayCreate && !Directory.Exists(Location))
+            throw new DirectoryNotFoundException($"The backup directory {Location} does not exist. Check the path, and that its volume is mounted.");
+        var files = new OsFiles(Location);
+        mayCreate = false;
+        return files;
+    }
+
+    // In steps, because a sync of a node's log on the same disk would wait for all that is unsynced.
+    private static void WriteDurably(IFile file, ReadOnlySpan<byte> content)
+    {
+        for (var at = 0; at < content.Length; at += DiskRequest.UnsyncedBytesMax)
+        {
+            file.Write(content.Slice(at, Math.Min(DiskRequest.UnsyncedBytesMax, content.Length - at)), at);
+            file.Sync();
+        }
+    }
+
+    private static void CreateDirectory(OsFiles files, string directory)
+    {
+        if (directory.Length == 0 || Directory.Exists(Path.Combine(files.Location, directory)))
+            return;
+        CreateDirectory(files, ParentOf(directory));
+        files.CreateDirectory(directory);
+        files.SyncDirectory(ParentOf(directory));
+    }
+
+    private static string ParentOf(string name) => name[..Math.Max(0, name.LastIndexOf('/'))];
+
+    /// <summary>Deletes the temporary files of crashed writers if nothing else is left.</summary>
+    private bool IsEmpty(string directory)
+    {
+        var info = new DirectoryInfo(Path.Combine(Location, directory));
+        var dayAgo = DateTime.UtcNow.AddDays(-1);
+        if (!info.Exists || !info.EnumerateFileSystemInfos().All(each => each.Name.EndsWith(TemporarySuffix, StringComparison.Ordinal) && each.LastWriteTimeUtc < dayAgo))
+            return false;
+        foreach (var temporary in info.GetFiles($"*{TemporarySuffix}"))
+            temporary.Delete();
+        return true;
+    }
+
+    private IEnumerable<BackupObject> Walk(string directory, string prefix, string after)
+    {
+        foreach (var (name, entry) in EntriesOf(directory))
+        {
+            if (!name.StartsWith(prefix, StringComparison.Ordinal))
+                continue;
+            var isAfter = string.CompareOrdinal(name, after) > 0;
+            if (entry is not FileInfo file)
+            {
+                foreach (var found in isAfter || after.StartsWith(name, StringComparison.Ordinal) ? Walk(name, prefix, after) : [])
+                    yield return found;
+            }
+            else if (isAfter && !name.EndsWith(TemporarySuffix, StringComparison.Ordinal) && file.Exists)
+            {
+                yield return new BackupObject(name, file.Length);
+            }
+        }
+    }
+
+    private (string Name, FileSystemInfo Entry)[] EntriesOf(string directory)
+    {
+        var path = Path.Combine(Location, directory);
+        try
+        {
+            return [.. new DirectoryInfo(path).EnumerateFileSystemInfos()
+                .Select(entry => (Name: $"{directory}{entry.Name}{(entry is DirectoryInfo ? "/" : "")}", Entry: entry))
+                .OrderBy(each => each.Name, StringComparer.Ordinal)];
+        }
+        catch (DirectoryNotFoundException) when (Directory.Exists(Location))
+        {
+            return [];
+        }
+        catch (UnauthorizedAccessException denied)
+        {
+            throw new DiskException(path, "list", "permission denied", denied);
+        }
+    }
+}
