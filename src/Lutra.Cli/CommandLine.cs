@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text;
+using Lutra.Cli.Backup;
 using Lutra.Cli.Bench;
 using Lutra.Cli.Certificates;
 using Lutra.Cli.Client;
@@ -88,6 +89,7 @@ internal static class CommandLine
             ShellCommand.Create(),
             ExportCommand.Create(),
             ImportCommand.Create(),
+            BackupCommand.Create(),
             SnapshotCommand.Create(),
             RecoverCommand.Create(),
             DataCommand.Create(),

@@ -38,6 +38,7 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     [InlineData("README.md")]
     [InlineData("docs/auth.md")]
     [InlineData("docs/backup.md")]
+    [InlineData("docs/snapshots.md")]
     [InlineData("docs/cluster.md")]
     [InlineData("docs/etcd.md")]
     [InlineData("docs/guarantees.md")]

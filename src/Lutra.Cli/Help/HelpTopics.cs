@@ -10,6 +10,7 @@ internal static class HelpTopics
     private const string Writes = "0 done; 2 invalid command line; 5 not done: no leader or no server available; 7 unknown: it may or may not have been applied.";
     private const string Reads = "0; 2 invalid command line; 5 no server available.";
     private const string Files = "0; 1 the file or directory cannot be used; 2 invalid command line.";
+    private const string Backups = "0; 1 the backup cannot be read, or does not have that point; 2 invalid command line.";
 
     private const string Admin = "0 done; 1 refused, for example because it exists already; 3 no such user or role; 5 not done; 6 denied; 7 unknown.";
     private static readonly HelpTopic None = new([]);
@@ -141,6 +142,13 @@ internal static class HelpTopics
             ["lutra import all.jsonl", "zcat users.jsonl.gz | lutra import", "lutra import all.jsonl --from-line 5001", "lutra import --from-etcd localhost:2379 --endpoints localhost:8001", "lutra import --from-etcd old:2379 --prefix app/ --into-prefix copy/", "lutra import --from-etcd old:2379 --overwrite"],
             "0 done; 2 a line is invalid; 5 not done; 7 unknown. The message names the line; all lines before it are imported.",
             "Reads lines of JSON objects, JSON arrays, and the output of etcdctl get -w json, also compressed with gzip. Existing keys are overwritten."),
+        ["backup"] = new(["lutra backup list /mnt/backup", "lutra backup verify s3://bucket/prefix"]),
+        ["backup list"] = new(["lutra backup list /mnt/backup", "lutra backup list s3://bucket/prefix -o json"], Backups),
+        ["backup verify"] = new(["lutra backup verify /mnt/backup --key-file backup.key"], "0 the timeline is intact; 1 it is damaged or cannot be read."),
+        ["backup restore"] = new(
+            ["lutra backup restore /mnt/backup --id 1 --dir new", "lutra backup restore /mnt/backup --time '2026-03-14 14:01'"], Backups,
+            "The data directory needs room for two copies of the store during the restore."),
+        ["backup export"] = new(["lutra backup export /mnt/backup --time '10m ago' --prefix app/ app.jsonl"], Backups),
         ["snapshot"] = new(["lutra snapshot save backup.lutra", "lutra snapshot inspect backup.lutra"]),
         ["snapshot save"] = new(
             ["lutra snapshot save backup.lutra", "lutra snapshot save backup.lutra --force --local"], "0; 1 the file cannot be written; 5 no server available.",

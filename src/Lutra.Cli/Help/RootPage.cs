@@ -20,7 +20,7 @@ internal static class RootPage
         ("Keys:", ["put", "get", "del", "keys", "txn", "watch", "compact", "lease", "shell"]),
         ("Cluster:", ["status", "doctor", "top", "leader", "member"]),
         ("Users:", ["auth", "user", "role"]),
-        ("Files:", ["export", "import", "snapshot", "recover", "data"]),
+        ("Files:", ["export", "import", "backup", "snapshot", "recover", "data"]),
     ];
 
     public static IEnumerable<string> Lines(RootCommand root, int width)

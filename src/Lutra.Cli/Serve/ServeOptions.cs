@@ -61,6 +61,7 @@ internal sealed record ServeOptions(
         ("segment-size", "SIZE", "The size of a log segment [default: 64MiB]"),
         ("log-format", "plain|json", "The format of the log on standard error [default: plain]"),
         .. ServeApi.All,
+        .. ServeBackup.All,
         .. ServeTls.All,
         .. ServeAuth.All,
     ];
@@ -112,6 +113,7 @@ internal sealed record ServeOptions(
             QuotaBytes = source.Size("quota", defaults.QuotaBytes),
             HistoryRetention = compaction?.Period,
             HistoryRetentionRevisions = compaction?.Revisions ?? 0,
+            Backup = ServeBackup.From(source, errors),
             SegmentSizeBytes = (int)source.Size("segment-size", defaults.SegmentSizeBytes, 4 * 1024 * 1024, 1024 * 1024 * 1024),
             PeerListenAddress = peerListen?.Text,
             ListenForPeers = address.Peer is not null && peerListen?.Text != listen.Text,

@@ -4,7 +4,7 @@ namespace Lutra.Cli.Snapshots;
 
 internal static class SnapshotCommand
 {
-    public static Command Create() => new("snapshot", "Creates backups and restores clusters from them")
+    public static Command Create() => new("snapshot", "Saves the store to a file, and restores clusters from such files")
     {
         new SnapshotSaveCommand(),
         new SnapshotRestoreCommand(),

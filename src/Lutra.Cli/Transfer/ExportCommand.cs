@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Lutra.Cli.Client;
-using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Transfer;
@@ -8,9 +7,8 @@ namespace Lutra.Cli.Transfer;
 internal sealed class ExportCommand : ClientCommand
 {
     private const int PageSize = 500;
-    private const int BufferBytes = 64 * 1024;
 
-    private readonly Argument<string> file = new("file") { Description = "The file to write; - is standard output", DefaultValueFactory = _ => "-" };
+    private readonly Argument<string> file = ExportFile.Argument();
     private readonly RangeOptions range = new();
     private readonly Option<long> revision = new("--revision") { Description = "Export the state at this revision" };
 
@@ -30,37 +28,9 @@ internal sealed class ExportCommand : ClientCommand
         var counted = await client.RangeAsync(new RangeOperation(wanted, CountOnly: true, Revision: new Revision(parsed.GetValue(revision))), default, cancellationToken);
         var at = parsed.GetValue(revision) > 0 ? new Revision(parsed.GetValue(revision)) : counted.Revision;
         var path = parsed.GetRequiredValue(file);
-        await WriteFileAsync(path, output => WriteAsync(client, wanted, at, counted.Count, output, cancellationToken));
+        await ExportFile.WriteAsync(path, output => WriteAsync(client, wanted, at, counted.Count, output, cancellationToken));
         ErrorOutput.Hint($"{Plural.Of(counted.Count, "key")} at revision {at}.");
         return ExitCode.Ok;
-    }
-
-    private static async Task WriteFileAsync(string path, Func<TextWriter, Task> write)
-    {
-        try
-        {
-            if (!OutputFile.IsStream(path))
-            {
-                await OutputFile.WriteAsync(path, WriteTextAsync);
-                return;
-            }
-
-            var stream = OutputFile.OpenStream(path);
-            await WriteTextAsync(stream);
-            if (stream != StandardStreams.Output)
-                await stream.DisposeAsync();
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
-        {
-            throw new LutraException(LutraError.InvalidArgument, $"{FileNames.Show(path)} cannot be written: {FileNames.Shorten(fault.Message)}", fault);
-        }
-
-        async Task WriteTextAsync(Stream stream)
-        {
-            var output = new StreamWriter(stream, TextFormat.Utf8, BufferBytes, leaveOpen: true);
-            await write(output);
-            await output.FlushAsync();
-        }
     }
 
     private static Task<long> WriteAsync(ILutraClient client, KeyRange wanted, Revision at, long count, TextWriter output, CancellationToken cancellationToken) =>

@@ -1,0 +1,19 @@
+using System.CommandLine;
+
+namespace Lutra.Cli.Backup;
+
+internal static class BackupCommand
+{
+    public static Command Create() => new("backup", "Lists, verifies and restores the continuous backup that serve --backup-to writes")
+    {
+        new BackupListCommand(),
+        new BackupVerifyCommand(),
+        new BackupRestoreCommand(),
+        new BackupExportCommand(),
+    };
+
+    public static Option<string> WorkDirectory() => new("--work-dir")
+    {
+        Description = "Where the store is rebuilt temporarily, unencrypted [default: the system's temporary directory]",
+    };
+}

@@ -1,0 +1,43 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Lutra.Cli.Input;
+using Lutra.Cli.Output;
+using Lutra.Node.Backup;
+
+namespace Lutra.Cli.Backup;
+
+internal sealed class BackupListCommand() : ArchiveCommand("list", "Shows the intervals that can be restored, judging by the names of the objects", needsKey: false)
+{
+    protected override ExitCode RunOnBackup(ParseResult parsed, ResultWriter writer)
+    {
+        var surveys = With(parsed, tools => tools.List(TimelineOf(parsed)));
+        if (writer.IsJson)
+        {
+            ResultWriter.Json(new JsonObject { ["timelines"] = new JsonArray([.. surveys.Select(Json)]) });
+            return ExitCode.Ok;
+        }
+
+        writer.CompactRows(["Timeline", "From", "To", "Revisions"], surveys.SelectMany(survey => survey.Intervals.Select(interval => (string[])
+            [survey.Timeline.Name.ToString(), PointInTime.Format(interval.Start.Time), PointInTime.Format(interval.End.Time), $"{interval.Start.Revision} to {interval.End.Revision}"])));
+        foreach (var survey in surveys)
+        {
+            foreach (var missing in survey.Damage)
+                ErrorOutput.Note(missing.Message);
+            if (!survey.IsEndRestorable && survey.End is { } end)
+                ErrorOutput.Note($"Timeline {survey.Timeline.Name} continues to {end}, but no complete base copy leads there.");
+        }
+
+        return ExitCode.Ok;
+    }
+
+    private static JsonObject Json(Survey survey) => new()
+    {
+        ["timeline"] = survey.Timeline.Name.ToString(),
+        ["key"] = survey.Timeline.Name.KeyId,
+        ["bytes"] = survey.SizeBytes,
+        ["newest_restorable"] = survey.IsEndRestorable,
+        ["intervals"] = new JsonArray([.. survey.Intervals.Select(interval =>
+            new JsonObject { ["from"] = Json(interval.Start), ["to"] = Json(interval.End), ["base_copies"] = interval.Bases.Count })]),
+        ["problems"] = new JsonArray([.. survey.Damage.Select(missing => JsonValue.Create(missing.Message))]),
+    };
+}

@@ -1,0 +1,69 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Lutra.Cli.Output;
+using Lutra.Keyspace.Snapshots;
+using Lutra.Node.Restore;
+
+namespace Lutra.Cli.Snapshots;
+
+/// <summary>The options and the output of the commands that restore a node.</summary>
+internal sealed class NewNodeOptions
+{
+    private readonly Option<string> dir = new("--dir")
+    {
+        Description = "The data directory, which contains a directory for each node. This node's must be new or empty",
+        DefaultValueFactory = _ => "./lutra-data",
+    };
+
+    private readonly Option<string> id = new("--id") { Description = "The node's label", DefaultValueFactory = _ => "1" };
+
+    private readonly Option<string> cluster = new("--cluster") { Description = "The name of the new cluster, the same for all nodes", DefaultValueFactory = _ => "1" };
+
+    private readonly Option<long> jump = new("--revision-jump")
+    {
+        Description = "Raise the revision by this much, which must exceed the writes since the restored state; 0: there were none. The same for all nodes",
+        DefaultValueFactory = _ => StateImport.RevisionJumpDefault,
+    };
+
+    public static JsonObject Json(RestoredNode restored) => new()
+    {
+        ["folder"] = restored.Folder,
+        ["id"] = restored.Label,
+        ["node"] = restored.Node,
+        ["keys"] = restored.Keys,
+        ["leases"] = restored.Leases,
+        ["snapshot_revision"] = restored.SourceRevision.Value,
+        ["revision"] = restored.Revision.Value,
+    };
+
+    /// <param name="from">Names the restored state.</param>
+    /// <param name="others">How the other nodes get the same one.</param>
+    public static void Report(RestoredNode restored, RestoreOptions options, string from, string others)
+    {
+        Console.Out.WriteLine($"Restored {restored.Folder}: {Plural.Of(restored.Keys, "key")}, {Plural.Of(restored.Leases, "lease")}, from {from}.");
+        Console.Out.WriteLine(
+            options.RevisionJump == 0
+                ? $"The new cluster continues at revision {restored.Revision}. This is only correct if nothing was written after that revision."
+                : $"The new cluster starts at revision {restored.Revision}; all earlier revisions are compacted.");
+        ErrorOutput.Hint(
+            $"Restore the other nodes {others}, each with its own --id. Then start all with the same --peers, this one with:{Environment.NewLine}"
+            + StartAdvice.For(restored.Label, options.Directory, options.ClusterName, withPeers: true) + Environment.NewLine
+            + "For a single node omit --peers. Nodes of the old cluster cannot join.");
+    }
+
+    public void AddTo(Command command)
+    {
+        command.Add(dir);
+        command.Add(id);
+        command.Add(cluster);
+        command.Add(jump);
+    }
+
+    public RestoreOptions Of(ParseResult parsed) => new()
+    {
+        Directory = parsed.GetRequiredValue(dir),
+        Label = parsed.GetRequiredValue(id),
+        ClusterName = parsed.GetRequiredValue(cluster),
+        RevisionJump = parsed.GetValue(jump),
+    };
+}

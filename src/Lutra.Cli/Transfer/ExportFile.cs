@@ -1,0 +1,41 @@
+using System.CommandLine;
+using Lutra.Cli.Input;
+using Lutra.Cli.Output;
+
+namespace Lutra.Cli.Transfer;
+
+/// <summary>The file or stream that receives an export.</summary>
+internal static class ExportFile
+{
+    private const int BufferBytes = 64 * 1024;
+
+    public static Argument<string> Argument() => new("file") { Description = "The file to write; - is standard output", DefaultValueFactory = _ => "-" };
+
+    public static async Task WriteAsync(string path, Func<TextWriter, Task> write)
+    {
+        try
+        {
+            if (!OutputFile.IsStream(path))
+            {
+                await OutputFile.WriteAsync(path, WriteTextAsync);
+                return;
+            }
+
+            var stream = OutputFile.OpenStream(path);
+            await WriteTextAsync(stream);
+            if (stream != StandardStreams.Output)
+                await stream.DisposeAsync();
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            throw new LutraException(LutraError.InvalidArgument, $"{FileNames.Show(path)} cannot be written: {FileNames.Shorten(fault.Message)}", fault);
+        }
+
+        async Task WriteTextAsync(Stream stream)
+        {
+            var output = new StreamWriter(stream, TextFormat.Utf8, BufferBytes, leaveOpen: true);
+            await write(output);
+            await output.FlushAsync();
+        }
+    }
+}
