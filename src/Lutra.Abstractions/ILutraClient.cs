@@ -12,6 +12,11 @@ public interface ILutraClient : IAsyncDisposable
     /// </summary>
     ILutraUsers Users => throw new LutraException(LutraError.InvalidArgument, "This store does not support user management.");
 
+    /// <summary>
+    /// Who changed what and when, differences, and undo. Its calls fail with <see cref="LutraError.InvalidArgument"/> on etcd.
+    /// </summary>
+    ILutraHistory History => throw new LutraException(LutraError.InvalidArgument, "This store does not support history.");
+
     ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default);
 
     /// <summary>

@@ -23,6 +23,9 @@ public static class KeyspaceLimits
     /// <summary>From this level on a lease may be bound to its keys.</summary>
     internal const uint BoundLeasesFeatureLevel = 4;
 
+    /// <summary>From this level on the time, user and cause of each revision are stored.</summary>
+    internal const uint StampsFeatureLevel = 4;
+
     /// <summary>The limit for keys and for the ends of ranges.</summary>
     public const int KeyBytesMax = LutraLimits.KeySizeBytesMax;
 

@@ -46,6 +46,8 @@ public sealed class KeyspaceView : IDisposable
 
     internal StateRecord State { get; }
 
+    internal RevisionStamp? NewestStamp => RevisionStamp.Find(tables, State.Revision);
+
     internal ReadState Reads => new(State, Applied, counter, pinNewest, measures);
 
     /// <summary>

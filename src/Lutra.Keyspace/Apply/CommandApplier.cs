@@ -17,11 +17,13 @@ internal sealed class CommandApplier
     private readonly RecentKeys recent;
     private readonly IdempotencyTable idempotency;
     private readonly LeaseTable leases;
+    private readonly StampTable stamps;
     private readonly Func<TableView> pin;
     private readonly KeyspaceMeasures measures;
 
     // The outcome of the current write once its operations are done. Ending its leases may take more slices.
     private Outcome? written;
+    private long revisionBefore;
 
     public CommandApplier(TableStore tables, KeyCounter counter, RecentKeys recent, KeyspaceMeasures measures)
     {
@@ -31,6 +33,7 @@ internal sealed class CommandApplier
         execution = new WriteExecutor(keys, measures);
         this.measures = measures;
         idempotency = new IdempotencyTable(tables);
+        stamps = new StampTable(tables);
         Auth = new AuthApplier(tables);
         Alarms = new AlarmTable(tables);
         pin = tables.PinUnpublished;
@@ -49,6 +52,7 @@ internal sealed class CommandApplier
     public void Begin(KeyspaceView view)
     {
         recent.Clear();
+        stamps.Begin(view.NewestStamp);
         Auth.Begin(view.Auth);
         Alarms.Begin(view.Alarms);
     }
@@ -70,9 +74,13 @@ internal sealed class CommandApplier
         // Checked before a stored result is returned: the caller may be another one, or may have lost its permission.
         if (AuthCheck.Check(Auth.State, pin, envelope.Caller, command.Command) is { } denied)
             return new Outcome(null, denied);
-        if (envelope.IdempotencyKey is not null)
-            return ApplyWithKey(command, ref state, position);
-        return Execute(command.Command, ref state, position, buildResult, isKept: false);
+        revisionBefore = state.Revision;
+        var outcome = envelope.IdempotencyKey is null
+            ? Execute(command.Command, ref state, position, buildResult, isKept: false)
+            : ApplyWithKey(command, ref state, position);
+        if (outcome is not null)
+            stamps.Applied(command, revisionBefore, state);
+        return outcome;
     }
 
     /// <summary>Applies the next slice of the same command; null if more remains.</summary>
@@ -82,8 +90,11 @@ internal sealed class CommandApplier
         var outcome = command.Command is RevokeLeaseCommand revoke
             ? Revoked(leases.ContinueRevoke(revoke, keys, ref state, position.Index.Value))
             : Written(written ?? execution.Continue(), ref state, position.Index.Value);
-        if (outcome is { } done && command.Envelope.IdempotencyKey is { } key)
+        if (outcome is not { } done)
+            return null;
+        if (command.Envelope.IdempotencyKey is { } key)
             idempotency.Put(key, IdempotencyTable.HashOf(command), done, ref state, position.Index.Value);
+        stamps.Applied(command, revisionBefore, state);
         return outcome;
     }
 

@@ -4,7 +4,7 @@ namespace Lutra.Keyspace;
 
 /// <summary>
 /// Decides for entries in table order which are alive, judged by the newest state record among them. Of small states only the newest
-/// version is alive. Of a client's key
+/// version is alive. Of a client's key and of the stamps
 /// every version above the compacted revision is alive, and the newest one at or below it, unless that is a tombstone that hides nothing.
 /// </summary>
 /// <param name="floorMax">Applies instead of a higher compacted revision in the state record.</param>
@@ -28,7 +28,8 @@ internal sealed class KeyspaceMergePass(bool includesOldest, long floorMax = lon
             Remember(key);
         return key[0] switch
         {
-            TableKeys.User => KeepUser(isNewest, version, value),
+            TableKeys.User => KeepVersion(isNewest, version, KeyVersion.IsTombstoneRecord(value)),
+            TableKeys.Stamps => KeepVersion(isNewest, version, isTombstone: false),
             TableKeys.Revisions => (long)version >= state.Floor,
             TableKeys.Small => isNewest && KeepSmall(key, value),
             TableKeys.RetiredSessions => false,
@@ -48,7 +49,7 @@ internal sealed class KeyspaceMergePass(bool includesOldest, long floorMax = lon
         _ => false,
     };
 
-    private bool KeepUser(bool isNewest, ulong version, ReadOnlySpan<byte> value)
+    private bool KeepVersion(bool isNewest, ulong version, bool isTombstone)
     {
         if (isNewest)
             floorIsCovered = false;
@@ -62,8 +63,8 @@ internal sealed class KeyspaceMergePass(bool includesOldest, long floorMax = lon
         floorIsCovered = true;
         // Like etcd, a tombstone at exactly the floor stays, because a watch from there must see it. One below it stays only while it may
         // hide something older.
-        CoveragePoints.TombstoneDropped.HitIf((long)version != state.Floor && includesOldest && KeyVersion.IsTombstoneRecord(value));
-        return (long)version == state.Floor || !KeyVersion.IsTombstoneRecord(value) || !includesOldest;
+        CoveragePoints.TombstoneDropped.HitIf((long)version != state.Floor && includesOldest && isTombstone);
+        return (long)version == state.Floor || !isTombstone || !includesOldest;
     }
 
     private bool KeepSmall(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)

@@ -22,6 +22,7 @@ public sealed class KeyspaceMergeRule : IMergeRule
             TableKeys.User => (long)version > state.Floor
                 || (IsNewest(view, key, version, (ulong)state.Floor)
                     && ((long)version == state.Floor || !KeyVersion.IsTombstoneRecord(value))),
+            TableKeys.Stamps => (long)version > state.Floor || IsNewest(view, key, version, (ulong)state.Floor),
             TableKeys.Revisions => (long)version >= state.Floor,
             TableKeys.RetiredSessions => false,
             TableKeys.Idempotency => IsNewest(view, key, version, ulong.MaxValue) && !IdempotencyRecord.ReadHead(value).IsForgotten(state),

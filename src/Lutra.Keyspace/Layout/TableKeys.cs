@@ -35,6 +35,9 @@ internal static class TableKeys
     /// <summary>An index from (revision, sub-revision) to the key. Version: revision.</summary>
     public const byte Revisions = 0x20;
 
+    /// <summary>The single key <see cref="Stamp"/>. Version: revision.</summary>
+    public const byte Stamps = 0x30;
+
     public static ReadOnlySpan<byte> State => [Small, 1];
 
     public static ReadOnlySpan<byte> Configuration => [Small, 2];
@@ -44,6 +47,9 @@ internal static class TableKeys
 
     /// <summary>The raised alarms; missing until the first one.</summary>
     public static ReadOnlySpan<byte> Alarms => [Small, 4];
+
+    /// <summary>Its versions are the <see cref="RevisionStamp"/>s.</summary>
+    public static ReadOnlySpan<byte> Stamp => [Stamps];
 
     /// <summary>
     /// u8 space, u64 lease; in <see cref="LeaseKeys"/> the attached key follows. Big-endian, so that the order of bytes is the order of

@@ -42,32 +42,31 @@ public sealed class ChangeReader : IDisposable
     }
 
     /// <summary>Copies the current change, so the result outlives the reader.</summary>
-    public WatchEvent Read(bool withPrevious)
-    {
-        var tableKey = (byte[])[TableKeys.User, .. Key.Span];
-        var change = ReadVersion(tableKey);
-        var current = change.ToKeyValue(Key.Span, withValue: true);
-        KeyValue? previous = null;
-
-        // Merges drop versions below the floor one by one, so a version that is still there may not be the previous one.
-        if (withPrevious && Revision.Value > floor && tables.TryGet(tableKey, (ulong)Revision.Value - 1, out var before, out var old)
-            && KeyVersion.Read(before, old) is { IsTombstone: false } kept)
-        {
-            previous = kept.ToKeyValue(Key.Span, withValue: true);
-        }
-
-        return new WatchEvent(change.IsTombstone, current, previous);
-    }
+    /// <remarks>Merges drop versions below the floor one by one, so a version that is still there may not be the previous one.</remarks>
+    public WatchEvent Read(bool withPrevious) => Read(tables, Key.Span, Revision.Value, withPrevious && Revision.Value > floor);
 
     public void Dispose() => cursor.Dispose();
 
-    /// <summary>The current change; its value is valid as long as the view.</summary>
-    internal KeyVersion ReadVersion() => ReadVersion([TableKeys.User, .. Key.Span]);
-
-    private KeyVersion ReadVersion(ReadOnlySpan<byte> tableKey)
+    /// <summary>Copies the change of a key in a revision.</summary>
+    /// <param name="withPrevious">Only for revisions above the compacted one.</param>
+    internal static WatchEvent Read(TableView tables, ReadOnlySpan<byte> key, long revision, bool withPrevious)
     {
-        if (!tables.TryGet(tableKey, (ulong)Revision.Value, out var version, out var bytes) || version != (ulong)Revision.Value)
-            throw new InvalidOperationException($"The revision index refers to a missing key version at revision {Revision}.");
+        var tableKey = (byte[])[TableKeys.User, .. key];
+        var change = ReadVersion(tables, tableKey, revision);
+        var previous = withPrevious && tables.TryGet(tableKey, (ulong)revision - 1, out var before, out var old)
+            && KeyVersion.Read(before, old) is { IsTombstone: false } kept
+                ? kept.ToKeyValue(key, withValue: true)
+                : null;
+        return new WatchEvent(change.IsTombstone, change.ToKeyValue(key, withValue: true), previous);
+    }
+
+    /// <summary>The current change; its value is valid as long as the view.</summary>
+    internal KeyVersion ReadVersion() => ReadVersion(tables, [TableKeys.User, .. Key.Span], Revision.Value);
+
+    private static KeyVersion ReadVersion(TableView tables, ReadOnlySpan<byte> tableKey, long revision)
+    {
+        if (!tables.TryGet(tableKey, (ulong)revision, out var version, out var bytes) || version != (ulong)revision)
+            throw new InvalidOperationException($"The revision index refers to a missing key version at revision {revision}.");
         return KeyVersion.Read(version, bytes);
     }
 

@@ -4,8 +4,8 @@ using Lutra.Storage.Tables;
 namespace Lutra.Keyspace;
 
 /// <summary>
-/// A range of the entries that clients can still read: the versions of their keys, and the index by revision. It is the same on every node
-/// that has applied the log up to <paramref name="Applied"/> and has not compacted further.
+/// A range of the entries that clients can still read: the versions of their keys, the index by revision, and the stamps. It is the same on
+/// every node that has applied the log up to <paramref name="Applied"/> and has not compacted further.
 /// </summary>
 /// <param name="End">The first entry after it; <see cref="HistoryPlace.End"/>: there is none.</param>
 /// <param name="Revision">Later changes are left out.</param>
@@ -22,8 +22,8 @@ public readonly record struct HistoryPlace(ReadOnlyMemory<byte> Key, ulong Versi
 
     public static readonly HistoryPlace End;
 
-    /// <summary>Whether the key belongs to the clients' keys, or to the index by revision.</summary>
-    public bool IsInHistory => !Key.IsEmpty && Key.Span[0] is TableKeys.User or TableKeys.Revisions;
+    /// <summary>Whether the key belongs to the clients' keys, the index by revision or the stamps.</summary>
+    public bool IsInHistory => !Key.IsEmpty && Key.Span[0] is TableKeys.User or TableKeys.Revisions or TableKeys.Stamps;
 
     internal bool IsAtOrBefore(ReadOnlySpan<byte> key, ulong version) =>
         !Key.IsEmpty && Key.Span.SequenceCompareTo(key) is var order && (order < 0 || (order == 0 && version <= Version));

@@ -80,6 +80,10 @@ public sealed class PieceHasher : IDisposable
             lastKey = key.ToArray();
         if (version > (ulong)piece.Revision || MayBeHidden(key) || !readable.Keep(key, version, value))
             return;
+
+        // This stamp is added to a revision later, so another node may have hashed without it.
+        if (key[0] == TableKeys.Stamps && RevisionStamp.IsUnknownRecord(value))
+            return;
         hash.Entry.Bytes(key);
         hash.Entry.Varint(version);
         hash.Entry.Bytes(value);

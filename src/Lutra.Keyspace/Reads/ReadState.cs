@@ -8,6 +8,9 @@ internal readonly struct ReadState(StateRecord state, LogPosition applied, KeyCo
 {
     public long Revision => state.Revision;
 
+    /// <summary>The compacted revision; -1 if nothing was compacted.</summary>
+    public long Floor => state.Floor;
+
     public KeyspaceMeasures Measures => measures;
 
     /// <exception cref="LutraException">The revision is compacted or in the future.</exception>

@@ -50,7 +50,7 @@ public sealed class SnapshotSource : ISnapshotEntries, IDisposable
         for (var found = isAtState ? cursor.Seek([], ulong.MaxValue) : cursor.Next(); found; found = cursor.Next())
         {
             isAtState = false;
-            if (cursor.Key[0] == TableKeys.Revisions)
+            if (cursor.Key[0] >= TableKeys.Revisions)
                 break;
             if (alive.Keep(cursor.Key, cursor.Version, cursor.Value.Span) && !cursor.Key.SequenceEqual(TableKeys.State) && Exists())
                 return true;

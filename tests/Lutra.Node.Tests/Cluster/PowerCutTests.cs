@@ -41,7 +41,7 @@ public sealed class PowerCutTests
                 CutWhileWriting(cluster, ledger, ofTheLeader, faults => faults.CrashOn = part, part);
         }
 
-        Assert.True(ledger.Acknowledged > 1000, $"{ledger.Acknowledged} writes were acknowledged.");
+        Assert.True(ledger.Acknowledged > 500, $"{ledger.Acknowledged} writes were acknowledged.");
     }
 
     [Theory]

@@ -76,7 +76,19 @@ public sealed class TableRepairTests
     {
         var cluster = Filled(seed: 6);
         var node = cluster.Nodes.First(each => each != cluster.Leader);
-        var log = node.Disk.Paths.First(path => path.EndsWith(".log", StringComparison.Ordinal) && UsedBytes(node, path) > 0);
+        string[] Segments() => [.. node.Disk.Paths.Where(path => path.EndsWith(".log", StringComparison.Ordinal) && UsedBytes(node, path) > 0).Order(StringComparer.Ordinal)];
+
+        // Stops just after a segment was closed, while the log still needs its last entries.
+        var (storage, log) = (node.Loop!.Replica!.Storage, "");
+        for (var puts = 0; puts == 0 || Segments()[^1] == log || storage.Log.Start.Index.Value + 2 > storage.Log.Last.Index.Value; puts++)
+        {
+            Assert.True(puts < 1000, "No closed segment is needed.");
+            log = Segments()[^1];
+            cluster.MustPut(cluster.Leader!, "filler", new string('x', 400));
+            Assert.True(cluster.Converge(Long));
+            cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(200));
+        }
+
         node.Disk.Corrupt(log, UsedBytes(node, log) - 300, 1);
         Assert.True(cluster.Scheduler.RunUntil(() => node.LogLines.Any(line => line.Text.Contains("Do not restart this node", StringComparison.Ordinal)), Long));
         for (var filler = 0; filler < 60; filler++)

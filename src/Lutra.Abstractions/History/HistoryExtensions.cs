@@ -1,0 +1,68 @@
+using System.Runtime.CompilerServices;
+
+namespace Lutra;
+
+/// <summary>Enumerates the pages of <see cref="ILutraHistory"/>, with one of them in memory at a time.</summary>
+public static class HistoryExtensions
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Enumerates changes in the order of their revisions.</summary>
+    public static IAsyncEnumerable<KeyChange> ReadAsync(
+        this ILutraHistory history, HistoryQuery query, ReadOptions options = default, CancellationToken cancellationToken = default) =>
+        ItemsAsync(query.Page, (page, token) => history.ReadPageAsync(query with { Page = page }, options, token), cancellationToken);
+
+    /// <summary>Enumerates the keys whose values differ between two revisions, in key order.</summary>
+    public static IAsyncEnumerable<KeyDifference> DiffAsync(
+        this ILutraHistory history, DiffQuery query, ReadOptions options = default, CancellationToken cancellationToken = default) =>
+        ItemsAsync(query.Page, (page, token) => history.DiffPageAsync(query with { Page = page }, options, token), cancellationToken);
+
+    /// <summary>Reverts a revision while it is enumerated: see <see cref="ILutraHistory.UndoPageAsync"/>.</summary>
+    public static IAsyncEnumerable<KeyUndo> UndoAsync(this ILutraHistory history, UndoRequest request, CancellationToken cancellationToken = default) =>
+        ItemsAsync(request.Page, (page, token) => history.UndoPageAsync(request with { Page = page }, token), cancellationToken);
+
+    /// <summary>
+    /// Yields every change from a revision on exactly once, and polls for new ones five times a second. Waits for as long as the store is
+    /// unavailable, and fails with <see cref="LutraError.Compacted"/> instead of leaving a gap.
+    /// </summary>
+    /// <param name="from">None: the oldest revision that is retained.</param>
+    public static async IAsyncEnumerable<HistoryPage<KeyChange>> FollowAsync(
+        this ILutraHistory history, KeyRange range, Revision from = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        for (var query = new HistoryQuery(range) { From = from }; ;)
+        {
+            var page = await TryReadAsync(history, query, cancellationToken).ConfigureAwait(false);
+            if (page is { Items.IsEmpty: false })
+                yield return page;
+            if (page is not null)
+                query = page.Next is null ? new HistoryQuery(range) { From = page.Revision.Next } : query with { Page = page.Next };
+            if (page?.Next is null)
+                await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static async ValueTask<HistoryPage<KeyChange>?> TryReadAsync(ILutraHistory history, HistoryQuery query, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await history.ReadPageAsync(query, default, cancellationToken).ConfigureAwait(false);
+        }
+        catch (LutraException failure) when (failure.Error is LutraError.Unavailable or LutraError.Overloaded)
+        {
+            return null;
+        }
+    }
+
+    private static async IAsyncEnumerable<T> ItemsAsync<T>(
+        string? next, Func<string?, CancellationToken, ValueTask<HistoryPage<T>>> read, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        do
+        {
+            var page = await read(next, cancellationToken).ConfigureAwait(false);
+            foreach (var item in page.Items)
+                yield return item;
+            next = page.Next;
+        }
+        while (next is not null);
+    }
+}

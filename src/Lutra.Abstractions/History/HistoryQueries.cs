@@ -1,0 +1,49 @@
+namespace Lutra;
+
+/// <summary>Selects changes.</summary>
+public sealed record HistoryQuery(KeyRange Range)
+{
+    /// <summary>The first revision; none: the oldest that is retained.</summary>
+    public Revision From { get; init; }
+
+    /// <summary>The last revision; none: the current one.</summary>
+    public Revision To { get; init; }
+
+    /// <summary>Begin with the newest change.</summary>
+    public bool Descending { get; init; }
+
+    /// <summary>The most items in a page, up to 1,000; 0: 1,000.</summary>
+    public int PageSize { get; init; }
+
+    /// <summary><see cref="HistoryPage{T}.Next"/> of the previous page; null for the first.</summary>
+    public string? Page { get; init; }
+}
+
+/// <summary>Compares the keys at revision <paramref name="From"/> with those at <see cref="To"/>.</summary>
+public sealed record DiffQuery(KeyRange Range, Revision From)
+{
+    /// <summary>None: the current revision.</summary>
+    public Revision To { get; init; }
+
+    /// <inheritdoc cref="HistoryQuery.PageSize"/>
+    public int PageSize { get; init; }
+
+    /// <inheritdoc cref="HistoryQuery.Page"/>
+    public string? Page { get; init; }
+}
+
+/// <summary>Reverts the changes of <paramref name="Revision"/>.</summary>
+public sealed record UndoRequest(Revision Revision)
+{
+    /// <summary>Only the changes of these keys.</summary>
+    public KeyRange Range { get; init; } = KeyRange.All;
+
+    /// <summary>Report the actions, but write nothing.</summary>
+    public bool DryRun { get; init; }
+
+    /// <summary>Restore keys whose lease has ended, without a lease, so that they never expire. By default they are skipped.</summary>
+    public bool DropEndedLeases { get; init; }
+
+    /// <inheritdoc cref="HistoryQuery.Page"/>
+    public string? Page { get; init; }
+}

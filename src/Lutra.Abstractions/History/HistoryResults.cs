@@ -1,0 +1,63 @@
+using System.Collections.Immutable;
+
+namespace Lutra;
+
+/// <summary>A part of a result. It may be short or empty even though more follows: only <paramref name="Next"/> marks the end.</summary>
+/// <param name="Revision">The last revision that the query covers; of an undo, the store's revision after this page.</param>
+/// <param name="CompactRevision">The oldest retained revision; none if nothing was compacted.</param>
+/// <param name="Next">Repeat the request with this as its page; null at the end.</param>
+public sealed record HistoryPage<T>(Revision Revision, Revision CompactRevision, ImmutableArray<T> Items, string? Next);
+
+public enum ChangeKind
+{
+    Put,
+    Delete,
+
+    /// <summary>Deleted because a client revoked its lease.</summary>
+    LeaseRevoked,
+
+    /// <summary>Deleted because its lease expired.</summary>
+    LeaseExpired,
+}
+
+/// <summary>A change of one key. Revisions that were written before all members ran 0.3.0 have only puts and deletions, without time or user.</summary>
+/// <param name="Current">The new version; of a deletion only the key and the revision.</param>
+/// <param name="Previous">Null if the key did not exist, or that version was compacted.</param>
+/// <param name="Time">The leader's clock when it received the write.</param>
+/// <param name="User">Null without authentication, for the embedding program, and for an expiry.</param>
+public sealed record KeyChange(ChangeKind Kind, KeyValue Current, KeyValue? Previous, DateTimeOffset? Time, string? User)
+{
+    public ReadOnlyMemory<byte> Key => Current.Key;
+
+    public Revision Revision => Current.ModRevision;
+}
+
+/// <summary>A key that was created (<paramref name="Before"/> is null), deleted (<paramref name="After"/> is null) or got another value.</summary>
+public sealed record KeyDifference(KeyValue? Before, KeyValue? After)
+{
+    public ReadOnlyMemory<byte> Key => (After ?? Before)?.Key ?? default;
+}
+
+public enum UndoAction
+{
+    /// <summary>The key gets its previous value and lease.</summary>
+    Restore,
+
+    /// <summary>The key gets its previous value, but its lease has ended.</summary>
+    RestoreWithoutLease,
+
+    /// <summary>The revision created the key, so it is deleted.</summary>
+    Delete,
+
+    /// <summary>Nothing: the key is already as it was before the revision.</summary>
+    AlreadyUndone,
+
+    /// <summary>Skipped: a later revision changed the key.</summary>
+    ChangedSince,
+
+    /// <summary>Skipped: the lease of the previous version has ended.</summary>
+    LeaseEnded,
+}
+
+/// <summary>What an undo did with one change, or would do in a dry run.</summary>
+public sealed record KeyUndo(KeyChange Change, UndoAction Action);

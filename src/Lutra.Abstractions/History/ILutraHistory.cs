@@ -1,0 +1,23 @@
+namespace Lutra;
+
+/// <summary>
+/// The retained revisions of a store: who changed what and when, differences, and undo. The methods return bounded pages;
+/// <see cref="HistoryExtensions"/> enumerates them. Revisions that are not retained fail with <see cref="LutraError.Compacted"/>.
+/// </summary>
+public interface ILutraHistory
+{
+    /// <summary>The revision that was current at a time, by the clocks of the leaders.</summary>
+    ValueTask<Revision> RevisionAtAsync(DateTimeOffset time, ReadOptions options = default, CancellationToken cancellationToken = default);
+
+    /// <summary>Reads changes in the order of their revisions. Requires read permission on the range.</summary>
+    ValueTask<HistoryPage<KeyChange>> ReadPageAsync(HistoryQuery query, ReadOptions options = default, CancellationToken cancellationToken = default);
+
+    /// <summary>Reads the keys whose values differ between two revisions, in key order. Requires read permission on the range.</summary>
+    ValueTask<HistoryPage<KeyDifference>> DiffPageAsync(DiffQuery query, ReadOptions options = default, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Reverts changes of one revision with new writes, in transactions of up to 128 keys. Keys that changed since are left alone. It is safe
+    /// to repeat, so an interrupted undo resumes by starting again. Requires read and write permission on the changed keys.
+    /// </summary>
+    ValueTask<HistoryPage<KeyUndo>> UndoPageAsync(UndoRequest request, CancellationToken cancellationToken = default);
+}

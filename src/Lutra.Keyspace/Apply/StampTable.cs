@@ -1,0 +1,39 @@
+using Lutra.Keyspace.Commands;
+using Lutra.Storage.Bytes;
+using Lutra.Storage.Tables;
+
+namespace Lutra.Keyspace;
+
+/// <summary>Writes a <see cref="RevisionStamp"/> for each revision whose time, user or cause differs from the one before.</summary>
+internal sealed class StampTable(TableStore tables)
+{
+    private readonly ByteWriter value = new();
+    private RevisionStamp? last;
+
+    public void Begin(RevisionStamp? newest) => last = newest;
+
+    /// <summary>Called after each command.</summary>
+    public void Applied(in DecodedCommand command, long revisionBefore, in StateRecord state)
+    {
+        var hasChanged = state.Revision != revisionBefore;
+        if (state.FeatureLevel < KeyspaceLimits.StampsFeatureLevel || (!hasChanged && last is not null))
+            return;
+        var (cause, user) = hasChanged ? (CauseOf(command.Command), command.Envelope.Caller.Name) : (RevisionCause.Unknown, null);
+        var timeMillis = command.Envelope.TimeMillis;
+        var runStart = last is { } before && before.TimeMillis <= timeMillis ? before.RunStart : state.Revision;
+        var stamp = new RevisionStamp(cause, timeMillis, runStart, user);
+        if (last is { } same && same == stamp)
+            return;
+        value.Clear();
+        stamp.Write(value);
+        tables.Put(TableKeys.Stamp, (ulong)state.Revision, value.Written);
+        last = stamp;
+    }
+
+    private static RevisionCause CauseOf(Command command) => command switch
+    {
+        RevokeLeaseCommand { Term: null } => RevisionCause.LeaseRevoked,
+        RevokeLeaseCommand => RevisionCause.LeaseExpired,
+        _ => RevisionCause.Write,
+    };
+}

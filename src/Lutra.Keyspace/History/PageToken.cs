@@ -1,0 +1,39 @@
+using System.Buffers.Text;
+using Lutra.Storage.Bytes;
+
+namespace Lutra.Keyspace.History;
+
+/// <summary>Where the next page begins. Clients hold it, so nothing in it is trusted.</summary>
+/// <param name="Last">The last revision of the query, which the first page fixes.</param>
+/// <param name="Change">The next change, in pages of changes.</param>
+/// <param name="Key">The next key, in pages of keys.</param>
+internal readonly record struct PageToken(long Last, ChangePosition Change, ReadOnlyMemory<byte> Key = default)
+{
+    /// <exception cref="LutraException">Invalid argument.</exception>
+    public static PageToken? Parse(string? text)
+    {
+        if (text is null)
+            return null;
+        try
+        {
+            var source = new ByteReader(Base64Url.DecodeFromChars(text));
+            var token = new PageToken(source.VarintSigned(), new ChangePosition(source.VarintSigned(), source.VarintUInt32()), source.Bytes());
+            source.ExpectEnd();
+            return token is { Last: > 0, Change.Revision: >= 0 } ? token : throw new FormatException("A revision is out of range.");
+        }
+        catch (FormatException invalid)
+        {
+            throw new LutraException(LutraError.InvalidArgument, "The page token is invalid. Pass 'next' of the previous page unchanged.", invalid);
+        }
+    }
+
+    public override string ToString()
+    {
+        var target = new ByteWriter();
+        target.Varint(Last);
+        target.Varint(Change.Revision);
+        target.Varint((ulong)Change.Sub);
+        target.Bytes(Key.Span);
+        return Base64Url.EncodeToString(target.Written);
+    }
+}

@@ -1,0 +1,168 @@
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.History;
+using Lutra.Storage.Bytes;
+
+namespace Lutra.Keyspace.Tests.History;
+
+public sealed class StampTests
+{
+    private const long Start = 1_000_000;
+    private const long Year = 365L * 86_400_000;
+
+    private static readonly HistoryQuery All = new(KeyRange.All);
+
+    [Fact]
+    public void A_stamp_has_fixed_bytes()
+    {
+        var stamp = new RevisionStamp(RevisionCause.Write, 1_700_000_000_000, RunStart: 300, "al");
+        var bytes = new ByteWriter();
+        stamp.Write(bytes);
+        Assert.Equal("0180D095FFBC31AC0202616C", Convert.ToHexString(bytes.Written));
+        Assert.Equal(stamp, RevisionStamp.Read(bytes.WrittenMemory));
+        Assert.Throws<FormatException>(() => RevisionStamp.Read(new byte[] { 4, 0, 0, 0 }));
+    }
+
+    [Fact]
+    public void Revisions_before_the_feature_level_have_no_time_and_store_nothing_new()
+    {
+        using var fixture = new KeyspaceFixture();
+        fixture.Do(new SetFeatureLevelCommand(KeyspaceLimits.StampsFeatureLevel - 1));
+        PutAt(fixture, Start);
+        Assert.Empty(Stamps(fixture));
+        Assert.Contains("no revision", Assert.Throws<LutraException>(() => fixture.RevisionAt(Start)).Message, StringComparison.Ordinal);
+
+        fixture.TimeMillis = Start + 100;
+        fixture.Do(new SetFeatureLevelCommand(KeyspaceLimits.StampsFeatureLevel));
+        PutAt(fixture, Start + 200);
+        Assert.Equal([null, Start + 200], fixture.Changes(All).Select(change => change.Time?.ToUnixTimeMilliseconds()));
+        Assert.Equal([2, 3], new[] { Start + 150, Start + 200 }.Select(fixture.RevisionAt));
+        Assert.Contains("times begin with revision 2", Assert.Throws<LutraException>(() => fixture.RevisionAt(Start + 50)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Members_agree_on_a_hash_whether_or_not_they_have_begun_to_stamp()
+    {
+        using var fixture = new KeyspaceFixture();
+        using var other = HistoryReads.Stamping();
+        PutAt(fixture, Start);
+        HistoryPiece piece;
+        using (var view = fixture.Store.Pin())
+            piece = view.HistoryFrom(HistoryPlace.Start);
+        var before = Hash(fixture, piece);
+        fixture.Do(new SetFeatureLevelCommand(KeyspaceLimits.StampsFeatureLevel));
+        Assert.Equal(before, Hash(fixture, piece));
+
+        // The same key with a stamp is other data.
+        PutAt(other, Start);
+        Assert.NotEqual(before, Hash(other, piece));
+    }
+
+    [Fact]
+    public void Revisions_of_one_millisecond_share_a_stamp_and_merges_drop_compacted_ones()
+    {
+        using var fixture = HistoryReads.Stamping(KeyspaceFixture.MergesAlways);
+        foreach (var millis in new[] { 1, 2, 2, 2, 3 })
+            PutAt(fixture, Start + millis);
+        Assert.Equal([6, 3, 2, 1], Stamps(fixture));
+        fixture.Compact(4);
+        fixture.Merge();
+        Assert.Equal([6, 3], Stamps(fixture));
+        Assert.Equal([2, 2, 3], fixture.Changes(All).Select(change => change.Time!.Value.ToUnixTimeMilliseconds() - Start));
+    }
+
+    [Fact]
+    public void The_end_of_a_lease_is_told_from_a_deletion()
+    {
+        using var fixture = HistoryReads.Stamping();
+        foreach (var lease in new[] { 7, 8, 9 })
+        {
+            fixture.Do(new GrantLeaseCommand(lease, 60));
+            fixture.Put($"{lease}", lease: lease);
+        }
+
+        fixture.Do(new RevokeLeaseCommand(7));
+        fixture.Do(new RevokeLeaseCommand(8, Term: 1));
+        fixture.Delete("9");
+        Assert.Equal([ChangeKind.LeaseRevoked, ChangeKind.LeaseExpired, ChangeKind.Delete], fixture.Changes(All).Skip(3).Select(change => change.Kind));
+    }
+
+    [Theory]
+    [InlineData(Year)]
+    [InlineData(45)]
+    [InlineData(-Year)]
+    public void A_wrong_clock_spoils_only_its_own_revisions(long offsetMillis)
+    {
+        const long Now = 2 * Year;
+        using var fixture = HistoryReads.Stamping();
+        fixture.TimeMillis = Now;
+
+        // Revisions 2 to 9, of which 5 and 6 come from the wrong clock.
+        long[] times = [Now + 10, Now + 20, Now + 30, Now + 40 + offsetMillis, Now + 50 + offsetMillis, Now + 60, Now + 70, Now + 90];
+        foreach (var time in times)
+            PutAt(fixture, time);
+        Assert.Equal(times, fixture.Changes(All).Select(change => change.Time!.Value.ToUnixTimeMilliseconds()));
+        Assert.Equal([7, 7, 8, 8, 9, 9], new[] { 60, 69, 70, 89, 90, 10 * Year }.Select(after => fixture.RevisionAt(Now + after)));
+    }
+
+    [Theory]
+    [InlineData(Year)]
+    [InlineData(-Year)]
+    public void Times_before_a_clock_went_far_wrong_are_still_found(long offsetMillis)
+    {
+        const long Now = 2 * Year;
+        using var fixture = new KeyspaceFixture { TimeMillis = Now };
+        fixture.Do(new SetFeatureLevelCommand(KeyspaceLimits.StampsFeatureLevel));
+        foreach (var time in new[] { Now + 10, Now + 20, Now + 30, Now + 40 + offsetMillis, Now + 60 })
+            PutAt(fixture, time);
+        Assert.Equal([1, 2, 3], new[] { 5, 10, 25 }.Select(after => fixture.RevisionAt(Now + after)));
+    }
+
+    [Fact]
+    public void A_page_ends_at_its_size_but_has_at_least_one_change()
+    {
+        using var fixture = HistoryReads.Stamping();
+        foreach (var kibibytes in new[] { 100, 100, 100, 1000 })
+            fixture.Put($"{fixture.Store.Revision}", new string('v', kibibytes * 1024));
+        var (sizes, next) = (new List<int>(), (string?)null);
+        do
+        {
+            var page = fixture.Run(state => new HistoryCursor(All with { Page = next }, state.Revision, state.Floor)).ToPage();
+            sizes.Add(page.Items.Length);
+            next = page.Next;
+
+            // Later revisions are not part of the query.
+            fixture.Put("later");
+        }
+        while (next is not null);
+        Assert.Equal([2, 1, 1], sizes);
+    }
+
+    [Fact]
+    public void A_page_that_was_compacted_meanwhile_fails_instead_of_leaving_a_gap()
+    {
+        using var fixture = HistoryReads.Stamping();
+        for (var count = 0; count < 4; count++)
+            fixture.Put("a");
+        var next = fixture.Run(state => new HistoryCursor(All with { PageSize = 1 }, state.Revision, state.Floor)).ToPage().Next;
+        fixture.Compact(4);
+        Assert.Equal(
+            LutraError.Compacted,
+            Assert.Throws<LutraException>(() => fixture.Run(state => new HistoryCursor(All with { Page = next }, state.Revision, state.Floor))).Error);
+    }
+
+    private static void PutAt(KeyspaceFixture fixture, long timeMillis)
+    {
+        fixture.TimeMillis = timeMillis;
+        fixture.Put("a");
+    }
+
+    private static IEnumerable<long> Stamps(KeyspaceFixture fixture) =>
+        fixture.TableEntries().Where(entry => entry.Key[0] == TableKeys.Stamps).Select(entry => (long)entry.Version);
+
+    private static UInt128 Hash(KeyspaceFixture fixture, HistoryPiece piece)
+    {
+        using var hasher = new PieceHasher(fixture.Store.Pin(), piece, long.MaxValue);
+        Assert.True(hasher.Step(1 << 20));
+        return hasher.Hash;
+    }
+}
