@@ -16,9 +16,12 @@ internal sealed class LeaderProposals(RaftNode raft, KeyspaceStore keyspace, Fun
 
     public void Tick()
     {
-        if (raft.Role != RoleName.Leader || !raft.CommittedInTerm || raft.IsTransferring)
+        if (raft.Role != RoleName.Leader || raft.IsTransferring || keyspace.FeatureLevel == KeyspaceLimits.FeatureLevel)
             return;
-        if (keyspace.FeatureLevel == KeyspaceLimits.FeatureLevel)
+
+        // A new cluster does not wait, so that its first write has a time.
+        var isNewCluster = keyspace.FeatureLevel == 0 && keyspace.Applied.Index.Next == raft.Last.Index;
+        if (!raft.CommittedInTerm && !isNewCluster)
             return;
         var level = Math.Min(KeyspaceLimits.FeatureLevel, levelReadByAll());
         if (level <= keyspace.FeatureLevel || proposed == (raft.Term, level))

@@ -193,6 +193,7 @@ internal sealed class Replica : IDisposable
             context.Node.Tell(new NodeEvent(NodeEventLevel.Information, $"{(lost == Raft.Id ? "This node" : NameOf(lost))} is no longer the leader; waiting for an election."));
         if (change.IsOtherLeaderOrTerm)
         {
+            State.LeaderChanged();
             Requests.LeaderChanged();
             if (Raft.Leader is { } leader)
             {

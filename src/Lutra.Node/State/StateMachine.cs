@@ -93,6 +93,9 @@ internal sealed class StateMachine
     /// <inheritdoc cref="MemberLags.MayHaveAppliedBeyond"/>
     public bool MayHaveAppliedBeyond(NodeId follower, LogIndex index) => lags.MayHaveAppliedBeyond(follower, index);
 
+    /// <summary>Called before the writes that waited for a leader are proposed.</summary>
+    public void LeaderChanged() => proposals.Tick();
+
     public void Tick(long nowMillis)
     {
         proposals.Tick();

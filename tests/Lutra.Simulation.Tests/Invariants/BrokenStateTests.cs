@@ -115,7 +115,7 @@ public sealed class BrokenStateTests
         var full = new SimulatedCluster(1, 3, options => options with { ApplyBacklogBytesMax = -1 });
         var looking = new InvariantChecker(full, new Supervisor(full, RandomScenario.Draw(1) with { Voters = 3 }, []), (_, _) => { });
         full.StartAll();
-        Assert.True(full.ElectLeader(TimeSpan.FromSeconds(30)));
+        Assert.True(full.Scheduler.RunUntil(() => full.Leader is not null && full.Nodes.All(node => node.Loop?.Replica?.Raft.Leader is not null), TimeSpan.FromSeconds(30)));
         Assert.Null(looking.Violation);
         var follower = full.Nodes.First(node => node != full.Leader);
         var raft = follower.Loop!.Replica!.Raft;
