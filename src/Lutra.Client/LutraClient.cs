@@ -57,6 +57,7 @@ public sealed class LutraClient : ILutraClient, IDisposable
         keepAlives = new CallLoop(endpoints, options with { AttemptTimeout = options.AttemptTimeout / KeepAlivesPerAttempt }, health, life, session);
         this.session = session;
         Users = new ClientUsers(calls);
+        History = new ClientHistory(calls);
     }
 
     /// <summary>Creates a client of the servers in a comma-separated list such as <c>localhost:2379,localhost:2381</c>.</summary>
@@ -64,6 +65,9 @@ public sealed class LutraClient : ILutraClient, IDisposable
 
     /// <inheritdoc/>
     public ILutraUsers Users { get; }
+
+    /// <inheritdoc/>
+    public ILutraHistory History { get; }
 
     public ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default)
     {

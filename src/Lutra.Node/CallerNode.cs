@@ -4,6 +4,7 @@ using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Node;
+using Lutra.Node.History;
 using Lutra.Node.Hosting;
 using Lutra.Node.Hosting.Clients;
 using Lutra.Node.Hosting.Results;
@@ -47,6 +48,8 @@ public sealed class CallerNode : ILutraClient
     public ImmutableArray<Alarm> Alarms => node.Alarms;
 
     public ILutraUsers Users => new CallerUsers(node, this);
+
+    public ILutraHistory History => new CallerHistory(node, this);
 
     public async ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default) =>
         (PutResult)await WriteAsync(put, options, cancellationToken).ConfigureAwait(false);

@@ -57,6 +57,9 @@ public sealed class LutraNode : ILutraClient, IDisposable
     /// <summary>Users and roles, with root permissions.</summary>
     public ILutraUsers Users => new CallerNode(this, Caller.Inside, null).Users;
 
+    /// <summary>The history of all keys.</summary>
+    public ILutraHistory History => As(Caller.Inside).History;
+
     /// <summary>The newest revision that this node has applied; none before there is a cluster.</summary>
     public Revision Revision => Running?.Revision ?? default;
 

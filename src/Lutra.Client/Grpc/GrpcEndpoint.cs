@@ -7,8 +7,8 @@ using Pb = Lutra.Protocol.Etcd;
 namespace Lutra.Client.Grpc;
 
 /// <summary>
-/// One server over etcd's API. Each call sends one request at most once. Status, member changes by name and Lutra's snapshots have no
-/// equivalent in etcd's API; Lutra's servers get them as REST requests on the same connection.
+/// One server over etcd's API. Each call sends one request at most once. Status, history, member changes by name and Lutra's snapshots
+/// have no equivalent in etcd's API; Lutra's servers get them as REST requests on the same connection.
 /// </summary>
 /// <param name="hasUser">Calls name a user, for which etcd's API needs a login.</param>
 internal sealed class GrpcEndpoint(EtcdConnection server, RestEndpoint rest, bool hasUser) : ILutraClient, IPingable
@@ -19,6 +19,12 @@ internal sealed class GrpcEndpoint(EtcdConnection server, RestEndpoint rest, boo
     private readonly EtcdMembers etcd = new(server);
 
     public ILutraUsers Users { get; } = new GrpcUsers(server);
+
+    public ILutraHistory History => new RestHistory(rest, async cancellationToken =>
+    {
+        if (!await server.IsLutraAsync(cancellationToken).ConfigureAwait(false))
+            throw server.Refuse("does not record times and users of revisions; read or watch an earlier revision instead");
+    });
 
     public ValueTask PingAsync(CancellationToken cancellationToken) => server.PingAsync(cancellationToken);
 

@@ -36,6 +36,8 @@ internal static class ProblemReader
             >= 500 when isWrite => new LutraException(LutraError.OutcomeUnknown,
                 $"{answered}: the write may or may not have been applied."),
             >= 500 => new LutraException(LutraError.Unavailable, $"{answered}."),
+            404 when problem?.Code == ProblemCodes.NotFound => new LutraException(LutraError.InvalidArgument,
+                $"{answered}. Check the path of the endpoint, and that the server is not older than this client."),
             _ => new LutraException(LutraError.InvalidArgument, $"{answered}. Check that the endpoint is a Lutra server."),
         };
     }

@@ -27,13 +27,7 @@ internal static class RangeUrl
 
     private static void AddAll(ref Parameters parameters, RangeOperation range)
     {
-        var (from, end) = range.Range;
-        if (end is null)
-            parameters.Add("key_base64", Base64Url.EncodeToString(from.Span));
-        else if (!from.IsEmpty)
-            parameters.Add("from_base64", Base64Url.EncodeToString(from.Span));
-        if (end is { IsEmpty: false } to)
-            parameters.Add("to_base64", Base64Url.EncodeToString(to.Span));
+        parameters.AddRange(range.Range);
 
         // The server's default limit is one page; 0 means all.
         parameters.Add("limit", range.Limit.ToString(CultureInfo.InvariantCulture));
@@ -66,6 +60,17 @@ internal readonly struct Parameters(StringBuilder target)
     {
         var hasSome = target.ToString().Contains('?', StringComparison.Ordinal);
         target.Append(hasSome ? '&' : '?').Append(name).Append('=').Append(value);
+    }
+
+    public void AddRange(KeyRange range)
+    {
+        var (from, end) = range;
+        if (end is null)
+            Add("key_base64", Base64Url.EncodeToString(from.Span));
+        else if (!from.IsEmpty)
+            Add("from_base64", Base64Url.EncodeToString(from.Span));
+        if (end is { IsEmpty: false } to)
+            Add("to_base64", Base64Url.EncodeToString(to.Span));
     }
 
     public void AddTrue(string name, bool value)

@@ -25,6 +25,8 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
 
     public ILutraUsers Users => new RestUsers(this);
 
+    public ILutraHistory History => new RestHistory(this, static _ => ValueTask.CompletedTask);
+
     public async ValueTask PingAsync(CancellationToken cancellationToken) => await SendAsync(HttpMethod.Get, Version, null, null, isWrite: false, cancellationToken).ConfigureAwait(false);
 
     public ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default) =>
@@ -164,9 +166,10 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
 
     private static string LeaseTarget(long lease) => string.Create(CultureInfo.InvariantCulture, $"/leases/{lease}");
 
-    internal async ValueTask<TResult> AskAsync<TReply, TResult>(string target, JsonTypeInfo<TReply> shape, Func<TReply, TResult> read, CancellationToken cancellationToken)
+    internal async ValueTask<TResult> AskAsync<TReply, TResult>(
+        string target, JsonTypeInfo<TReply> shape, Func<TReply, TResult> read, CancellationToken cancellationToken, bool isLocal = false)
     {
-        var answer = await SendAsync(HttpMethod.Get, target, null, null, isWrite: false, cancellationToken).ConfigureAwait(false);
+        var answer = await SendAsync(HttpMethod.Get, target, null, null, isWrite: false, cancellationToken, isLocal).ConfigureAwait(false);
         return Parse(Succeeded(answer, isWrite: false), shape, read, isWrite: false);
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Lutra.Server.Rest.Cluster;
 using Lutra.Server.Rest.Health;
+using Lutra.Server.Rest.History;
 using Lutra.Server.Rest.Keys;
 using Lutra.Server.Rest.Leases;
 using Lutra.Server.Rest.Metrics;
@@ -25,6 +26,7 @@ internal static class RestRoutes
         .. KvRoutes.All,
         .. TransactionRoutes.All,
         .. WatchRoutes.All,
+        .. HistoryRoutes.All,
         .. LeaseRoutes.All,
         .. SnapshotRoutes.All,
         .. StatusRoutes.All,

@@ -44,6 +44,23 @@ public sealed class OldDataTests : IDisposable
     }
 
     [Theory]
+    [InlineData("0.1.0")]
+    [InlineData("0.2.0")]
+    public async Task Old_revisions_have_no_time_and_new_ones_do(string release)
+    {
+        await ExtractAsync(release);
+        await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = folder });
+        await node.WaitUntilReadyAsync();
+        await node.Host.Writes.WaitForFeatureLevelAsync(Keyspace.KeyspaceLimits.FeatureLevel, CancellationToken.None);
+        var last = node.Revision;
+        await node.PutAsync("new", "1");
+
+        var changes = await node.History.ReadAsync(new HistoryQuery(KeyRange.All)).ToListAsync();
+        Assert.Contains(changes, change => change.Revision == last);
+        Assert.All(changes, change => Assert.Equal(change.Revision > last, change.Time is not null));
+    }
+
+    [Theory]
     [InlineData("0.2.0")]
     public async Task A_snapshot_is_restored_with_all_its_data(string release)
     {

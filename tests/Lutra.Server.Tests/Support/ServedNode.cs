@@ -80,6 +80,8 @@ internal sealed class ServedNode : IAsyncDisposable
 
         private LutraNode Started => Node ?? throw new LutraException(LutraError.Unavailable, "The node has not started.");
 
+        public ILutraHistory History => Started.History;
+
         public ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default) =>
             Started.PutAsync(put, options, cancellationToken);
 

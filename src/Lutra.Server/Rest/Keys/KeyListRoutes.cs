@@ -1,5 +1,6 @@
 using Lutra.Server.Auth;
 using Lutra.Server.Rest.Replies;
+using Lutra.Server.Rest.Requests;
 
 namespace Lutra.Server.Rest.Keys;
 
@@ -11,7 +12,7 @@ internal static class KeyListRoutes
     private static async Task ListAsync(RestCall call)
     {
         var query = call.ParseQuery(PageQuery.Parameters);
-        var page = PageQuery.Read(query, call.Api.Options.PageKeysDefault);
+        var page = PageQuery.Read(query, await RevisionParameter.ReadAsync(call, query, "revision", "at"), call.Api.Options.PageKeysDefault);
         using var sender = await call.RunAsync(page, new ResultJsonFormat(call.Http.Response, namesNext: page.Sort == SortTarget.Key), query.Consistency());
         await sender.MeasureAsync();
         await sender.SendAsync();

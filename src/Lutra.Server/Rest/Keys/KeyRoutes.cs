@@ -9,7 +9,7 @@ namespace Lutra.Server.Rest.Keys;
 /// <summary>Reads, writes and deletes one key. <c>/key?key_base64=</c> is for keys that a path cannot carry.</summary>
 internal static class KeyRoutes
 {
-    private static readonly string[] GetParameters = ["key", "key_base64", "consistency", "revision"];
+    private static readonly string[] GetParameters = ["key", "key_base64", "consistency", "revision", "at"];
     private static readonly string[] DeleteParameters = ["key", "key_base64", "forward", "return_previous"];
 
     public static RestRoute[] All =>
@@ -27,7 +27,7 @@ internal static class KeyRoutes
     {
         var query = call.ParseQuery(GetParameters);
         var precondition = Precondition.Read(call.Http.Request.Headers);
-        var range = new RangeOperation(KeyRange.Single(call.Key(query)), Revision: new Revision(query.Number("revision")));
+        var range = new RangeOperation(KeyRange.Single(call.Key(query)), Revision: await RevisionParameter.ReadAsync(call, query, "revision", "at"));
         var response = call.Http.Response;
         using var sender = await call.RunAsync(range, WantsBytes(call.Http.Request) ? new RawValueFormat(response) : new KeyJsonFormat(response), query.Consistency());
         await sender.MeasureAsync();

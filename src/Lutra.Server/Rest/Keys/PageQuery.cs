@@ -8,11 +8,11 @@ internal static class PageQuery
 {
     public static readonly string[] Parameters =
     [
-        "key", "key_base64", "prefix", "prefix_base64", "from", "from_base64", "to", "to_base64", "after", "after_base64", "limit", "revision",
+        "key", "key_base64", "prefix", "prefix_base64", "from", "from_base64", "to", "to_base64", "after", "after_base64", "limit", "revision", "at",
         "consistency", "sort", "descending", "keys_only", "count_only", "min_revision", "max_revision", "min_create_revision", "max_create_revision",
     ];
 
-    public static RangeOperation Read(QueryParameters query, int limitDefault)
+    public static RangeOperation Read(QueryParameters query, Revision revision, int limitDefault)
     {
         var descending = query.Flag("descending");
         var sort = SortParser.Parse(query.Text("sort"), "The query parameter 'sort'");
@@ -28,7 +28,7 @@ internal static class PageQuery
         return new RangeOperation(
             range,
             query.Number("limit", limitDefault),
-            new Revision(query.Number("revision")),
+            revision,
             sort,
             descending,
             query.Flag("keys_only"),
@@ -39,7 +39,7 @@ internal static class PageQuery
             new Revision(query.Number("max_create_revision")));
     }
 
-    private static KeyRange RangeOf(QueryParameters query) =>
+    public static KeyRange RangeOf(QueryParameters query) =>
         KeyRangeParser.Of(
             query.Bytes("key", "key_base64"), query.Bytes("prefix", "prefix_base64"), query.Bytes("from", "from_base64"), query.Bytes("to", "to_base64"))
         ?? KeyRange.All;

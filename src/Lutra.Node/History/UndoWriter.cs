@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+using Lutra.Keyspace.History;
+
+namespace Lutra.Node.History;
+
+/// <summary>Carries out the steps of an undo in ordinary transactions, which compare that no key has changed since the steps were decided.</summary>
+internal static class UndoWriter
+{
+    /// <returns>The number of steps that are done. The others must be decided again, because a key or lease changed meanwhile.</returns>
+    public static async ValueTask<int> WriteAsync(ILutraClient store, ImmutableArray<UndoStep> steps, CancellationToken cancellationToken)
+    {
+        var done = 0;
+        foreach (var batch in steps.Chunk(LutraLimits.TransactionOperationsMax))
+        {
+            KeyUndo[] writes = [.. batch.Select(static step => step.Undo).Where(IsWrite)];
+            if (writes.Length > 0 && !await TryWriteAsync(store, writes, cancellationToken).ConfigureAwait(false))
+                break;
+            done += batch.Length;
+        }
+
+        return done;
+    }
+
+    private static bool IsWrite(KeyUndo undo) => undo.Action is UndoAction.Restore or UndoAction.RestoreWithoutLease or UndoAction.Delete;
+
+    private static async ValueTask<bool> TryWriteAsync(ILutraClient store, KeyUndo[] writes, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var transaction = new TransactionOperation([.. writes.Select(IsUntouched)], [.. writes.Select(OperationOf)], []);
+            return (await store.TransactAsync(transaction, default, cancellationToken).ConfigureAwait(false)).Succeeded;
+        }
+        catch (LutraException ended) when (ended.Error == LutraError.LeaseNotFound)
+        {
+            return false;
+        }
+    }
+
+    private static Compare IsUntouched(KeyUndo undo) => new(
+        KeyRange.Single(undo.Change.Key), CompareTarget.ModRevision, CompareResult.Equal, undo.Change.Kind == ChangeKind.Put ? undo.Change.Revision.Value : 0);
+
+    private static Operation OperationOf(KeyUndo undo) => undo.Change.Previous is { } previous
+        ? new PutOperation(previous.Key, previous.Value, undo.Action == UndoAction.Restore ? previous.Lease : 0)
+        : new DeleteOperation(KeyRange.Single(undo.Change.Key));
+}

@@ -1,0 +1,93 @@
+using Lutra.Protocol;
+using Lutra.Server.Auth;
+using Lutra.Server.Rest.Keys;
+using Lutra.Server.Rest.Replies;
+using Lutra.Server.Rest.Requests;
+
+namespace Lutra.Server.Rest.History;
+
+/// <summary>Pages of changes, of differences and of an undo, and the revision at a time.</summary>
+internal static class HistoryRoutes
+{
+    private static readonly string[] RangeParameters = ["key", "key_base64", "prefix", "prefix_base64", "from", "from_base64", "to", "to_base64", "page"];
+    private static readonly string[] DiffParameters = [.. RangeParameters, "from_revision", "from_time", "to_revision", "to_time", "limit", "consistency"];
+    private static readonly string[] HistoryParameters = [.. DiffParameters, "descending"];
+    private static readonly string[] UndoParameters = [.. RangeParameters, "revision", "dry_run", "drop_ended_leases"];
+
+    public static RestRoute[] All =>
+    [
+        RestRoute.Get("/history", RequiredAccess.Keys, ReadAsync),
+        RestRoute.Get("/diff", RequiredAccess.Keys, DiffAsync),
+        RestRoute.Get("/revision", RequiredAccess.User, RevisionAtAsync),
+        RestRoute.Post("/undo", RequiredAccess.Keys, UndoAsync),
+    ];
+
+    private static async Task ReadAsync(RestCall call)
+    {
+        var query = call.ParseQuery(HistoryParameters);
+        var asked = new HistoryQuery(RangeOf(call, query)) { Descending = query.Flag("descending"), PageSize = PageSize(query), Page = query.Text("page") };
+        var from = await RevisionParameter.ReadAsync(call, query, "from_revision", "from_time");
+        var to = await RevisionParameter.ReadAsync(call, query, "to_revision", "to_time");
+        var page = await call.Node.History.ReadPageAsync(asked with { From = query.Has("from_time") ? from.Next : from, To = to }, query.Consistency(), call.Aborted);
+        Reply(call, page, ToReply);
+    }
+
+    private static async Task DiffAsync(RestCall call)
+    {
+        var query = call.ParseQuery(DiffParameters);
+        var (range, pageSize) = (RangeOf(call, query), PageSize(query));
+        var from = await RevisionParameter.ReadAsync(call, query, "from_revision", "from_time");
+        if (from == Revision.None)
+            throw new RefusedException(Problem.Malformed("Specify what to compare with: 'from_revision' or 'from_time'."));
+        var to = await RevisionParameter.ReadAsync(call, query, "to_revision", "to_time");
+        var page = await call.Node.History.DiffPageAsync(
+            new DiffQuery(range, from) { To = to, PageSize = pageSize, Page = query.Text("page") }, query.Consistency(), call.Aborted);
+        DifferenceReply[] differences = [.. page.Items.Select(static one => new DifferenceReply(one.Before?.ToBody(), one.After?.ToBody()))];
+        call.Reply(new DiffReply(from.Value, page.Revision.Value, page.CompactRevision.Value, differences, page.Next), LutraJson.Lenient.DiffReply);
+    }
+
+    private static async Task RevisionAtAsync(RestCall call)
+    {
+        var query = call.ParseQuery(["at", "consistency"]);
+        var time = RevisionParameter.Time(query, "at") ?? throw new RefusedException(Problem.Malformed("The query parameter 'at' is missing: the time to look up."));
+        var revision = await call.Node.History.RevisionAtAsync(time, query.Consistency(), call.Aborted);
+        call.Reply(new RevisionReply(revision.Value), LutraJson.Lenient.RevisionReply);
+    }
+
+    private static async Task UndoAsync(RestCall call)
+    {
+        var query = call.ParseQuery(UndoParameters);
+        CrossSite.Refuse(call.Http.Request);
+        if (!query.Has("revision"))
+            throw new RefusedException(Problem.Malformed("The query parameter 'revision' is missing: the revision to undo."));
+
+        // A body such as {"dry_run":true} must not be ignored.
+        if (call.Http.Request is { ContentLength: > 0 } or { ContentLength: null, ContentType: not null })
+            throw new RefusedException(Problem.Malformed("This route takes no body. Put the parameters into the query."));
+        var request = new UndoRequest(new Revision(query.Number("revision")))
+        {
+            Range = RangeOf(call, query),
+            DryRun = query.Flag("dry_run"),
+            DropEndedLeases = query.Flag("drop_ended_leases"),
+            Page = query.Text("page"),
+        };
+        var page = await call.Node.History.UndoPageAsync(request, call.Aborted);
+        call.SetRevision(page.Revision);
+        Reply(call, page, static undo => ToReply(undo.Change) with { Undo = HistoryNames.UndoActions[(int)undo.Action] });
+    }
+
+    private static KeyRange RangeOf(RestCall call, QueryParameters query)
+    {
+        var range = PageQuery.RangeOf(query);
+        call.Count(range.From.Span);
+        return range;
+    }
+
+    private static int PageSize(QueryParameters query) => (int)Math.Min(query.Number("limit"), int.MaxValue);
+
+    private static void Reply<T>(RestCall call, HistoryPage<T> page, Func<T, ChangeReply> select) =>
+        call.Reply(new HistoryReply(page.Revision.Value, page.CompactRevision.Value, [.. page.Items.Select(select)], page.Next), LutraJson.Lenient.HistoryReply);
+
+    private static ChangeReply ToReply(KeyChange change) => new(
+        change.Revision.Value, HistoryNames.Types[(int)change.Kind], change.Current.ToBody(), change.Previous?.ToBody(), change.Time?.UtcDateTime, change.User);
+}
