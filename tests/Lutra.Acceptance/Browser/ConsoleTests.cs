@@ -53,6 +53,36 @@ public sealed class ConsoleTests
         await Expect(console.Field("The value")).ToHaveValueAsync(HostileValue);
         await console.Page.GetByRole(Microsoft.Playwright.AriaRole.Link, new() { Name = "Changes" }).ClickAsync();
         await Expect(console.Text(HostileValue)).ToBeVisibleAsync();
+        await console.Page.GetByRole(Microsoft.Playwright.AriaRole.Link, new() { Name = "History" }).ClickAsync();
+        await console.Button("Undo revision 2").ClickAsync();
+        await Expect(console.Text(HostileValue)).ToBeVisibleAsync();
+        await Expect(console.Page.Locator("dialog")).ToContainTextAsync(HostileKey);
+        console.HasNoComplaints();
+    }
+
+    [Fact]
+    public async Task A_deleted_prefix_is_found_in_the_history_and_undone()
+    {
+        Tools.Require("chromium");
+        await using var cluster = await RealCluster.StartAsync(1);
+        for (var key = 0; key < 8; key++)
+            await cluster.Client.PutAsync($"app/{key}", "old");
+        var deleted = await cluster.Client.DeleteAsync(new DeleteOperation(KeyRange.All));
+        await cluster.Client.PutAsync("app/7", "newer");
+        await using var console = await ConsolePage.OpenAsync(cluster.Urls[0], "history");
+        await Expect(console.Text("and 3 more keys")).ToBeVisibleAsync();
+        await console.Button($"Undo revision {deleted.Revision}").ClickAsync();
+        await Expect(console.Text("Refuse 1 key that changed since")).ToBeVisibleAsync();
+        await console.Button("Undo").ClickAsync();
+        await Expect(console.Text("Reverted 7 keys. Refused 1 key that changed since.")).ToBeVisibleAsync();
+        Assert.Equal(("old", "newer"), (await TextAsync(cluster, "app/0"), await TextAsync(cluster, "app/7")));
+
+        await console.Field("Show").SelectOptionAsync("diff");
+        await console.Field("Between").FillAsync("2020-01-01T12:00");
+        await Expect(console.Text("created")).ToHaveCountAsync(8);
+        await console.Field("Show").SelectOptionAsync("keys");
+        await console.Field("At").FillAsync("2020-01-01T12:00");
+        await Expect(console.Text("There were no keys. The store was at revision 1.")).ToBeVisibleAsync();
         console.HasNoComplaints();
     }
 

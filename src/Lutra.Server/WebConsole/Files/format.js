@@ -39,3 +39,18 @@ export function duration(seconds) {
 }
 
 export const clock = milliseconds => new Date(milliseconds).toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' });
+
+export const dateAndTime = time => new Date(time).toLocaleString([], { dateStyle: 'medium', timeStyle: 'medium' });
+
+/** RFC 3339 for the end of the second in a date-and-time field; null if it is empty. Throws for a time that a change of the clocks skips or repeats. */
+export function parseLocalTime(text) {
+  if (!text)
+    return null;
+  const [time, wall] = [new Date(text).getTime(), new Date(`${text}Z`).getTime()];
+  const offsetAt = moment => new Date(moment).getTimezoneOffset() * 60_000;
+  const offsets = new Set([offsetAt(time - 86_400_000), offsetAt(time + 86_400_000)]);
+  const matches = [...offsets].filter(offset => offsetAt(wall + offset) === offset);
+  if (matches.length !== 1)
+    throw new Error(`${text.replace('T', ' ')} ${matches.length > 1 ? 'occurred twice' : 'does not exist'} in your time zone. Choose another time, or use the command line with a UTC offset.`);
+  return new Date(time + 999).toISOString();
+}

@@ -100,7 +100,8 @@ export class KeyPane {
     const head = h('div', { class: 'title' },
       h('a', { class: 'back', href: '#data', 'aria-label': 'Back to the keys' }, '←'),
       h('h2', { class: 'key' }, h('bdi', {}, show(key))),
-      decode(key) !== null && copyButton(decode(key), 'Copy the key'));
+      decode(key) !== null && copyButton(decode(key), 'Copy the key'),
+      h('a', { href: `#history/${toUrl(key)}` }, 'Who changed it'));
     if (!entry) {
       this.editor = null;
       this.place.replaceChildren(head, this.notice, h('p', { class: 'soft' }, 'This key does not exist. It was deleted, or its lease expired.'));

@@ -5,6 +5,7 @@ import { attempt, h, tell, update } from './dom.js';
 import { ClusterPage } from './cluster.js';
 import { DataPage } from './data.js';
 import { ChangesPage } from './changes.js';
+import { HistoryPage } from './history.js';
 import { LeasesPage } from './leases.js';
 import { UsersPage } from './users.js';
 
@@ -12,6 +13,7 @@ const pages = [
   ['cluster', 'Cluster', ClusterPage],
   ['data', 'Data', DataPage],
   ['changes', 'Changes', ChangesPage],
+  ['history', 'History', HistoryPage],
   ['leases', 'Leases', LeasesPage],
   ['users', 'Users', UsersPage],
 ];

@@ -1,0 +1,162 @@
+// The past: who changed what, how two times differ, and the keys as they were.
+
+import { get } from './api.js';
+import { encode, field, fromBase64, show, toUrl } from './bytes.js';
+import { attempt, h, update } from './dom.js';
+import { count, counted, dateAndTime, parseLocalTime } from './format.js';
+import { undo } from './undo.js';
+
+const revisionsAtOnce = 50;
+const rowsAtOnce = 200;
+const keysShown = 5;
+
+const views = {
+  changes: { label: 'Who changed what', from: 'After', to: 'Until', columns: ['Revision', 'Time', 'User', 'Change', 'Key', 'Value', ''], read: readChanges, empty: 'No changes.' },
+  diff: { label: 'Differences', from: 'Between', to: 'and', columns: ['Difference', 'Key', 'Before', 'After'], read: readDifferences, empty: 'No key differs.' },
+  keys: { label: 'Keys at a time', to: 'At', columns: ['Key', 'Value', 'Revision'], read: readKeys, empty: 'There were no keys.' },
+};
+
+export class HistoryPage {
+  constructor(place, caller, path) {
+    const reload = () => this.load();
+    const time = id => h('input', { id, type: 'datetime-local', step: 1, onchange: reload });
+    this.caller = caller;
+    this.view = h('select', { 'aria-label': 'Show', onchange: reload }, Object.entries(views).map(([value, { label }]) => h('option', { value }, label)));
+    this.prefix = h('input', { type: 'search', 'aria-label': 'Only keys that begin with', placeholder: 'Only keys that begin with …', spellcheck: 'false', onchange: reload });
+    this.only = h('span', { class: 'chip' });
+    [this.from, this.to] = [time('history-from'), time('history-to')];
+    [this.fromLabel, this.toLabel] = [h('label', { for: 'history-from' }), h('label', { for: 'history-to' })];
+    this.result = h('div');
+    place.append(h('section', {}, h('div', { class: 'title' }, h('h1', {}, 'History'), h('button', { onclick: reload }, 'Refresh')),
+      h('div', { class: 'tools' }, this.view, this.prefix, this.only, this.fromLabel, this.from, this.toLabel, this.to), this.result));
+    this.show(path);
+  }
+
+  /** The path names one key, or none. */
+  show([key]) {
+    attempt(async () => {
+      this.key = key ? fromBase64(key) : null;
+      this.prefix.hidden = Boolean(this.key);
+      this.only.hidden = !this.key;
+      update(this.only, this.key && h('bdi', {}, show(this.key)), h('button', { 'aria-label': 'Show all keys', onclick: () => location.hash = 'history' }, '×'));
+      await this.load();
+    });
+  }
+
+  leave() {
+    this.reading?.abort();
+  }
+
+  range() {
+    const allowed = this.caller.ranges?.[0];
+    return this.key ? { key_base64: toUrl(this.key) }
+      : this.prefix.value ? { prefix_base64: toUrl(encode(this.prefix.value)) }
+        : allowed ? { from_base64: toUrl(fromBase64(allowed.from)), to_base64: allowed.to && toUrl(fromBase64(allowed.to)) } : {};
+  }
+
+  async load() {
+    this.reading?.abort();
+    const { signal } = this.reading = new AbortController();
+    const view = views[this.view.value];
+    this.from.hidden = this.fromLabel.hidden = !view.from;
+    [this.fromLabel.textContent, this.toLabel.textContent] = [view.from ?? '', view.to];
+    const rows = h('tbody');
+    const table = h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': view.label, hidden: true },
+      h('table', { class: 'changes' }, h('thead', {}, h('tr', {}, view.columns.map(name => h('th', { scope: 'col' }, name || h('span', { class: 'unseen' }, 'Undo'))))), rows));
+    const end = h('p', { class: 'soft', role: 'status' });
+    this.result.replaceChildren(table, end);
+    const range = this.range();
+    const onUndo = this.caller.may_write && (revision => attempt(async () => await undo(revision, range) && this.load()));
+    let batches;
+    const more = async () => {
+      end.replaceChildren('Reading …');
+      try {
+        batches ??= view.read({ range, from: view.from && parseLocalTime(this.from.value), to: parseLocalTime(this.to.value), signal, onUndo });
+        const { done, value } = await batches.next();
+        rows.append(...value.rows);
+        table.hidden = rows.children.length === 0;
+        end.replaceChildren(done ? [table.hidden && !value.isIncomplete && view.empty, value.note].filter(Boolean).join(' ') : h('button', { class: 'more', onclick: more }, 'Show more'));
+      } catch (fault) {
+        end.replaceChildren(h('span', { class: 'fault' }, fault.message));
+      }
+    };
+    await more();
+  }
+}
+
+const keyCell = body => {
+  const key = field(body, 'key');
+  return h('td', {}, h('a', { href: `#history/${toUrl(key)}` }, h('bdi', {}, show(key))));
+};
+
+const valueCell = (body, lead) => h('td', { class: 'preview' }, body && h('bdi', {}, lead, show(field(body, 'value').subarray(0, 200))));
+
+const kindCell = (kind, text = kind) => h('td', {}, h('span', { class: `kind ${kind}` }, text));
+
+/** Newest first. Each reader yields batches of rows, and returns the last one. */
+async function* readChanges({ range, from, to, signal, onUndo }) {
+  let query = { ...range, from_time: from, to_time: to, descending: 'true' };
+  const groups = [];
+  while (true) {
+    const { changes, next, compact_revision: oldest } = await get('history', query, signal);
+    for (const change of changes) {
+      if (groups.at(-1)?.[0].revision !== change.revision)
+        groups.push([]);
+      groups.at(-1).push(change);
+    }
+
+    // A revision may have millions of keys, so the rest of a large one is skipped.
+    const last = groups.at(-1);
+    const skips = next && last?.length > keysShown && !last.isPartial;
+    if (skips)
+      last.isPartial = true;
+    const isEnd = !next || (skips && last[0].revision <= oldest);
+    query = skips ? { ...query, to_time: null, to_revision: last[0].revision - 1, page: null } : { ...query, page: next };
+    while (groups.length > revisionsAtOnce)
+      yield { rows: groups.splice(0, revisionsAtOnce).flatMap(group => revisionRows(group, onUndo)) };
+    if (isEnd)
+      return { rows: groups.flatMap(group => revisionRows(group, onUndo)), note: oldest > 0 && !from && `The history before revision ${count(oldest)} has been compacted.` };
+  }
+}
+
+function revisionRows(changes, onUndo) {
+  const [{ revision, time, user }] = changes;
+  const blank = () => h('td', { colspan: 3 });
+  const rows = changes.slice(-keysShown).reverse().map(({ type, kv, previous }, at) => h('tr', { class: at > 0 && 'same' },
+    at > 0 ? blank() : [h('td', {}, count(revision)), h('td', { title: time }, time ? dateAndTime(time) : '–'), h('td', {}, h('bdi', {}, user ? show(encode(user)) : '–'))],
+    type === 'put' ? kindCell(kv.version === 1 ? 'created' : 'changed') : kindCell('deleted', type === 'delete' ? 'deleted' : type.replace('_', ' ')),
+    keyCell(kv), type === 'put' ? valueCell(kv) : valueCell(previous, 'was: '),
+    h('td', { class: 'actions' }, at === 0 && onUndo && h('button', { 'aria-label': `Undo revision ${revision}`, onclick: () => onUndo(revision) }, 'Undo …'))));
+  if (changes.length > keysShown)
+    rows.push(h('tr', { class: 'same' }, blank(), h('td', { colspan: 4, class: 'soft' }, `and ${changes.isPartial ? 'at least ' : ''}${counted(changes.length - keysShown, 'more key')}`)));
+  return rows;
+}
+
+async function* readDifferences({ range, from, to, signal }) {
+  if (!from)
+    return { rows: [], isIncomplete: true, note: 'Choose the earlier time. Without the later one, it is compared with now.' };
+  for (let query = { ...range, from_time: from, to_time: to, limit: rowsAtOnce }; ;) {
+    const { differences, next, from_revision: first, revision } = await get('diff', query, signal);
+    const rows = differences.map(({ before, after }) =>
+      h('tr', {}, kindCell(!before ? 'created' : !after ? 'deleted' : 'changed'), keyCell(after ?? before), valueCell(before), valueCell(after)));
+    if (!next)
+      return { rows, note: `Revision ${count(first)} was compared with ${count(revision)}.` };
+    query = { ...query, page: next };
+    if (rows.length > 0)
+      yield { rows };
+  }
+}
+
+async function* readKeys({ range, to, signal }) {
+  if (!to)
+    return { rows: [], isIncomplete: true, note: 'Choose a time.' };
+  const { revision } = await get('revision', { at: to }, signal);
+  for (let after; ;) {
+    const { keys, more } = await get('keys', { ...range, revision, limit: rowsAtOnce, after_base64: after }, signal);
+    const rows = keys.map(kv => h('tr', {}, keyCell(kv), valueCell(kv), h('td', {}, count(kv.revision))));
+    if (!more)
+      return { rows, note: `The store was at revision ${count(revision)}.` };
+    after = toUrl(field(keys.at(-1), 'key'));
+    yield { rows };
+  }
+}
