@@ -15,6 +15,7 @@ using Lutra.Cli.Leases;
 using Lutra.Cli.Members;
 using Lutra.Cli.Output;
 using Lutra.Cli.Recover;
+using Lutra.Cli.Revisions;
 using Lutra.Cli.Serve;
 using Lutra.Cli.Shell;
 using Lutra.Cli.Sim;
@@ -76,6 +77,9 @@ internal static class CommandLine
             KeysCommand.Create(),
             TxnCommand.Create(),
             WatchCommand.Create(),
+            HistoryCommand.Create(),
+            DiffCommand.Create(),
+            UndoCommand.Create(),
             CompactCommand.Create(),
             LeaseCommand.Create(),
             StatusCommand.Create(),

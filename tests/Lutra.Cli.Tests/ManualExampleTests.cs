@@ -42,6 +42,7 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     [InlineData("docs/cluster.md")]
     [InlineData("docs/etcd.md")]
     [InlineData("docs/guarantees.md")]
+    [InlineData("docs/history.md")]
     [InlineData("docs/production.md")]
     [InlineData("docs/rest.md")]
     [InlineData("docs/tls.md")]

@@ -40,6 +40,8 @@ internal sealed class DelCommand : ClientCommand
             ResultWriter.Json(new JsonObject { ["deleted"] = done.Deleted, ["revision"] = done.Revision.Value });
         else
             Console.Out.WriteLine(done.Deleted);
+        if (single is null && done.Deleted > 0 && writer.IsTable)
+            ErrorOutput.Hint($"To get the keys back: lutra undo {done.Revision}");
         return done.Deleted == 0 && single is not null ? ExitCode.NotFound : ExitCode.Ok;
     }
 

@@ -1,20 +1,21 @@
 using System.CommandLine;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Cli.Revisions;
 
 namespace Lutra.Cli.Client;
 
 internal sealed class GetCommand : ClientCommand
 {
     private readonly Argument<string> key = new("key") { Description = "The key" };
-    private readonly Option<long> revision = new("--revision") { Description = "Read the store as of this revision" };
+    private readonly RevisionOptions revision = RevisionOptions.OfRead();
     private readonly Option<bool> local = new("--local") { Description = "Read from the connected node without contacting the leader; may be stale" };
 
     private GetCommand()
         : base("get", "Prints the value of a key")
     {
         Add(key);
-        Add(revision);
+        revision.AddTo(this);
         Add(local);
     }
 
@@ -22,13 +23,13 @@ internal sealed class GetCommand : ClientCommand
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        var range = new RangeOperation(
-            KeyRange.Single(TextFormat.ToBytes(parsed.GetRequiredValue(key))), Revision: new Revision(parsed.GetValue(revision)));
         var options = new ReadOptions(parsed.GetValue(local) ? Consistency.Local : Consistency.Linearizable);
+        var range = new RangeOperation(
+            KeyRange.Single(TextFormat.ToBytes(parsed.GetRequiredValue(key))), Revision: await revision.ResolveAsync(client, parsed, options, cancellationToken));
         var found = await client.RangeAsync(range, options, cancellationToken);
         if (found.KeyValues.IsEmpty)
         {
-            ErrorOutput.Write("Key not found");
+            ErrorOutput.Write(revision.IsTime(parsed) ? $"Key not found at that time (revision {range.Revision})" : "Key not found");
             return ExitCode.NotFound;
         }
 

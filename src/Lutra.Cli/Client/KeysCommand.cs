@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
+using Lutra.Cli.Revisions;
 
 namespace Lutra.Cli.Client;
 
@@ -10,7 +11,7 @@ internal sealed class KeysCommand : ClientCommand
 
     private readonly RangeOptions range = new();
     private readonly Option<long> limit = new("--limit") { Description = "The maximum number of keys; 0: all" };
-    private readonly Option<long> revision = new("--revision") { Description = "Read the store as of this revision" };
+    private readonly RevisionOptions revision = RevisionOptions.OfRead();
     private readonly Option<bool> values = new("--values") { Description = "Also show the values" };
     private readonly Option<bool> count = new("--count") { Description = "Only count the keys" };
     private readonly Option<bool> local = new("--local") { Description = "Read from the connected node without contacting the leader; may be stale" };
@@ -20,7 +21,7 @@ internal sealed class KeysCommand : ClientCommand
     {
         range.AddTo(this);
         Add(limit);
-        Add(revision);
+        revision.AddTo(this);
         Add(values);
         Add(count);
         Add(local);
@@ -32,10 +33,10 @@ internal sealed class KeysCommand : ClientCommand
     {
         var options = new ReadOptions(parsed.GetValue(local) ? Consistency.Local : Consistency.Linearizable);
         var wanted = range.Of(parsed);
+        var at = await revision.ResolveAsync(client, parsed, options, cancellationToken);
         if (parsed.GetValue(count))
         {
-            var counted = await client.RangeAsync(
-                new RangeOperation(wanted, CountOnly: true, Revision: new Revision(parsed.GetValue(revision))), options, cancellationToken);
+            var counted = await client.RangeAsync(new RangeOperation(wanted, CountOnly: true, Revision: at), options, cancellationToken);
             if (writer.IsJson)
                 ResultWriter.Json(new JsonObject { ["count"] = counted.Count, ["revision"] = counted.Revision.Value });
             else
@@ -43,7 +44,7 @@ internal sealed class KeysCommand : ClientCommand
             return ExitCode.Ok;
         }
 
-        var found = await ReadAllAsync(client, wanted, parsed, options, cancellationToken);
+        var found = await ReadAllAsync(client, wanted, at, parsed, options, cancellationToken);
         var withValues = parsed.GetValue(values);
         if (writer.IsJson)
             ResultWriter.Json(new JsonArray([.. found.Select(each => ResultWriter.Json(each, withValues))]));
@@ -57,10 +58,9 @@ internal sealed class KeysCommand : ClientCommand
 
     /// <summary>Reads page by page, all at the revision of the first page.</summary>
     private async Task<List<KeyValue>> ReadAllAsync(
-        ILutraClient client, KeyRange wanted, ParseResult parsed, ReadOptions options, CancellationToken cancellationToken)
+        ILutraClient client, KeyRange wanted, Revision at, ParseResult parsed, ReadOptions options, CancellationToken cancellationToken)
     {
         var all = new List<KeyValue>();
-        var at = new Revision(parsed.GetValue(revision));
         var most = parsed.GetValue(limit) is > 0 and var given ? given : long.MaxValue;
         while (all.Count < most)
         {

@@ -57,7 +57,7 @@ internal static class HelpTopics
         ["put"] = new(
             ["lutra put name otter", "lutra put name 'an otter' --prev", "lutra put session/7 alice --ttl 60", "lutra put logo - < logo.png", "lutra put -- -name --value"], Writes),
         ["get"] = new(
-            ["lutra get name", "lutra get logo > logo.png", "lutra get name --revision 42", "lutra get name -o json"],
+            ["lutra get name", "lutra get logo > logo.png", "lutra get name --revision 42", "lutra get name --at '10m ago'", "lutra get name -o json"],
             "0; 2 invalid command line; 3 no such key; 5 no server available."),
         ["del"] = new(
             ["lutra del name", "lutra del --prefix user/            asks for confirmation", "lutra del --from a --to c --yes"],
@@ -76,6 +76,18 @@ internal static class HelpTopics
         ["watch"] = new(
             ["lutra watch name", "lutra watch --prefix user/ --prev", "lutra watch name --revision 42 -o json"],
             "0 ended by Ctrl+C; 1 the revision is compacted; 5 no server available."),
+        ["history"] = new(
+            ["lutra history name", "lutra history --prefix user/ --from '1h ago'", "lutra history -o json --follow      an audit trail of writes"],
+            "0; 1 the revision is compacted; 2 invalid command line; 5 no server available; 6 denied.",
+            "Prints revision, time, user, change, key and value, oldest first, as far back as revisions are retained."),
+        ["diff"] = new(
+            ["lutra diff --from '10m ago'", "lutra diff --prefix user/ --from '2026-03-14 14:00' --to '2026-03-14 15:00'", "lutra diff name --from-revision 42"],
+            "0; 1 the revision is compacted; 2 invalid command line; 5 no server available; 6 denied."),
+        ["undo"] = new(
+            ["lutra undo 42                       shows the plan and asks", "lutra undo 42 --prefix user/ --yes", "lutra undo 42 --dry-run -o json"],
+            "0 done; 1 not confirmed, or compacted; 3 the revision changed no keys; 4 some keys were refused or skipped; 5 not finished; 6 denied; 7 unknown.",
+            "Restores what the revision overwrote or deleted, and deletes what it created. Keys that changed since are refused. More than 128 keys are written in "
+            + "batches; run the command again to resume."),
         ["compact"] = new(
             ["lutra compact 1200", "lutra compact --keep 1000"],
             "0 done; 1 the revision is already compacted, or in the future; 5 not done; 7 unknown.",

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
+using Lutra.Cli.Revisions;
 
 namespace Lutra.Cli.Transfer;
 
@@ -10,14 +11,14 @@ internal sealed class ExportCommand : ClientCommand
 
     private readonly Argument<string> file = ExportFile.Argument();
     private readonly RangeOptions range = new();
-    private readonly Option<long> revision = new("--revision") { Description = "Export the state at this revision" };
+    private readonly RevisionOptions revision = RevisionOptions.OfRead();
 
     private ExportCommand()
         : base("export", "Exports keys and values as lines of JSON, all at one revision")
     {
         Add(file);
         range.AddTo(this);
-        Add(revision);
+        revision.AddTo(this);
     }
 
     public static Command Create() => new ExportCommand();
@@ -25,8 +26,9 @@ internal sealed class ExportCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var wanted = range.Of(parsed);
-        var counted = await client.RangeAsync(new RangeOperation(wanted, CountOnly: true, Revision: new Revision(parsed.GetValue(revision))), default, cancellationToken);
-        var at = parsed.GetValue(revision) > 0 ? new Revision(parsed.GetValue(revision)) : counted.Revision;
+        var asked = await revision.ResolveAsync(client, parsed, default, cancellationToken);
+        var counted = await client.RangeAsync(new RangeOperation(wanted, CountOnly: true, Revision: asked), default, cancellationToken);
+        var at = asked.Value > 0 ? asked : counted.Revision;
         var path = parsed.GetRequiredValue(file);
         await ExportFile.WriteAsync(path, output => WriteAsync(client, wanted, at, counted.Count, output, cancellationToken));
         ErrorOutput.Hint($"{Plural.Of(counted.Count, "key")} at revision {at}.");

@@ -1,0 +1,65 @@
+using Lutra.Cli.Output;
+
+namespace Lutra.Cli.Revisions;
+
+/// <summary>Prints changes as they arrive, a line for each. A table shows only the first keys of a large revision.</summary>
+internal sealed class ChangePrinter(ResultWriter writer)
+{
+    private const int KeysShown = 10;
+    private const int KeysCounted = 20_000;
+
+    private readonly int[] widths = [8, 4, 4, 6, 3];
+    private long keys;
+
+    /// <summary>The revision of the last change; none before the first.</summary>
+    public Revision Revision { get; private set; }
+
+    /// <summary>The rest of this revision is not worth reading only to count it.</summary>
+    public bool HasCountedEnough => writer.IsTable && keys >= KeysCounted;
+
+    public void Write(IReadOnlyList<KeyChange> changes)
+    {
+        if (writer.IsTable)
+            WriteTable(changes);
+        else if (changes.Count > 0)
+            Console.Out.WriteLine(string.Join(Environment.NewLine, changes.Select(change => writer.IsJson ? ChangeText.Json(change).ToJsonString() : Plain(change))));
+        Revision = changes.Count > 0 ? changes[^1].Revision : Revision;
+    }
+
+    /// <param name="isWhole">False if the rest of the revision is skipped.</param>
+    public void EndRevision(bool isWhole = true)
+    {
+        if (keys > KeysShown)
+            Console.Out.WriteLine($"{"".PadRight(widths[0])}  ... and {(isWhole ? "" : "at least ")}{Plural.Of(keys - KeysShown, "more key")}; -o plain lists all");
+        keys = 0;
+    }
+
+    private static string Plain(KeyChange change) => string.Join('\t', [.. Cells(change), ChangeText.Whole(change.Current)]);
+
+    private static string[] Cells(KeyChange change) =>
+        [change.Revision.ToString(), ChangeText.TimeOf(change), ChangeText.UserOf(change), ChangeText.TypeOf(change), ResultWriter.Text(change.Key.Span)];
+
+    private static string ValueOf(KeyChange change) =>
+        change.Kind == ChangeKind.Put ? ChangeText.Short(change.Current) : change.Previous is { } previous ? $"(was {ChangeText.Short(previous)})" : "";
+
+    private void WriteTable(IReadOnlyList<KeyChange> changes)
+    {
+        const int WidthMax = 40;
+        var rows = changes.Select(Cells).ToArray();
+        for (var column = 0; column < widths.Length && rows.Length > 0; column++)
+            widths[column] = Math.Max(widths[column], Math.Min(WidthMax, rows.Max(row => row[column].Length)));
+        if (Revision == Revision.None && changes.Count > 0)
+            WriteRow(["REVISION", "TIME", "USER", "CHANGE", "KEY"], "VALUE");
+        foreach (var (change, row) in changes.Zip(rows))
+        {
+            if (change.Revision != Revision)
+                EndRevision();
+            Revision = change.Revision;
+            if (++keys <= KeysShown)
+                WriteRow(row, ValueOf(change));
+        }
+    }
+
+    private void WriteRow(string[] cells, string value) =>
+        Console.Out.WriteLine(string.Join("  ", [.. cells.Select((cell, column) => cell.PadRight(widths[column])), value]).TrimEnd());
+}

@@ -1,0 +1,49 @@
+using System.Text.Json.Nodes;
+using Lutra.Cli.Input;
+using Lutra.Cli.Output;
+using Lutra.Protocol;
+
+namespace Lutra.Cli.Revisions;
+
+/// <summary>How history, diff and undo print changes and values.</summary>
+internal static class ChangeText
+{
+    private const int ShortValueBytes = 40;
+
+    public static string TypeOf(KeyChange change) => HistoryNames.Types[(int)change.Kind];
+
+    /// <summary>In the local time zone, in a form that <c>--at</c> accepts.</summary>
+    public static string TimeOf(KeyChange change) => change.Time is { } time ? PointInTime.Format(time.ToLocalTime()) : "-";
+
+    public static string UserOf(KeyChange change) => change.User is { } user ? ResultWriter.Text(user) : "-";
+
+    public static string Whole(KeyValue? version) => version is null ? "" : ResultWriter.Text(version.Value.Span);
+
+    /// <summary>The beginning of a value, for people.</summary>
+    public static string Short(KeyValue version)
+    {
+        var value = version.Value.Span;
+        if (value.Length <= ShortValueBytes)
+            return value.IsEmpty ? "(empty)" : ResultWriter.Text(value);
+
+        // Not within a character.
+        var end = ShortValueBytes;
+        while (end > ShortValueBytes - 3 && (value[end] & 0xc0) == 0x80)
+            end--;
+        return $"{ResultWriter.Text(value[..end])}... ({value.Length} bytes)";
+    }
+
+    public static JsonObject Json(KeyChange change)
+    {
+        var json = new JsonObject { ["revision"] = change.Revision.Value };
+        if (change.Time is { } time)
+            json["time"] = PointInTime.Format(time.ToUniversalTime());
+        if (change.User is { } user)
+            json["user"] = user;
+        json["type"] = TypeOf(change);
+        json["kv"] = ResultWriter.Json(change.Current, withValue: change.Kind == ChangeKind.Put);
+        if (change.Previous is { } previous)
+            json["previous"] = ResultWriter.Json(previous);
+        return json;
+    }
+}

@@ -1,0 +1,137 @@
+using System.CommandLine;
+using Lutra.Cli.Client;
+using Lutra.Cli.Input;
+using Lutra.Cli.Output;
+
+namespace Lutra.Cli.Revisions;
+
+/// <summary>Lists changes with their time and user, oldest first.</summary>
+internal sealed class HistoryCommand : ClientCommand
+{
+    private const int TableRevisions = 20;
+
+    private readonly KeySelection keys = new();
+    private readonly RevisionOptions from = new("--from-revision", "Begin with this revision", "--from", $"Only changes after this time: {PointInTime.Examples}");
+    private readonly RevisionOptions to = new("--to-revision", "End with this revision", "--to", "Only changes up to this time");
+    private readonly Option<int?> limit = new("--limit")
+    {
+        Description = $"Only the newest N revisions; 0: all [default: {TableRevisions} in a table without a beginning, otherwise all]",
+        HelpName = "N",
+    };
+
+    private readonly Option<bool> follow = new("--follow", "-f") { Description = "Keep printing new changes until Ctrl+C" };
+    private readonly Option<bool> local = new("--local") { Description = "Read from the connected node without contacting the leader; may be stale" };
+
+    private HistoryCommand()
+        : base("history", "Shows who changed keys, and when")
+    {
+        keys.AddTo(this);
+        from.AddTo(this);
+        to.AddTo(this);
+        Add(limit);
+        Add(follow);
+        Add(local);
+    }
+
+    public static Command Create() => new HistoryCommand();
+
+    protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
+    {
+        var revisions = parsed.GetValue(limit) ?? (writer.IsTable && !from.IsGiven(parsed) ? TableRevisions : 0);
+        if (revisions < 0)
+            throw new LutraException(LutraError.InvalidArgument, $"--limit must not be negative, but is {revisions}.");
+        if (parsed.GetValue(follow) && (to.IsGiven(parsed) || parsed.GetValue(local)))
+            throw new LutraException(LutraError.InvalidArgument, "--follow cannot be combined with --to, --to-revision or --local.");
+        var options = new ReadOptions(parsed.GetValue(local) ? Consistency.Local : Consistency.Linearizable);
+        var query = new HistoryQuery(keys.Of(parsed))
+        {
+            From = await FirstRevisionAsync(client, parsed, options, cancellationToken),
+            To = await to.ResolveAsync(client, parsed, options, cancellationToken),
+        };
+        if (revisions > 0 && await NewestAsync(client.History, query, revisions, options, cancellationToken) is { } newest)
+        {
+            query = newest;
+            if (parsed.GetValue(limit) is null)
+                ErrorOutput.Hint($"The newest {revisions} revisions; --limit 0 shows all.");
+        }
+
+        var printer = new ChangePrinter(writer);
+        var last = await PrintAsync(client.History, query, printer, options, cancellationToken);
+        if (query.From == Revision.None && last.CompactRevision != Revision.None)
+            ErrorOutput.Note($"The history before revision {last.CompactRevision} has been compacted.");
+        if (parsed.GetValue(follow))
+            await FollowAsync(client.History.FollowAsync(query.Range, last.Revision.Next, cancellationToken), printer);
+        else if (printer.Revision == Revision.None && writer.IsTable)
+            ErrorOutput.Hint("No changes.");
+        return ExitCode.Ok;
+    }
+
+    /// <summary>Narrows the query to its newest revisions with changes; null if it has no more than that.</summary>
+    private static async Task<HistoryQuery?> NewestAsync(ILutraHistory history, HistoryQuery query, int count, ReadOptions options, CancellationToken cancellationToken)
+    {
+        var (last, oldest) = (Revision.None, Revision.None);
+        for (var back = query with { Descending = true }; ;)
+        {
+            var page = await history.ReadPageAsync(back, options, cancellationToken);
+            last = last == Revision.None ? page.Revision : last;
+            foreach (var revision in page.Items.Select(static change => change.Revision).Distinct())
+            {
+                if (count-- == 0)
+                    return query with { From = oldest, To = last };
+                oldest = revision;
+            }
+
+            if (page.Next is null || (!page.Items.IsEmpty && oldest <= page.CompactRevision))
+                return null;
+
+            // Skips the rest of a revision, which may have millions of keys.
+            back = page.Items.IsEmpty ? back with { Page = page.Next } : back with { To = new Revision(oldest.Value - 1), Page = null };
+        }
+    }
+
+    /// <returns>The last page.</returns>
+    private static async Task<HistoryPage<KeyChange>> PrintAsync(
+        ILutraHistory history, HistoryQuery query, ChangePrinter printer, ReadOptions options, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var page = await history.ReadPageAsync(query, options, cancellationToken);
+            printer.Write(page.Items);
+            if (page.Next is null)
+            {
+                printer.EndRevision();
+                return page;
+            }
+
+            query = query with { Page = page.Next };
+            if (!printer.HasCountedEnough)
+                continue;
+            printer.EndRevision(isWhole: false);
+            query = query with { From = printer.Revision.Next, To = page.Revision, Page = null };
+        }
+    }
+
+    private static async Task FollowAsync(IAsyncEnumerable<HistoryPage<KeyChange>> pages, ChangePrinter printer)
+    {
+        await foreach (var page in pages)
+        {
+            printer.Write(page.Items);
+            if (page.Next is null)
+                printer.EndRevision();
+        }
+    }
+
+    private async Task<Revision> FirstRevisionAsync(ILutraClient client, ParseResult parsed, ReadOptions options, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var revision = await from.ResolveAsync(client, parsed, options, cancellationToken);
+            return from.IsTime(parsed) ? revision.Next : revision;
+        }
+        catch (LutraException early) when (early.Error == LutraError.Compacted)
+        {
+            ErrorOutput.Note(early.Message);
+            return Revision.None;
+        }
+    }
+}
