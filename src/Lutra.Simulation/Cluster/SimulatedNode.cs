@@ -3,6 +3,7 @@ using Lutra.Node;
 using Lutra.Node.Loop;
 using Lutra.Node.Repair;
 using Lutra.Raft;
+using Lutra.Simulation.Backup;
 using Lutra.Simulation.Disk;
 using Lutra.Simulation.Network;
 using Lutra.Simulation.Recording;
@@ -78,6 +79,9 @@ public sealed class SimulatedNode : IDisposable
 
     internal NodeLoop? Loop => IsUp ? loop : null;
 
+    /// <summary>That of the current or last process; null without the option.</summary>
+    internal SimulatedBackup? Backup { get; private set; }
+
     /// <summary>Accepts requests while the node runs.</summary>
     internal SimulatedRequests Requests => requests ?? throw new InvalidOperationException($"Node {Label} was never started.");
 
@@ -118,6 +122,7 @@ public sealed class SimulatedNode : IDisposable
         network.Listen(options.EffectivePeerAddress, () => loop.Peers.Accept());
         loop.Start();
         ScheduleTick(process, loop);
+        Backup = options.Backup is null ? null : new SimulatedBackup(process, loop, context, options, scheduler.RandomFor($"backup of {Label}, start {starts}"));
         Recording?.Check(this, scheduler.Now);
     }
 

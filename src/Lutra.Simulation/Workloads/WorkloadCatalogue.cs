@@ -28,6 +28,7 @@ internal static class WorkloadCatalogue
         new(LockWorkload.Title, context => new LockWorkload(context)),
         new(ControllerWorkload.Title, context => new ControllerWorkload(context)) { On = LargeOn },
         new(BackupWorkload.Title, context => new BackupWorkload(context)) { On = LargeOn },
+        new(PointInTimeWorkload.Title, context => new PointInTimeWorkload(context)) { On = LargeOn, Tune = PointInTimeWorkload.WithBackup },
         new(PermissionWorkload.Title, context => new PermissionWorkload(context)) { On = LargeOn },
         new(OverloadWorkload.Title, context => new OverloadWorkload(context)),
         new(QuotaWorkload.Title, context => new QuotaWorkload(context)) { On = LargeOn, Tune = QuotaWorkload.Limit },

@@ -33,6 +33,7 @@ internal sealed class RestoredCluster(WorkloadContext context, int number, State
             Peers = [],
             Join = false,
             QuotaBytes = 0,
+            Backup = null,
         };
         var node = new SimulatedNode(context.Scheduler, context.Cluster.Network, options);
         Restore(node, name);

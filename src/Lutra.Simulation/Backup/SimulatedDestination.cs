@@ -1,0 +1,70 @@
+using Lutra.Node.Backup;
+using Lutra.Node.Hosting;
+
+namespace Lutra.Simulation.Backup;
+
+/// <summary>A backup destination in memory. Every call completes at once, so the code that blocks on it can run in an event.</summary>
+internal sealed class SimulatedDestination : IBackupDestination
+{
+    public const string Fault = "an injected fault of the destination";
+
+    public string Location => "bucket";
+
+    public SortedDictionary<string, byte[]> Objects { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The key of all nodes that use it; null: none.</summary>
+    public BackupKey? Key { get; set; }
+
+    /// <summary>Decides whether a request for this name or prefix fails.</summary>
+    public Predicate<string> Fails { get; set; } = _ => false;
+
+    /// <summary>Receives the effect of a failed upload, which may still happen later.</summary>
+    public Action<Action>? Delayed { get; set; }
+
+    /// <summary>The highest log index that any node is known to have applied. It stands in for a linearizable read.</summary>
+    public ulong AppliedMax { get; set; }
+
+    /// <summary>Reads without faults, as from another machine.</summary>
+    public Archive Reader => new(Copy(), Key, new Random(0), default);
+
+    /// <summary>Temporary files in memory.</summary>
+    public static ReplayContext Scratch(Action<string>? warn = null) => new(_ => new MemoryDirectory(), _ => { }, warn ?? (_ => { }));
+
+    /// <summary>The objects as they are now.</summary>
+    public SimulatedDestination Copy()
+    {
+        var copy = new SimulatedDestination { Key = Key };
+        foreach (var (name, content) in Objects)
+            copy.Objects.Add(name, content);
+        return copy;
+    }
+
+    public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+    {
+        var stored = content.ToArray();
+        if (Fails(name))
+        {
+            Delayed?.Invoke(() => Objects[name] = stored);
+            throw new IOException(Fault);
+        }
+
+        Objects[name] = stored;
+        return Task.CompletedTask;
+    }
+
+    public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
+        Fails(name) ? throw new IOException(Fault) : Task.FromResult(Objects.GetValueOrDefault(name)?.ToArray());
+
+    public IAsyncEnumerable<BackupObject> ListAsync(string prefix, string after, CancellationToken cancellationToken) => Fails(prefix)
+        ? throw new IOException(Fault)
+        : Objects.Where(each => each.Key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(each.Key, after) > 0)
+            .Select(each => new BackupObject(each.Key, each.Value.Length)).ToArray().ToAsyncEnumerable();
+
+    public Task DeleteAsync(string name, CancellationToken cancellationToken)
+    {
+        if (Fails(name))
+            throw new IOException(Fault);
+        Objects.Remove(name);
+        return Task.CompletedTask;
+    }
+}
