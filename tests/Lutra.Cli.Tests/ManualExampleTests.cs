@@ -2,9 +2,11 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.RegularExpressions;
 using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Serve;
 using Lutra.Cli.Settings;
 using Lutra.Cli.Tests.BadInput;
+using Lutra.Node.Hosting;
 using Lutra.Server.Port;
 
 namespace Lutra.Cli.Tests;
@@ -37,7 +39,6 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     [Theory]
     [InlineData("README.md")]
     [InlineData("docs/auth.md")]
-    [InlineData("docs/backup.md")]
     [InlineData("docs/snapshots.md")]
     [InlineData("docs/cluster.md")]
     [InlineData("docs/etcd.md")]
@@ -46,7 +47,33 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     [InlineData("docs/production.md")]
     [InlineData("docs/rest.md")]
     [InlineData("docs/tls.md")]
-    public async Task The_examples_work(string page)
+    public Task The_examples_work(string page) => RunExamplesAsync(page, line => line);
+
+    [Fact]
+    public async Task The_examples_of_continuous_backup_work()
+    {
+        await File.WriteAllTextAsync("backup.key", new string('k', 32));
+        await BackUpDeletionAsync(new BackupOptions("encrypted") { KeyFile = "backup.key" });
+        var before = await BackUpDeletionAsync(new BackupOptions("plain"));
+        await RunExamplesAsync("docs/backup.md", line =>
+            QuotedTime().Replace(line, before).Replace("/mnt/backup", line.Contains("backup.key", StringComparison.Ordinal) ? "encrypted" : "plain", StringComparison.Ordinal));
+        Assert.Equal("1"u8.ToArray(), (await node.Node.GetAsync("app/a"))?.Value.ToArray());
+    }
+
+    /// <summary>Returns a time at which the key still existed.</summary>
+    private static async Task<string> BackUpDeletionAsync(BackupOptions backup)
+    {
+        await using var source = await LutraNode.StartAsync(new LutraNodeOptions { InMemory = true, Backup = backup });
+        await source.PutAsync("app/a", "1");
+        await Poll.UntilAsync(async () => (await source.ReportAsync(TimeSpan.FromMinutes(1))).Backup?.Oldest is not null);
+        var before = DateTimeOffset.UtcNow;
+        await Poll.UntilAsync(() => DateTimeOffset.UtcNow > before.AddMilliseconds(1));
+        await source.DeleteAsync("app/a");
+        await Poll.UntilAsync(() => new BackupTools(backup.Destination, null, default).List(null)[0].End?.Revision == source.Revision.Value);
+        return PointInTime.Format(before);
+    }
+
+    private async Task RunExamplesAsync(string page, Func<string, string> adapt)
     {
         var text = await File.ReadAllTextAsync(Path.Combine(ManualTests.Root(), page), TestContext.Current.CancellationToken);
         text = ManualTests.Continuation().Replace(text, "");
@@ -54,7 +81,7 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
         Assert.True(examples.Length >= 2, $"Only {examples.Length} examples were found.");
         foreach (var example in examples)
         {
-            var line = PasswordPrompt().Replace(example.Groups["command"].Value.Split("  ")[0], "$0:secret");
+            var line = adapt(PasswordPrompt().Replace(example.Groups["command"].Value.Split("  ")[0], "$0:secret"));
             string[] words = [.. WordSplitter.Split(line)];
             if (words[0] == "curl")
                 await CurlAsync(words, example.Groups["response"].Value);
@@ -106,6 +133,9 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
 
     [GeneratedRegex("lutra (dev|etcd|member (add|remove|replace))|/members |https://")]
     private static partial Regex NeedsOtherServers();
+
+    [GeneratedRegex("(?<=--time )'.+'")]
+    private static partial Regex QuotedTime();
 
     [GeneratedRegex(@"(?:user add|--user) \w+$")]
     private static partial Regex PasswordPrompt();

@@ -25,6 +25,18 @@ public sealed class ServeOptionsTests
         Assert.Equal(("localhost:3", "environment", "from-file"), (options.Node.Address, options.Node.ClusterName, options.Node.Directory));
     }
 
+    [Theory]
+    [InlineData("30d", 720)]
+    [InlineData("36h", 36)]
+    [InlineData("7", null)]
+    [InlineData("0d", null)]
+    [InlineData("0s", null)]
+    public void The_retention_of_a_backup_needs_a_unit(string text, int? hours)
+    {
+        var options = From(new() { ["backup-to"] = "backup", ["backup-retention"] = text }, []);
+        Assert.Equal(hours, errors is [var error] && error.StartsWith("--backup-retention is", StringComparison.Ordinal) ? null : (int)options.Node.Backup!.Retention.TotalHours);
+    }
+
     [Fact]
     public void All_errors_are_reported_with_value_and_origin()
     {

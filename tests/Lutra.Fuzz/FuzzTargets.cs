@@ -23,6 +23,7 @@ internal static class FuzzTargets
         () => new ManifestTarget(),
         () => new SnapshotTarget(),
         () => new EtcdSnapshotTarget(),
+        () => new BackupTarget(),
         () => new RestTarget(),
         () => new Http2Target(),
         () => new EtcdRequestTarget(),

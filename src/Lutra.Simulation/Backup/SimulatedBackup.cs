@@ -1,4 +1,3 @@
-using Lutra.Node;
 using Lutra.Node.Backup;
 using Lutra.Node.Loop;
 using Lutra.Simulation.Scheduling;

@@ -79,8 +79,22 @@ internal sealed class BackupHost : IDisposable
 
     private void Maintain(ContinuousBackup running)
     {
+        DeleteInterruptedVerification();
         using (running)
             Repeat(running.Maintain);
+    }
+
+    private void DeleteInterruptedVerification()
+    {
+        try
+        {
+            if (!host.Options.InMemory && Directory.Exists(VerifyDirectory))
+                new ScratchDirectory(VerifyDirectory).Dispose();
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            tell(new NodeEvent(NodeEventLevel.Warning, $"The temporary files in {VerifyDirectory} cannot be deleted: {fault.Message}"));
+        }
     }
 
     private void Repeat(Action round)

@@ -1,0 +1,133 @@
+using Lutra.Node.Backup;
+using Lutra.Node.Hosting;
+using Lutra.Node.Restore;
+using Lutra.Testing;
+
+namespace Lutra.Node.Tests.Backup;
+
+/// <summary>Real nodes, threads and files.</summary>
+public sealed class DirectoryBackupTests : IDisposable
+{
+    private readonly string root = Directory.CreateTempSubdirectory("lutra-backup-").FullName;
+
+    private string Destination => Path.Combine(root, "backup");
+
+    private BackupTools Tools => new(DirectoryDestination.Existing(Destination), keyFile: null, default);
+
+    public void Dispose() => Directory.Delete(root, recursive: true);
+
+    [Fact]
+    public async Task A_restore_has_the_last_write_before_a_stop_with_leases_and_users_and_may_exceed_its_memtables()
+    {
+        var value = new byte[1_000_000];
+        long lease;
+        await using (var node = await StartAsync("old", new BackupOptions(Destination)))
+        {
+            await Poll.UntilAsync(async () => (await StatusAsync(node)).Oldest is not null);
+            lease = (await node.GrantLeaseAsync(600)).Lease;
+            await node.Users.ChangeAsync(new AddRole("reader"));
+            for (var key = 0; key < 30; key++)
+                await node.PutAsync(new PutOperation(new[] { (byte)key }, value));
+            await node.PutAsync(new PutOperation("last"u8.ToArray(), "1"u8.ToArray(), lease));
+        }
+
+        var options = new RestoreOptions { Directory = Path.Combine(root, "new") };
+        Assert.Equal(31, Tools.Restore(new RestoreRequest(), options).Node.Keys);
+        Assert.Equal(["1"], Directory.GetDirectories(options.Directory).Select(Path.GetFileName));
+        Assert.Contains("already contains a node's data", Assert.Throws<LutraException>(() => Tools.Restore(new RestoreRequest(), options)).Message, StringComparison.Ordinal);
+        await using var restored = await StartAsync("new", backup: null);
+        Assert.Equal("last"u8.ToArray(), Assert.Single((await restored.LeaseAsync(lease, withKeys: true)).Keys).ToArray());
+        Assert.Contains("reader", restored.Auth.Roles.Keys);
+    }
+
+    [Fact]
+    public async Task A_directory_that_disappears_is_not_created_again_and_is_caught_up_when_it_is_back()
+    {
+        await using var node = await StartAsync("old", new BackupOptions(Destination));
+        await Poll.UntilAsync(async () => (await StatusAsync(node)).Oldest is not null);
+        Directory.Move(Destination, Destination + "-away");
+        var revision = (await node.PutAsync("a", "1")).Revision.Value;
+        await Poll.UntilAsync(async () => (await StatusAsync(node)).Failure is not null);
+        Assert.Contains("does not exist", Assert.Throws<DirectoryNotFoundException>(() => Tools.List(null)).Message, StringComparison.Ordinal);
+
+        Directory.Move(Destination + "-away", Destination);
+        await Poll.UntilAsync(() => Tools.List(null) is [{ Intervals: [var only] }] && only.End.Revision == revision);
+    }
+
+    [Fact]
+    public async Task A_destination_that_hangs_holds_up_neither_writes_nor_the_stop()
+    {
+        using var hanging = new HangingDestination();
+        await using var node = await StartAsync("old", new BackupOptions(hanging));
+        await hanging.Entered.Task;
+        await node.PutAsync("a", "1");
+        Assert.False((await StatusAsync(node)).IsRestorable);
+        await node.StopAsync().WaitAsync(TimeSpan.FromMinutes(1));
+    }
+
+    [Fact]
+    public async Task A_key_file_that_is_too_short_is_refused_before_anything_is_written()
+    {
+        var keyFile = Path.Combine(root, "key");
+        await File.WriteAllTextAsync(keyFile, "password");
+        var refusal = await Assert.ThrowsAsync<IOException>(() => StartAsync("old", new BackupOptions(Destination) { KeyFile = keyFile }));
+        Assert.Contains(keyFile, refusal.Message, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetDirectories(root));
+    }
+
+    [Fact]
+    public async Task A_directory_lists_in_the_order_of_a_bucket_and_leaves_no_empty_directories()
+    {
+        var directory = new DirectoryDestination(Destination);
+        string[] names = ["a-1", "a/1/x", "a/1/y", "a/10", "a/2/x", "a0", "b/x"];
+        foreach (var name in names.Reverse())
+            await directory.PutAsync(name, new byte[3], default);
+        foreach (var (prefix, after) in from prefix in new[] { "", "a", "a/", "a/1", "c/" } from after in names.Append("").Append("a/1/") select (prefix, after))
+        {
+            Assert.Equal(
+                names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(name, after) > 0).Select(name => new BackupObject(name, 3)),
+                await directory.ListAsync(prefix, after, default).ToArrayAsync());
+        }
+
+        foreach (var name in names.Append("b/x"))
+            await directory.DeleteAsync(name, default);
+        Assert.Null(await directory.GetAsync("a0", default));
+        Assert.Empty(Directory.GetFileSystemEntries(Destination));
+    }
+
+    private static async Task<BackupStatus> StatusAsync(LutraNode node) => (await node.ReportAsync(TimeSpan.FromMinutes(1))).Backup!;
+
+    private async Task<LutraNode> StartAsync(string directory, BackupOptions? backup)
+    {
+        var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = Path.Combine(root, directory), Backup = backup, RequestTimeoutMillis = 60_000 });
+        await node.WaitUntilReadyAsync();
+        return node;
+    }
+
+    /// <summary>Ignores cancellation, as a dead network file system does.</summary>
+    private sealed class HangingDestination : IBackupDestination, IDisposable
+    {
+        private readonly TaskCompletionSource released = new();
+
+        public TaskCompletionSource Entered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public string Location => "hanging";
+
+        public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) => throw Hang();
+
+        public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) => throw Hang();
+
+        public IAsyncEnumerable<BackupObject> ListAsync(string prefix, string after, CancellationToken cancellationToken) => throw Hang();
+
+        public Task DeleteAsync(string name, CancellationToken cancellationToken) => throw Hang();
+
+        public void Dispose() => released.SetResult();
+
+        private IOException Hang()
+        {
+            Entered.TrySetResult();
+            released.Task.Wait();
+            return new IOException("Released.");
+        }
+    }
+}
