@@ -15,6 +15,7 @@ return args switch
     ["users", var lutra, .. var rest] => await UsersBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["compare", var lutra, .. var rest] => await CompareBench.RunAsync(lutra, rest),
     ["curve", var lutra, .. var rest] => await LatencyCurve.RunAsync(lutra, rest),
+    ["backup", var lutra, .. var rest] => await BackupBench.RunAsync(lutra, rest),
     ["noisy-neighbours", var lutra, .. var rest] => await NoisyNeighbours.RunAsync(lutra, NoiseOptions.Parse(rest)),
     ["noise", var endpoints, .. var rest] => await new Generator(endpoints.Split(','), NoiseOptions.Parse(rest)).RunAsync(),
     ["echo", var port] => await EchoServer.RunAsync(int.Parse(port, System.Globalization.CultureInfo.InvariantCulture)),
@@ -24,6 +25,6 @@ return args switch
 
 static int Usage()
 {
-    Console.Error.WriteLine("bench/run commit | rest | restart | idle | watchers | leases | users | compare | curve | noisy-neighbours");
+    Console.Error.WriteLine("bench/run commit | rest | restart | idle | watchers | leases | users | compare | curve | backup | noisy-neighbours");
     return 2;
 }

@@ -1,0 +1,83 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+
+namespace Lutra.Bench.Compare;
+
+/// <summary>
+/// What continuous backup to a directory on the same disk costs, in alternating pairs of runs, and what a restore lacks after all nodes were
+/// killed under that load.
+/// </summary>
+internal static class BackupBench
+{
+    private const int Nodes = 3;
+    private const int Keys = 100_000;
+
+    /// <param name="rest">Rounds (5), then seconds that count (8), as words.</param>
+    public static async Task<int> RunAsync(string lutra, string[] rest)
+    {
+        var (rounds, seconds) = (CompareBench.Number(rest, 0, 5), CompareBench.Number(rest, 1, 8));
+        List<Measurement> ratios = [];
+        for (var round = 0; round < rounds; round++)
+        {
+            var without = await CompareBench.MeasureAsync(lutra, folder => ComparedCluster.LutraAsync(lutra, folder, Nodes), "put", seconds, Keys);
+            var backedUp = await CompareBench.MeasureAsync(lutra, folder => StartAsync(lutra, folder), "put", seconds, Keys);
+            ratios.Add(backedUp with { PerSecond = backedUp.PerSecond / without.PerSecond, CpuMicros = backedUp.CpuMicros / without.CpuMicros });
+            Console.WriteLine(string.Create(
+                CultureInfo.InvariantCulture,
+                $"{without.PerSecond:0} puts/s without a backup, {backedUp.PerSecond:0} with one; other programs used {without.OtherCores:0.0} and {backedUp.OtherCores:0.0} cores"));
+        }
+
+        var median = Measurement.Median(ratios);
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"With a backup: {median.PerSecond:0.00} times the throughput, {median.CpuMicros:0.00} times the CPU for each put."));
+        for (var round = 0; round < rounds; round++)
+        {
+            var lost = await DestroyAsync(lutra, after: TimeSpan.FromSeconds(4 + ((double)round / rounds)));
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"All nodes killed: the restore lacks the writes of the last {lost.TotalSeconds:0.00} s."));
+        }
+
+        return 0;
+    }
+
+    private static Task<ComparedCluster> StartAsync(string lutra, string folder) =>
+        ComparedCluster.LutraAsync(lutra, folder, Nodes, null, $"--backup-to={Path.Combine(folder, "backup")}");
+
+    /// <summary>The time from the acknowledgement of the first lost write until the kill.</summary>
+    private static async Task<TimeSpan> DestroyAsync(string lutra, TimeSpan after)
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, $"backup-{Path.GetRandomFileName()}")).FullName;
+        try
+        {
+            List<(long Revision, TimeSpan At)> acknowledged = [];
+            using (var cluster = await StartAsync(lutra, folder))
+            {
+                var (program, arguments) = ChildProcess.CommandLine(lutra, "bench", "put", "--endpoints", cluster.Endpoints, "--seconds", "60", "--keys", $"{Keys}");
+                using var load = new ChildProcess(program, arguments);
+                using var http = new HttpClient();
+                for (var started = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(started) < after;)
+                {
+                    using var response = await http.PutAsync($"http://{cluster.Endpoints.Split(',')[0]}/key/probe", new StringContent("""{"value":""}"""));
+                    acknowledged.Add((RevisionIn(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(), "revision"), Stopwatch.GetElapsedTime(started)));
+                }
+
+                foreach (var node in cluster.Processes)
+                    node.Process.Kill();
+            }
+
+            var (tool, words) = ChildProcess.CommandLine(lutra, "backup", "restore", Path.Combine(folder, "backup"), "--dir", Path.Combine(folder, "new"), "-o", "json");
+            using var restore = Process.Start(new ProcessStartInfo(tool, words) { RedirectStandardOutput = true })!;
+            var restored = RevisionIn(await restore.StandardOutput.ReadToEndAsync(), "snapshot_revision");
+            return acknowledged[^1].At - acknowledged.FirstOrDefault(write => write.Revision > restored, acknowledged[^1]).At;
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    private static long RevisionIn(string text, string field)
+    {
+        using var json = JsonDocument.Parse(text);
+        return json.RootElement.GetProperty(field).GetInt64();
+    }
+}
