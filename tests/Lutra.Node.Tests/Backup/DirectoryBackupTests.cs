@@ -1,7 +1,6 @@
 using Lutra.Node.Backup;
 using Lutra.Node.Hosting;
 using Lutra.Node.Restore;
-using Lutra.Testing;
 
 namespace Lutra.Node.Tests.Backup;
 
