@@ -1,0 +1,72 @@
+using System.Runtime.CompilerServices;
+using Amazon;
+using Amazon.Runtime;
+using Amazon.RuntimeDependencies;
+using Amazon.S3;
+using Amazon.SecurityToken;
+
+namespace Lutra.Backup.S3;
+
+/// <summary>Configures AWS's client so that it also works with other stores.</summary>
+internal static class S3Clients
+{
+    private const string RegionDefault = "us-east-1";
+
+    static S3Clients()
+    {
+        // The library finds this client by reflection, which a native program lacks.
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+            GlobalRuntimeDependencyRegistry.Instance.RegisterSecurityTokenServiceClient(CreateTokenClient);
+    }
+
+    /// <summary>Reads files, and may ask the instance metadata service for the region.</summary>
+    public static AmazonS3Client Create(S3Options options)
+    {
+        // Many stores reject the checksum trailers that the library sends by default.
+        var config = new AmazonS3Config
+        {
+            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
+            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
+        };
+        var region = options.Region ?? FallbackRegionFactory.GetRegionEndpoint(includeInstanceMetadata: false)?.SystemName;
+        if (EndpointOf(options, config) is { } endpoint)
+        {
+            (config.ServiceURL, config.ForcePathStyle) = (endpoint.AbsoluteUri, true);
+            config.AuthenticationRegion = region ?? RegionDefault;
+        }
+        else
+        {
+            config.RegionEndpoint = region is not null ? RegionEndpoint.GetBySystemName(region)
+                : config.RegionEndpoint ?? throw new AmazonClientException("No region is configured. Set AWS_REGION, or AWS_ENDPOINT_URL for a store other than Amazon S3.");
+        }
+
+        return options.Credentials is { } credentials ? new AmazonS3Client(credentials, config) : new AmazonS3Client(config);
+    }
+
+    private static Uri? EndpointOf(S3Options options, AmazonS3Config config)
+    {
+        try
+        {
+            var endpoint = options.Endpoint ?? (config.ServiceURL is { Length: > 0 } configured ? new Uri(configured) : null);
+            if (endpoint is null or { IsAbsoluteUri: true, Scheme: "http" or "https", UserInfo: "", Query: "" })
+                return endpoint;
+        }
+        catch (Exception invalid) when (invalid is AmazonClientException or UriFormatException)
+        {
+            // Its message repeats the URL, which might contain a password.
+        }
+
+        throw new AmazonClientException("The endpoint (AWS_ENDPOINT_URL) must be a URL such as https://host:9000, without credentials.");
+    }
+
+    private static AmazonSecurityTokenServiceClient CreateTokenClient(CreateInstanceContext context)
+    {
+        var config = new AmazonSecurityTokenServiceConfig();
+        var wanted = context.SecurityTokenServiceClientContextData;
+        if (config.ServiceURL is null)
+            config.RegionEndpoint = wanted.Region ?? RegionEndpoint.USEast1;
+        return wanted.Action == SecurityTokenServiceClientContext.ActionContext.AssumeRoleWithWebIdentityCredentials
+            ? new AmazonSecurityTokenServiceClient(new AnonymousAWSCredentials(), config)
+            : throw new AmazonClientException("The native program cannot assume the role of a profile. Use keys, a web identity or credential_process.");
+    }
+}

@@ -1,0 +1,44 @@
+using System.Net;
+using System.Security.Authentication;
+using Amazon.Runtime;
+using Amazon.S3;
+
+namespace Lutra.Backup.S3;
+
+/// <summary>Says why a request failed, and what to do.</summary>
+internal static class S3Failures
+{
+    private const int TextLengthMax = 400;
+
+    /// <param name="permission">What the request needs, such as s3:PutObject.</param>
+    public static string Explain(Exception fault, string permission) => fault switch
+    {
+        AmazonS3Exception { StatusCode: not 0 } refusal => Explain(refusal, permission),
+        AmazonUnmarshallingException => "The response is not from an S3 API. Check AWS_ENDPOINT_URL.",
+        AmazonClientException or AmazonServiceException when fault.Message.Contains("resolve AWS credentials", StringComparison.Ordinal) =>
+            "No credentials were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or check the profile or role.",
+        _ when Causes(fault).OfType<AuthenticationException>().Any() => $"{Sentence(fault.GetBaseException().Message)} For a private CA, set AWS_CA_BUNDLE.",
+        _ => Sentence(fault.GetBaseException().Message),
+    };
+
+    private static string Explain(AmazonS3Exception refusal, string permission) => refusal switch
+    {
+        { ErrorCode: "NoSuchBucket" } => "The bucket does not exist. Create it, or check its name and the endpoint.",
+        { ErrorCode: "InvalidAccessKeyId" } => "The access key is unknown. Check AWS_ACCESS_KEY_ID and the endpoint.",
+        { ErrorCode: "SignatureDoesNotMatch" } => "The signature was rejected. Check AWS_SECRET_ACCESS_KEY.",
+        { ErrorCode: "ExpiredToken" or "InvalidToken" or "InvalidTokenId" } => "The session token is invalid or has expired. Check AWS_SESSION_TOKEN.",
+        { ErrorCode: "RequestTimeTooSkewed" } => "The clock of this machine differs too much from the server's.",
+        { ErrorCode: "PermanentRedirect" } or { StatusCode: HttpStatusCode.MovedPermanently } => "The bucket is in another region. Check AWS_REGION.",
+        { ErrorCode: "AccessDenied" } => $"{Sentence(refusal.Message)} The credentials need the permission {permission}.",
+        _ => Sentence($"HTTP {(int)refusal.StatusCode} ({refusal.ErrorCode}): {refusal.Message}"),
+    };
+
+    private static IEnumerable<Exception> Causes(Exception? fault)
+    {
+        for (; fault is not null; fault = fault.InnerException)
+            yield return fault;
+    }
+
+    // The text may come from the server.
+    private static string Sentence(string text) => $"{string.Concat(text.Take(TextLengthMax).Select(letter => char.IsControl(letter) ? ' ' : letter)).TrimEnd(' ', '.')}.";
+}
