@@ -84,3 +84,30 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} will soon refuse connections."
+      - alert: LutraBackupBehind
+        expr: max by (namespace, job) (lutra_backup_age_seconds and lutra_has_leader == 1) > 30
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The backup of {{ $labels.job }} lacks the writes of the last {{ $value | humanizeDuration }}."
+      - alert: LutraBackupFails
+        expr: lutra_backup_failing == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the backup destination. Its log has the reason."
+      - alert: LutraBackupVerificationFailed
+        expr: lutra_backup_verify_failed == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The last verification of the backup of {{ $labels.job }} failed."
+      - alert: LutraBackupVerificationOverdue
+        expr: time() - max by (namespace, job) (lutra_backup_verified_timestamp_seconds) > 2 * max by (namespace, job) (lutra_backup_verify_interval_seconds)
+        for: 60m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The backup of {{ $labels.job }} has not been verified for more than two intervals."

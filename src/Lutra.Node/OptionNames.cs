@@ -33,7 +33,7 @@ internal sealed partial class OptionNames
         ("--listen", "--listen-client-urls", "LutraServerOptions.Address"),
         ("--insecure-listen", null, "LutraServerOptions.InsecureListen"),
         ("--auto-compaction-retention", null, nameof(LutraNodeOptions.HistoryRetention)),
-        ("--backup-to", null, nameof(LutraNodeOptions.Backup)),
+        ("--backup-to", null, "Backup.Destination"),
         ("--backup-retention", null, "Backup.Retention"),
         ("--backup-key-file", null, "Backup.KeyFile"),
         ("--backup-verify-interval", null, "Backup.VerifyInterval"),

@@ -28,6 +28,9 @@ public sealed record NodeReport(
     /// <summary>Null without <see cref="LutraNodeOptions.Backup"/>.</summary>
     public BackupStatus? Backup { get; init; }
 
+    /// <inheritdoc cref="BackupOptions.VerifyInterval"/>
+    internal TimeSpan? BackupVerifyInterval { get; init; }
+
     /// <summary>Peers can connect without TLS, and the user has not accepted that.</summary>
     internal bool IsPeerAddressExposed { get; init; }
 }

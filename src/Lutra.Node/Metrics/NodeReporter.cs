@@ -22,6 +22,7 @@ internal static class NodeReporter
             QuotaBytes = host.Options.QuotaBytes,
             IsPeerAddressExposed = PeerSecurity.IsExposed(host.Options),
             Backup = host.Backup?.Status,
+            BackupVerifyInterval = host.Options.Backup?.VerifyInterval,
             IsDamaged = loop.Repair is not null,
             LeasesRenewed = measures.LeasesRenewed.Value,
             LeasesExpired = measures.LeasesExpired.Value,

@@ -17,7 +17,6 @@ internal sealed class ClusterCheck
     private static readonly TimeSpan ClockDifferenceMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(30);
     private static readonly TimeSpan CertificateAlarm = TimeSpan.FromDays(3);
-    private static readonly TimeSpan BackupInterval = TimeSpan.FromDays(7);
     private static readonly TimeSpan FullSoon = TimeSpan.FromDays(1);
 
     private readonly List<Finding> found = [];
@@ -59,7 +58,7 @@ internal sealed class ClusterCheck
         check.CheckData();
         check.CheckAlarms();
         check.CheckDifferences();
-        check.CheckBackups();
+        check.found.AddRange(BackupCheck.Of(own, members).Select(finding => finding with { Advice = names.Translate(finding.Advice) }));
         return [.. check.found.OrderBy(finding => finding.Level)];
     }
 
@@ -269,15 +268,5 @@ internal sealed class ClusterCheck
         var apart = TimeSpan.FromMilliseconds(reports.Max(member => member.Number("now")) - reports.Min(member => member.Number("now")));
         if (apart > ClockDifferenceMax)
             Add(FindingLevel.Warning, $"The clocks of the nodes are {Math.Round(apart.TotalSeconds)} seconds apart.", "Synchronize them with NTP. Certificates and logs depend on it.");
-    }
-
-    // Each node knows only of the backups that it sent itself. A new cluster is given time for its first one.
-    private void CheckBackups()
-    {
-        if (members.Any(member => member.Report is null))
-            return;
-        var last = members.Max(member => member.Number("last_snapshot"));
-        if (last > 0 ? own.Number("now") - last > BackupInterval.TotalMilliseconds : members.All(member => member.Number("up_seconds") > BackupInterval.TotalSeconds))
-            Add(FindingLevel.Warning, "No backup has been taken in the last week.", "Take one, and keep it on another machine:", "lutra snapshot save FILE", "A backup was taken.");
     }
 }

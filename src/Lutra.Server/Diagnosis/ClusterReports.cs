@@ -24,7 +24,7 @@ internal sealed class ClusterReports : IAsyncDisposable
         prefixes = new LargestPrefixes(node, options.Rest.Time);
         check = new SelfCheck(node, history, prefixes, logger, options.Rest.Time);
         if (node() is { } local)
-            local.PeerReports.Source = async (namesClients, stop) => await history.ReportAsync(await local.StatusAsync(stop), namesClients, stop);
+            local.PeerReports.Source = async (isForRoot, stop) => await history.ReportAsync(await local.StatusAsync(stop), isForRoot, stop);
         RestRoute[] routes =
         [
             RestRoute.Get("/doctor", RequiredAccess.User, SendFindingsAsync) with { IsNodeStatus = true },

@@ -55,7 +55,7 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
         if (prefixes.Count > 0)
             yield return new ClusterFact("Largest", $"{string.Join(", ", prefixes.Select(prefix => $"{prefix.Shown} {prefix.Percent} %"))}.");
         yield return new ClusterFact("Certificates", Certificates(reports));
-        yield return new ClusterFact("Backup", Backup(own, reports));
+        yield return new ClusterFact("Backup", BackupCheck.Summary(own, reports) ?? Snapshots(own, reports));
     }
 
     private static string Speed(ReportedMember[] reports)
@@ -86,7 +86,7 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
             + (left > TimeSpan.Zero ? $", in {Figures.Duration(left)}." : ": it has expired.");
     }
 
-    private static string Backup(ReportedMember own, ReportedMember[] reports)
+    private static string Snapshots(ReportedMember own, ReportedMember[] reports)
     {
         var last = reports.MaxBy(member => member.Number("last_snapshot"));
         var text = last?.Number("last_snapshot") is not (> 0 and var time) ? reports.Length == 1 ? $"No backup has been taken from node {own.Name}." : "No backup has been taken."

@@ -36,7 +36,7 @@ internal sealed class NodeHistory : IAsyncDisposable
     public int ConnectionsMax { get; init; } = int.MaxValue;
 
     /// <summary>Describes the node as JSON, with its present values and the samples.</summary>
-    public async ValueTask<byte[]> ReportAsync(NodeStatus status, bool namesClients, CancellationToken stop)
+    public async ValueTask<byte[]> ReportAsync(NodeStatus status, bool isForRoot, CancellationToken stop)
     {
         var local = node();
         var measured = local is not null ? await local.ReportAsync(ReportTimeout, stop) : null;
@@ -47,7 +47,7 @@ internal sealed class NodeHistory : IAsyncDisposable
         {
             Capacity = measured is null ? [] : CapacityCheck.Measure(local!, measured, ConnectionsMax),
         };
-        return NodeReportWriter.Write(status, measured, around, kept, local?.Clients.Report() ?? [], namesClients);
+        return NodeReportWriter.Write(status, measured, around, kept, local?.Clients.Report() ?? [], isForRoot);
     }
 
     public async ValueTask DisposeAsync()

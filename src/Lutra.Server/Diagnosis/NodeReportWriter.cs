@@ -14,7 +14,7 @@ internal static class NodeReportWriter
     private const int Digits = 3;
 
     public static byte[] Write(
-        NodeStatus status, NodeReport? measured, NodeSurroundings around, ImmutableArray<NodeSample> samples, IReadOnlyList<ClientReport> clients, bool namesClients)
+        NodeStatus status, NodeReport? measured, NodeSurroundings around, ImmutableArray<NodeSample> samples, IReadOnlyList<ClientReport> clients, bool isForRoot)
     {
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer, LutraJson.WriterOptions))
@@ -39,9 +39,13 @@ internal static class NodeReportWriter
             json.WriteNumber("memory_total", GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
             json.WriteNumber("processors", Environment.ProcessorCount);
             if (measured is not null)
+            {
                 WriteMeasured(json, measured);
+                ReportedBackup.Write(json, measured, isForRoot);
+            }
+
             CapacityCheck.Write(json, around.Capacity);
-            ClientCheck.Write(json, clients, namesClients);
+            ClientCheck.Write(json, clients, isForRoot);
             WriteSamples(json, samples);
             json.WriteEndObject();
         }

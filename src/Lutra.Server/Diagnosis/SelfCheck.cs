@@ -64,7 +64,7 @@ internal sealed class SelfCheck : IAsyncDisposable
             await AskAsync(local);
             if (status?.Cluster is null)
                 return;
-            var own = ReportedMember.Own(status, local.Standing, members, JsonElement.Parse(await history.ReportAsync(status, namesClients: true, stopping.Token)));
+            var own = ReportedMember.Own(status, local.Standing, members, JsonElement.Parse(await history.ReportAsync(status, isForRoot: true, stopping.Token)));
             ReportedMember[] all = [.. members.Select(member => member.Id == own.Member.Id ? own : ReportedMember.SeenBy(own, member, "It was not queried."))];
             findings.Update(ClusterCheck.Run(own, all, local.Options.Names));
             if (status.LeaderLabel is null || (summarized is { } last && time.GetElapsedTime(last) < SummaryInterval))

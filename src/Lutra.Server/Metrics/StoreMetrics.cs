@@ -9,6 +9,7 @@ internal static class StoreMetrics
         WriteQueues(text, report);
         WriteState(text, report.State);
         WriteDisk(text, report);
+        BackupMetrics.Write(text, report);
     }
 
     private static void WriteRequests(MetricsText text, NodeReport report)

@@ -131,6 +131,29 @@ public sealed class AlertTests
         await prometheus.QuietAsync("LutraDataCorrupt");
     }
 
+    [Fact]
+    public async Task A_backup_that_is_damaged_and_then_disappears()
+    {
+        using var folder = new ProcessFolder();
+        var backup = Path.Combine(folder.Path, "backup");
+        await using var cluster = await RealCluster.StartAsync(1, $"--backup-to={backup}", "--backup-verify-interval=5s");
+        using var prometheus = Scrape(cluster);
+        await prometheus.UntilAsync("lutra_backup_verified_timestamp_seconds > 0");
+        await prometheus.QuietAsync("LutraBackupBehind", "LutraBackupFails", "LutraBackupVerificationFailed", "LutraBackupVerificationOverdue");
+
+        var log = Path.Combine(Assert.Single(Directory.GetDirectories(backup)), "log");
+        await File.WriteAllTextAsync(Directory.GetFiles(log, "*", SearchOption.AllDirectories).Min(StringComparer.Ordinal)!, "damaged");
+        await prometheus.FiresAsync("LutraBackupVerificationFailed");
+
+        Directory.Move(backup, $"{backup}-unmounted");
+        await prometheus.FiresAsync("LutraBackupFails", async () => await cluster.Client.PutAsync("name", "otter"));
+        await prometheus.FiresAsync("LutraBackupBehind");
+        await prometheus.FiresAsync("LutraBackupVerificationOverdue");
+
+        Directory.Move($"{backup}-unmounted", backup);
+        await prometheus.QuietAsync("LutraBackupBehind", "LutraBackupFails");
+    }
+
     private static Prometheus Scrape(RealCluster cluster) => new(cluster.Urls.Select(url => url.Authority));
 
     private static async Task FillAsync(LutraClient client, int megabytes)

@@ -1,0 +1,30 @@
+namespace Lutra.Server.Metrics;
+
+/// <summary>Metrics about continuous backup. docs/metrics.md describes each.</summary>
+internal static class BackupMetrics
+{
+    public static void Write(MetricsText text, NodeReport report)
+    {
+        var backup = report.Backup;
+        text.One("lutra_backup_enabled", MetricKind.Gauge, "1 if this node has a backup destination, otherwise 0.", Bit(backup is not null));
+        text.One("lutra_backup_restorable", MetricKind.Gauge, "1 if this node knows of a restorable point, otherwise 0.", Bit(backup?.IsRestorable));
+        text.One("lutra_backup_age_seconds", MetricKind.Gauge, "Age of the newest restorable point; without one, the time since the node started.", backup?.Age.TotalSeconds);
+        text.One("lutra_backup_failing", MetricKind.Gauge, "1 if the last attempt to use the destination failed, otherwise 0.", backup is null ? null : Bit(backup.Failure is not null));
+        text.One("lutra_backup_uploaded_bytes_total", MetricKind.Counter, "Bytes that this node has uploaded.", backup?.UploadedBytes);
+
+        var surveyed = backup is { Oldest: not null } ? backup : null;
+        text.One("lutra_backup_oldest_timestamp_seconds", MetricKind.Gauge, "Unix time of the oldest restorable point; reported by the leader.", surveyed?.Oldest?.ToUnixTimeSeconds());
+        text.One("lutra_backup_gaps", MetricKind.Gauge, "Periods that cannot be restored; reported by the leader.", surveyed?.Gaps.Count);
+
+        var verified = report.BackupVerifyInterval is null ? null : surveyed;
+        text.One("lutra_backup_verify_interval_seconds", MetricKind.Gauge, "The interval of the scheduled verification.", report.BackupVerifyInterval?.TotalSeconds);
+        text.One(
+            "lutra_backup_verified_timestamp_seconds", MetricKind.Gauge, "Unix time of the last successful verification, or 0 if none; reported by the leader.",
+            verified is null ? null : verified.Verified?.ToUnixTimeSeconds() ?? 0);
+        text.One(
+            "lutra_backup_verify_failed", MetricKind.Gauge, "1 if the last verification failed, otherwise 0; reported by the leader.",
+            verified is null ? null : Bit(verified.VerifyFailure is not null));
+    }
+
+    private static double? Bit(bool? isSet) => isSet is null ? null : isSet.Value ? 1 : 0;
+}
