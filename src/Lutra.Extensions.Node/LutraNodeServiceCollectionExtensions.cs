@@ -57,12 +57,18 @@ public static class LutraNodeServiceCollectionExtensions
         section.Bind(settings, static binder => binder.ErrorOnUnknownConfiguration = true);
         if (section[nameof(settings.Peers)] is { } list)
             settings.Peers = list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        RequireExplicitDays(section, "HistoryRetention", settings.HistoryRetention);
+        RequireExplicitDays(section, "Backup:Retention", settings.Backup.Retention);
+        RequireExplicitDays(section, "Backup:VerifyInterval", settings.Backup.VerifyInterval);
+    }
 
-        // TimeSpan parses "10" and "24:00:00" as days. Such a retention would let the disk fill up without a warning.
-        if (settings.HistoryRetention is { Days: > 0 and var days } && section[nameof(settings.HistoryRetention)] is { } text && !text.Contains('.', StringComparison.Ordinal))
+    // TimeSpan parses "10" and "24:00:00" as days. Such a retention would let the disk fill up without a warning.
+    private static void RequireExplicitDays(IConfigurationSection section, string key, TimeSpan? bound)
+    {
+        if (bound is { Days: > 0 and var days } && section[key] is { } text && !text.Contains('.', StringComparison.Ordinal))
         {
             throw new InvalidOperationException(
-                $"Lutra node: HistoryRetention is \"{text}\", which .NET reads as {days} days. Write 00:10:00 for ten minutes, or 1.00:00:00 for one day.");
+                $"Lutra node: {key.Replace(':', '.')} is \"{text}\", which .NET reads as {days} days. Write 00:10:00 for ten minutes, or 1.00:00:00 for one day.");
         }
     }
 }

@@ -19,7 +19,7 @@ public sealed class LutraNodeSettings
     /// <summary>Contains one folder per replica.</summary>
     public string Directory { get; set; } = Defaults.Directory;
 
-    /// <summary>For tests: a cluster of one that uses no files or ports. Overrides the settings of the directory, of peers and of clients.</summary>
+    /// <summary>For tests: a cluster of one that uses no files or ports. Overrides the settings of the directory, of peers, of clients and of the backup.</summary>
     public bool InMemory { get; set; }
 
     /// <summary>Where the other replicas reach this one, as <c>host:port</c>.</summary>
@@ -129,10 +129,14 @@ public sealed class LutraNodeSettings
     /// <inheritdoc cref="LutraNodeOptions.TokenTtlSeconds"/>
     public int TokenTtlSeconds { get; set; } = Defaults.TokenTtlSeconds;
 
+    /// <summary>Continuous backup, which is off without a destination.</summary>
+    public LutraBackupSettings Backup { get; } = new();
+
     /// <summary>The options of the node.</summary>
+    /// <exception cref="ArgumentException"><see cref="Backup"/> names no usable destination.</exception>
     public LutraNodeOptions ToOptions() => InMemory
         ? Configured() with { InMemory = true, Peers = [], Join = false, ListenForPeers = false, AutoMembership = false, PeerTls = null, PeerSecret = null }
-        : Configured();
+        : Configured() with { Backup = Backup.ToOptions() };
 
     private LutraNodeOptions Configured() => new()
     {

@@ -8,6 +8,18 @@ internal sealed class NodeSettingsValidation : IValidateOptions<LutraNodeSetting
 {
     public ValidateOptionsResult Validate(string? name, LutraNodeSettings options)
     {
+        try
+        {
+            return Validate(options);
+        }
+        catch (ArgumentException invalid)
+        {
+            return ValidateOptionsResult.Fail($"Lutra node: {invalid.Message}");
+        }
+    }
+
+    private static ValidateOptionsResult Validate(LutraNodeSettings options)
+    {
         // With the addresses as they were set, so that errors name the right setting.
         var node = options.ToOptions() with { Address = options.Address, PeerAddress = options.PeerAddress };
         List<string> errors = [.. node.Errors(), .. options.InMemory ? [] : ServerErrors(options, node)];

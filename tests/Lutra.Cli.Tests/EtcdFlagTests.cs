@@ -377,6 +377,20 @@ public sealed class EtcdFlagTests : IDisposable
     }
 
     [Fact]
+    public void Backup_options_come_from_flags_the_file_and_both_kinds_of_variables()
+    {
+        var backup = Options("--backup-to=s3://bucket/prefix --backup-retention 30d").Node.Backup!;
+        Assert.Equal(("s3://bucket/prefix", TimeSpan.FromDays(30)), (backup.Destination.Location, backup.Retention));
+        Assert.Equal(folder, Parse("", new Dictionary<string, string> { ["ETCD_BACKUP_TO"] = folder }).Options.Node.Backup?.Destination.Location);
+
+        var file = Path.Combine(folder, "etcd.yaml");
+        File.WriteAllText(file, "backup-verify-interval: 1d");
+        backup = Parse($"--config-file={file}", new Dictionary<string, string> { ["LUTRA_BACKUP_TO"] = folder }).Options.Node.Backup!;
+        Assert.Equal((folder, TimeSpan.FromDays(1)), (backup.Destination.Location, backup.VerifyInterval));
+        Assert.Equal("--backup-key-file needs --backup-to.", Assert.Single(Parse("--backup-key-file=key").Errors));
+    }
+
+    [Fact]
     public void Only_the_first_20_errors_are_reported()
     {
         var file = Path.Combine(folder, "faults.yaml");

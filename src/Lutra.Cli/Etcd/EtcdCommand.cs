@@ -14,7 +14,10 @@ internal static class EtcdCommand
 {
     public const string ConfigFile = "config-file";
 
-    private static readonly Dictionary<string, EtcdFlag> byName = EtcdFlags.All.ToDictionary(flag => flag.Name, StringComparer.Ordinal);
+    // etcd has no options for continuous backup, so those of lutra serve are added.
+    private static readonly Dictionary<string, EtcdFlag> byName = EtcdFlags.All
+        .Concat(ServeBackup.All.Select(option => EtcdFlag.As(option.Name, option.Name, option.Help)))
+        .ToDictionary(flag => flag.Name, StringComparer.Ordinal);
 
     public static Command Create()
     {
@@ -63,6 +66,7 @@ internal static class EtcdCommand
         settings.Set("interactive", new Setting("false", "lutra etcd"));
         foreach (var (name, value) in given)
             Take(byName[name], settings, value);
+        TakeBackupVariables(environment, settings);
         if (settings.Urls.TryGetValue("peer-client-cert-auth", out var asked) && asked.Text == "false" && settings.Options.ContainsKey("peer-cert-file"))
             settings.Note($"{asked.Origin} (false) has no effect: peers that use TLS always verify each other.");
         var label = settings.Options["id"].Text;
@@ -101,6 +105,17 @@ internal static class EtcdCommand
 
         if ((stored.HasCluster || stored.IsRestored) && stored.ClusterName is { } name && name != cluster.Text)
             settings.Set("cluster", new Setting(name, folder.Origin));
+    }
+
+    /// <summary>These also work beside a configuration file that another program writes.</summary>
+    private static void TakeBackupVariables(IReadOnlyDictionary<string, string> environment, EtcdSettings settings)
+    {
+        foreach (var (name, _, _) in ServeBackup.All)
+        {
+            var variable = SettingSource.EnvironmentName(name);
+            if (environment.GetValueOrDefault(variable) is { Length: > 0 } value)
+                settings.Options.TryAdd(name, new Setting(value, variable));
+        }
     }
 
     private static void Take(EtcdFlag flag, EtcdSettings settings, Setting given)

@@ -1,4 +1,6 @@
 using System.Runtime.InteropServices;
+using Lutra.Acceptance.Processes;
+using Lutra.Acceptance.S3;
 
 namespace Lutra.Acceptance.Packages;
 
@@ -43,5 +45,16 @@ public sealed class InstallTests
         var settings = File.ReadAllText(user.PathOf("Node/bin/Debug/net10.0/Node.runtimeconfig.json"));
         Assert.Contains("UnfairSemaphoreSpinLimit", settings, StringComparison.Ordinal);
         Assert.DoesNotContain("AspNetCore", settings, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(user.PathOf("Node/bin/Debug/net10.0"), "AWSSDK.*"));
+    }
+
+    [Fact]
+    public async Task A_program_backs_up_to_S3_by_its_package()
+    {
+        using var user = new UserFolder();
+        using var minio = await Minio.StartAsync();
+        await user.BuildAsync("Backup");
+        await user.RunAsync([.. minio.With(), "dotnet", "Backup/bin/Debug/net10.0/Backup.dll", "--Lutra:Backup:Destination=s3://bucket/prefix"]);
+        Assert.Contains("otter", await user.RunAsync([.. minio.With(), .. LutraProcess.Program, "backup", "export", "s3://bucket/prefix"]), StringComparison.Ordinal);
     }
 }
