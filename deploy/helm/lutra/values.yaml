@@ -47,6 +47,26 @@ retention:
   mode: periodic
   keep: 1h
 
+backup:
+  # Continuous backup: s3://bucket/prefix, or the path at which existingClaim is mounted, such as /backup.
+  destination: ""
+  # A ReadWriteMany claim, for a destination that is a path.
+  existingClaim: ""
+  # How far back the store can be restored. Default: 7d.
+  retention: ""
+  # How often the leader rehearses a restore on its volume, such as 1d. Default: never.
+  verifyInterval: ""
+  # A Secret with the key "key", which encrypts the backup. Keep a copy outside the cluster.
+  keySecret: ""
+  s3:
+    # The URL of a store other than Amazon S3.
+    endpoint: ""
+    region: ""
+    # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the role of serviceAccountName.
+    credentialsSecret: ""
+    # A Secret with the key "ca.crt", for an endpoint with a private CA.
+    caSecret: ""
+
 # Such as 1536Mi. Default: half of resources.limits.memory, from 256Mi to 4Gi.
 memoryLimit: ""
 # The maximum size of the store, such as 8Gi. Default: none.
@@ -111,3 +131,5 @@ nodeSelector: {}
 affinity: {}
 tolerations: []
 priorityClassName: ""
+# An existing service account, such as one with a role for S3.
+serviceAccountName: ""

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using k8s;
 using k8s.Autorest;
 using k8s.Models;
@@ -113,6 +114,41 @@ public sealed class ChartLifecycleTests : KubernetesTest
         await Cluster.ShellAsync(Manual.Commands("kubernetes.md", "persistence.directory="));
         await Cluster.HealthyAsync(3);
         await Cluster.ShellAsync(Manual.Commands("kubernetes.md", "delete pvc data-lutra-1"));
+        await Cluster.HealthyAsync(3);
+        Assert.Equal("otter", await Cluster.Runner.Pods[1].Container.ExecAsync("lutra", "get", "name"));
+    }
+
+    /// <summary>Pods cannot reach a store on loopback, so the manual's commands use a shared claim in place of the bucket.</summary>
+    [Fact]
+    [FullTier]
+    public async Task After_losing_all_volumes_the_pods_are_restored_from_the_continuous_backup()
+    {
+        await InstallAsync("replicas=3");
+        await Cluster.HealthyAsync(3);
+        await Cluster.ShellAsync($$"""
+            kubectl create -f - <<END
+            { apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: shared }, spec: { accessModes: [ReadWriteMany], resources: { requests: { storage: 1Gi } } } }
+            END
+            helm() { command helm "$@" --dry-run=server; }
+            {{Manual.Commands("kubernetes.md", "backup.destination=")}}
+            """);
+        await Cluster.HelmAsync("backup.destination=/backup,backup.existingClaim=shared,backup.keySecret=lutra-backup-key");
+        await Cluster.HealthyAsync(3);
+        await Cluster.FirstPod.ExecAsync("lutra", "put", "name", "otter");
+        await Cluster.UntilAsync(async () => (await Cluster.FirstPod.TryExecAsync("lutra", "backup", "export", "/backup")) is (0, var keys) && keys.Contains("otter", StringComparison.Ordinal));
+
+        await Cluster.ShellAsync("kubectl delete pvc data-lutra-{0,1,2} --wait=false; kubectl delete pod --all");
+        await Cluster.UntilAsync(() => Cluster.Runner.Pods.Count(pod => pod is { HasStarted: true, IsReady: false } && pod.Log.Contains("--join forbids", StringComparison.Ordinal)) == 3);
+        var timeline = JsonNode.Parse((await Cluster.FirstPod.TryExecAsync("lutra", "backup", "list", "/backup", "-o", "json")).Output)!["timelines"]![0]!;
+        Assert.NotNull(timeline["key"]);
+        foreach (var pod in Cluster.Runner.Pods)
+        {
+            var (exitCode, output) = await pod.Container.TryExecAsync(
+                "lutra", "backup", "restore", "/backup", "--timeline", $"{timeline["timeline"]}", "--revision", $"{timeline["intervals"]![0]!["to"]!["revision"]}", "--id", pod.Pod.Name(), "--dir", "/data/restored");
+            Assert.True(exitCode == 0, output);
+        }
+
+        await Cluster.ShellAsync(Manual.Commands("kubernetes.md", "persistence.directory="));
         await Cluster.HealthyAsync(3);
         Assert.Equal("otter", await Cluster.Runner.Pods[1].Container.ExecAsync("lutra", "get", "name"));
     }

@@ -29,7 +29,32 @@ public sealed class RenderingTests
         Assert.True(set.Spec.Template.Spec.SecurityContext is { RunAsNonRoot: true, RunAsUser: null, RunAsGroup: null, FsGroup: null });
     }
 
+    [Fact]
+    public void Backup_values_become_variables_and_volumes()
+    {
+        var pod = KubernetesYaml.LoadAllFromString(Render(
+            "--set=backup.destination=s3://b/p,backup.retention=30d,backup.verifyInterval=1d,backup.keySecret=key,serviceAccountName=role,"
+            + "backup.s3.endpoint=https://minio:9000,backup.s3.region=auto,backup.s3.credentialsSecret=keys,backup.s3.caSecret=ca"), strict: true).OfType<V1StatefulSet>().Single().Spec.Template.Spec;
+        Assert.Equal(
+            [
+                "AWS_CA_BUNDLE=/backup-ca/ca.crt", "AWS_ENDPOINT_URL_S3=https://minio:9000", "AWS_REGION=auto", "LUTRA_BACKUP_KEY_FILE=/backup-key/key", "LUTRA_BACKUP_RETENTION=30d",
+                "LUTRA_BACKUP_TO=s3://b/p", "LUTRA_BACKUP_VERIFY_INTERVAL=1d", "AWS_ACCESS_KEY_ID=keys", "AWS_SECRET_ACCESS_KEY=keys",
+            ],
+            pod.Containers[0].Env.SkipWhile(variable => variable.Name != "AWS_CA_BUNDLE").Select(variable => $"{variable.Name}={variable.Value ?? variable.ValueFrom.SecretKeyRef.Name}"));
+        Assert.Equal(
+            ["/backup-ca ca", "/backup-key key"],
+            pod.Containers[0].VolumeMounts.Where(mount => mount.Name.StartsWith("backup", StringComparison.Ordinal))
+                .Select(mount => $"{mount.MountPath} {pod.Volumes.Single(volume => volume.Name == mount.Name).Secret.SecretName}"));
+        Assert.Equal("role", pod.ServiceAccountName);
+    }
+
     [Theory]
+    [InlineData("backup.retention=7d", "need backup.destination")]
+    [InlineData("backup.destination=s3://b,backup.retention=7", "retention")]
+    [InlineData("backup.destination=/backup", "backup.existingClaim must")]
+    [InlineData("backup.destination=s3://b,backup.existingClaim=mine", "backup.existingClaim must")]
+    [InlineData("backup.destination=/data/backup,backup.existingClaim=mine", "another volume")]
+    [InlineData("backup.s3.region=auto", "begins with s3://")]
     [InlineData("replicaCount=5", "replicaCount")]
     [InlineData("replicas=2", "replicas")]
     [InlineData("memoryLimit=lots", "memoryLimit")]

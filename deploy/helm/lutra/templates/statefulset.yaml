@@ -3,6 +3,8 @@
 {{- $address := printf "$(POD_NAME).%s:2379" (include "lutra.podDomain" .) }}
 {{- $interfaces := ternary "[::]" "0.0.0.0" .Values.ipv6 }}
 {{- $certificate := ternary "$(POD_NAME)" "tls" (eq $mode "perPod") }}
+{{- $backup := .Values.backup | default dict }}
+{{- $s3 := $backup.s3 | default dict }}
 {{- $security := .Values.podSecurityContext | default dict }}
 {{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
 {{- $security = omit $security "runAsUser" "runAsGroup" "fsGroup" }}
@@ -31,7 +33,7 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
       securityContext: {{- toYaml $security | nindent 8 }}
-      {{- range $field, $value := pick .Values "affinity" "imagePullSecrets" "nodeSelector" "priorityClassName" "tolerations" }}
+      {{- range $field, $value := pick .Values "affinity" "imagePullSecrets" "nodeSelector" "priorityClassName" "serviceAccountName" "tolerations" }}
       {{- if $value }}
       {{- dict $field $value | toYaml | nindent 6 }}
       {{- end }}
@@ -116,6 +118,21 @@ spec:
               valueFrom: { secretKeyRef: { name: {{ include "lutra.authSecret" . }}, key: password } }
             - { name: LUTRA_USER, value: "root:$(ROOT_PASSWORD)" }
             {{- end }}
+            {{- /* As variables, so that "lutra backup" in "kubectl exec" has them too. */}}
+            {{- $variables := dict "LUTRA_BACKUP_TO" $backup.destination "LUTRA_BACKUP_RETENTION" $backup.retention "LUTRA_BACKUP_VERIFY_INTERVAL" $backup.verifyInterval "AWS_ENDPOINT_URL_S3" $s3.endpoint "AWS_REGION" $s3.region }}
+            {{- if $backup.keySecret }}{{ $_ := set $variables "LUTRA_BACKUP_KEY_FILE" "/backup-key/key" }}{{ end }}
+            {{- if $s3.caSecret }}{{ $_ := set $variables "AWS_CA_BUNDLE" "/backup-ca/ca.crt" }}{{ end }}
+            {{- range $variable, $value := $variables }}
+            {{- if $value }}
+            - { name: {{ $variable }}, value: {{ quote $value }} }
+            {{- end }}
+            {{- end }}
+            {{- if $s3.credentialsSecret }}
+            {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
+            - name: {{ . }}
+              valueFrom: { secretKeyRef: { name: {{ quote $s3.credentialsSecret }}, key: {{ . }} } }
+            {{- end }}
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -145,11 +162,16 @@ spec:
           {{- if ne $mode "disabled" }}{{ $_ := set $secrets "certs" (include "lutra.tlsSecret" .) }}{{ end }}
           {{- if ne $mode "perPod" }}{{ $_ := set $secrets "peers" (include "lutra.peerSecret" .) }}{{ end }}
           {{- if .Values.auth.enabled }}{{ $_ := set $secrets "auth" (include "lutra.authSecret" .) }}{{ end }}
+          {{- with $backup.keySecret }}{{ $_ := set $secrets "backup-key" . }}{{ end }}
+          {{- with $s3.caSecret }}{{ $_ := set $secrets "backup-ca" . }}{{ end }}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
             {{- range $volume, $_ := $secrets }}
             - { name: {{ $volume }}, mountPath: /{{ $volume }}, readOnly: true }
+            {{- end }}
+            {{- if $backup.existingClaim }}
+            - { name: backup, mountPath: {{ quote $backup.destination }} }
             {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
@@ -160,6 +182,10 @@ spec:
         {{- range $volume, $secret := $secrets }}
         - name: {{ $volume }}
           secret: { secretName: {{ $secret }}, defaultMode: 288 } # 0440
+        {{- end }}
+        {{- with $backup.existingClaim }}
+        - name: backup
+          persistentVolumeClaim: { claimName: {{ quote . }} }
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

@@ -27,3 +27,18 @@
 {{- if hasKey .Values.podLabels "app.kubernetes.io/name" }}
 {{- fail "podLabels cannot set app.kubernetes.io/name, which selects the pods." }}
 {{- end }}
+{{- /* "helm upgrade --reuse-values" from a chart without these values leaves them out. */}}
+{{- $backup := .Values.backup | default dict }}
+{{- $destination := $backup.destination | default "" }}
+{{- if and (not $destination) (or $backup.retention $backup.verifyInterval $backup.keySecret) }}
+{{- fail "backup.retention, backup.verifyInterval and backup.keySecret need backup.destination." }}
+{{- end }}
+{{- if eq (hasPrefix "/" $destination) (empty $backup.existingClaim) }}
+{{- fail "backup.existingClaim must be set if, and only if, backup.destination is a path." }}
+{{- end }}
+{{- if regexMatch "^/(data|tmp|certs|peers|auth|backup-key|backup-ca)(/|$)" $destination }}
+{{- fail (printf "backup.destination cannot be %s, where another volume is mounted. Use a path such as /backup." $destination) }}
+{{- end }}
+{{- if and (values ($backup.s3 | default dict) | compact) (not (hasPrefix "s3://" $destination)) }}
+{{- fail "The values of backup.s3 need a backup.destination that begins with s3://." }}
+{{- end }}
