@@ -57,6 +57,8 @@ public static class LutraNodeServiceCollectionExtensions
         section.Bind(settings, static binder => binder.ErrorOnUnknownConfiguration = true);
         if (section[nameof(settings.Peers)] is { } list)
             settings.Peers = list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        if (section[nameof(settings.Backup)] is { Length: > 0 })
+            throw new InvalidOperationException("Lutra node: Backup is a section, not a value. Set Backup:Destination.");
         RequireExplicitDays(section, "HistoryRetention", settings.HistoryRetention);
         RequireExplicitDays(section, "Backup:Retention", settings.Backup.Retention);
         RequireExplicitDays(section, "Backup:VerifyInterval", settings.Backup.VerifyInterval);

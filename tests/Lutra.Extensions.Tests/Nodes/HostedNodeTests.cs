@@ -88,7 +88,7 @@ public sealed class HostedNodeTests : IDisposable
     [InlineData("Lutra:Backup:KeyFile", "backup.key", "need Backup.Destination")]
     [InlineData("Lutra:Backup:VerifyInterval", "24:00:00", "24 days")]
     [InlineData("Lutra:Backup:To", "backup", "'To'")]
-    [InlineData("Lutra:Backup", "backup", "Backup")]
+    [InlineData("Lutra:Backup", "backup", "Set Backup:Destination")]
     [InlineData("Lutra:Peer", "db1:7101", "'Peer'")]
     [InlineData("Lutra:Peers", "db1:7101,db2:7101", "Label is not set")]
     [InlineData("Lutra:PeerKeyFile", "peer.pem", "TLS needs all of")]
