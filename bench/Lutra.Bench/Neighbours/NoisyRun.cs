@@ -10,7 +10,8 @@ namespace Lutra.Bench.Neighbours;
 internal sealed class NoisyRun(ComparedCluster cluster, DirectoryInfo directory, NoiseOptions options, long residentBytesMax)
 {
     private const long DiskBytesMax = 16L << 30;
-    private const int ReportedFailuresMax = 5;
+    private const int FailuresPerEpisodeMax = 5;
+    private const string ResetPeak = "5";
 
     // A neighbour's requests can outlast it, and a failure can take a timeout to show.
     private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(10);
@@ -65,12 +66,12 @@ internal sealed class NoisyRun(ComparedCluster cluster, DirectoryInfo directory,
         Array.ForEach(quiet, client => client.Dispose());
     }
 
-    /// <summary>Prints the first failure of each episode with the neighbours that were active.</summary>
+    /// <summary>Prints the first failures of each episode with the neighbours that were active.</summary>
     public void ReportFailures()
     {
-        foreach (var episode in failures.GroupBy(failure => (int)(failure.At / Aftermath)).Take(ReportedFailuresMax))
+        foreach (var episode in failures.GroupBy(failure => (int)(failure.At / Aftermath)))
         {
-            foreach (var (at, what) in episode.DistinctBy(failure => failure.What).Take(ReportedFailuresMax))
+            foreach (var (at, what) in episode.DistinctBy(failure => failure.What).Take(FailuresPerEpisodeMax))
                 Console.WriteLine($"At {at.TotalSeconds:0.0} s, {what}");
             foreach (var neighbour in options.Neighbours.Where(one => one.Start <= episode.Last().At && episode.First().At <= one.Start + one.Duration + Aftermath))
                 Console.WriteLine($"    {neighbour}");
@@ -79,8 +80,8 @@ internal sealed class NoisyRun(ComparedCluster cluster, DirectoryInfo directory,
 
     private void Fail(string what)
     {
-        if (failures.IsEmpty)
-            Console.WriteLine($"First failure at {clock.Elapsed.TotalSeconds:0.0} s: {what}");
+        if (failures.IsEmpty || options.IsVerbose)
+            Console.WriteLine($"Failure at {clock.Elapsed.TotalSeconds:0.0} s: {what}");
         failures.Enqueue((clock.Elapsed, what));
     }
 
@@ -99,8 +100,12 @@ internal sealed class NoisyRun(ComparedCluster cluster, DirectoryInfo directory,
             }
 
             // The kernel's high-water mark, so no peak between two checks is missed.
-            if (process.PeakWorkingSet64 > Math.Max(PeakBytes, residentBytesMax))
+            if (process.PeakWorkingSet64 > residentBytesMax)
+            {
                 Fail($"node {at + 1} used {process.PeakWorkingSet64 >> 20} MiB of memory; the limit is {residentBytesMax >> 20} MiB");
+                File.WriteAllText($"/proc/{process.Id}/clear_refs", ResetPeak);
+            }
+
             PeakBytes = Math.Max(PeakBytes, process.PeakWorkingSet64);
             resident.Add(process.WorkingSet64 >> 20);
         }
