@@ -12,8 +12,6 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
     // The memory of an idle watch beside its keys.
     private const int WatchBytes = 400;
 
-    private readonly WatchWakeups turns = new();
-
     /// <param name="abort">See <see cref="WatchReader.Abort"/>.</param>
     /// <returns>Boxes that are emptied at the next step, because a waiting enumerator keeps its last element alive.</returns>
     public async IAsyncEnumerable<StrongBox<SharedBatch?>> WatchAsync(
@@ -24,7 +22,7 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
         // "From now on" means after everything that was acknowledged on any node before this call.
         if (watch.From.Value == 0)
             await reads.UpToDate().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
-        using var wait = new WatchSignal(turns, watch.ProgressEvery);
+        using var wait = new WatchSignal(watch.ProgressEvery);
         using var reader = Open(watch, client, wait.Call);
         reader.Abort = abort;
         yield return ProgressAt(new Revision(reader.Watcher.Before));

@@ -12,7 +12,6 @@ internal sealed class WatchSignal : IValueTaskSource, WatchWakeups.IReader, IDis
     private const int Called = 1;
     private const int Waiting = 2;
 
-    private readonly WatchWakeups turns;
     private readonly long quietMillis;
     private readonly Timer? timer;
     private ManualResetValueTaskSourceCore<bool> source = new() { RunContinuationsAsynchronously = true };
@@ -20,9 +19,8 @@ internal sealed class WatchSignal : IValueTaskSource, WatchWakeups.IReader, IDis
     private long toldMillis = Environment.TickCount64;
 
     /// <param name="quiet">Wakes the reader after this time without anything sent; null: never.</param>
-    public WatchSignal(WatchWakeups turns, TimeSpan? quiet)
+    public WatchSignal(TimeSpan? quiet)
     {
-        this.turns = turns;
         if (quiet is not { } some)
             return;
         quietMillis = Math.Clamp((long)some.TotalMilliseconds, 1, int.MaxValue);
@@ -45,7 +43,7 @@ internal sealed class WatchSignal : IValueTaskSource, WatchWakeups.IReader, IDis
             if (Interlocked.CompareExchange(ref state, seen == Awake ? Called : Awake, seen) != seen)
                 continue;
             if (seen == Waiting)
-                turns.Add(this);
+                WatchWakeups.Shared.Add(this);
             return;
         }
     }

@@ -14,6 +14,13 @@ internal sealed class WatchWakeups : IThreadPoolWorkItem
     private readonly ConcurrentQueue<IReader> ready = new();
     private int scheduled;
 
+    private WatchWakeups()
+    {
+    }
+
+    /// <summary>One for the process, like the thread pool.</summary>
+    public static WatchWakeups Shared { get; } = new();
+
     public interface IReader
     {
         void Wake();

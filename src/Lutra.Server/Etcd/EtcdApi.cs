@@ -1,5 +1,4 @@
 using System.Collections.Frozen;
-using Lutra.Node.Hosting;
 using Lutra.Server.Auth;
 using Lutra.Server.Diagnostics;
 using Lutra.Server.Etcd.Auth;
@@ -46,8 +45,6 @@ internal sealed class EtcdApi
     public string UrlScheme { get; }
 
     public ConnectionAccounts Accounts { get; init; }
-
-    public WatchWakeups Wakeups { get; } = new();
 
     public SlowRequestLog? SlowRequests { get; init; }
 

@@ -11,7 +11,7 @@ public sealed class WatchWaitTests
     [Fact]
     public async Task A_call_is_not_lost_whenever_it_comes()
     {
-        using var wait = new WatchSignal(new WatchWakeups(), quiet: null);
+        using var wait = new WatchSignal(quiet: null);
         wait.Call();
         wait.Call();
         Assert.True(wait.Something().AsTask().IsCompletedSuccessfully);
@@ -44,7 +44,7 @@ public sealed class WatchWaitTests
     [Fact]
     public async Task Who_calls_does_not_run_the_reader()
     {
-        using var wait = new WatchSignal(new WatchWakeups(), quiet: null);
+        using var wait = new WatchSignal(quiet: null);
         using var hasCalled = new ManualResetEventSlim();
         var reader = ReadAsync();
         wait.Call();
@@ -61,8 +61,7 @@ public sealed class WatchWaitTests
     [Fact]
     public async Task Ten_thousand_that_wake_at_once_do_not_fill_the_pools_queue()
     {
-        var turns = new WatchWakeups();
-        var waits = Enumerable.Range(0, 10_000).Select(_ => new WatchSignal(turns, quiet: null)).ToArray();
+        var waits = Enumerable.Range(0, 10_000).Select(_ => new WatchSignal(quiet: null)).ToArray();
         var longest = 0L;
         var gate = new Lock();
         var all = Task.WhenAll(waits.Select(ReadAsync));
@@ -84,7 +83,7 @@ public sealed class WatchWaitTests
     [Fact]
     public async Task Quiet_wakes_it_again_and_again()
     {
-        using var wait = new WatchSignal(new WatchWakeups(), TimeSpan.FromMilliseconds(1));
+        using var wait = new WatchSignal(TimeSpan.FromMilliseconds(1));
         for (var times = 0; times < 3; times++)
         {
             while (!wait.IsQuiet)

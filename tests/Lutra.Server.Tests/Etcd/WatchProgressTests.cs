@@ -8,7 +8,7 @@ namespace Lutra.Server.Tests.Etcd;
 public sealed class WatchProgressTests(EtcdNode node) : IClassFixture<EtcdNode>
 {
     [Fact]
-    public async Task Progress_waits_until_earlier_writes_are_dispatched()
+    public async Task Each_progress_request_waits_only_until_the_writes_before_it_are_dispatched()
     {
         var host = node.Node.Host;
         var hub = new WatchHub(host.Keyspace, new IdleScheduler(), watchesMax: 1, new WatchTuning());
@@ -20,11 +20,19 @@ public sealed class WatchProgressTests(EtcdNode node) : IClassFixture<EtcdNode>
         await sender.SendEventsAsync(watch, default);
         hub.Step();
 
-        var written = new Revision((await node.PutAsync("other", "")).Header.Revision);
-        Assert.False(sender.SendStreamProgress(written, out var isImminent));
-        Assert.True(isImminent);
+        await WriteAndRequestAsync();
+        Assert.False(sender.SendStreamProgress());
         hub.Step();
-        Assert.True(sender.SendStreamProgress(written, out _));
-        Assert.Equal(1, responses.Count);
+        await WriteAndRequestAsync();
+        Assert.True(sender.SendStreamProgress());
+
+        Assert.False(sender.SendStreamProgress());
+        Assert.True(sender.AwaitsProgress);
+        hub.Step();
+        Assert.True(sender.SendStreamProgress());
+        Assert.False(sender.AwaitsProgress);
+        Assert.Equal(2, responses.Count);
+
+        async Task WriteAndRequestAsync() => sender.RequestProgress(new Revision((await node.PutAsync("other", "")).Header.Revision));
     }
 }

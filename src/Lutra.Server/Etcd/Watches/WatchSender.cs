@@ -30,8 +30,14 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
     private Revision pendingRevision;
     private long sentRevision;
 
+    // The revisions of the store at the oldest and the newest progress request without a response.
+    private (Revision Oldest, Revision Newest)? requested;
+
     /// <summary>The stream resets it to 0 when it flushes.</summary>
     public long UnflushedBytes { get; set; }
+
+    /// <summary>Whether a progress request waits for the latest changes to be dispatched.</summary>
+    public bool AwaitsProgress => requested is not null;
 
     public bool Has(long id) => watches.ContainsKey(id);
 
@@ -87,17 +93,24 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
         return worked;
     }
 
+    /// <summary>A repeated request does not postpone the response to an earlier one.</summary>
+    /// <param name="current">The revision of the store.</param>
+    public void RequestProgress(Revision current) => requested = (requested?.Oldest ?? current, current);
+
     /// <summary>
-    /// Reports progress of the whole stream, if every watch has caught up with a revision and with the events of the others. Clients resume
-    /// all watches from there, so a lower revision would repeat events.
+    /// Reports progress of the whole stream, once every watch has caught up with a request and with the events of the others. Clients resume
+    /// all watches from there, so a lower revision would repeat events. If a watch is behind there is no response, and the client asks again.
     /// </summary>
-    /// <param name="isImminent">Whether nothing was written only because the latest changes are still being dispatched.</param>
-    public bool SendStreamProgress(Revision wanted, out bool isImminent)
+    public bool SendStreamProgress()
     {
-        var least = watches.Count == 0 ? 0 : watches.Values.Min(static watch => watch.Progress().Value);
-        isImminent = least > 0 && least < Math.Max(wanted.Value, sentRevision);
-        if (least == 0 || isImminent)
+        if (requested is not var (oldest, newest))
             return false;
+        var least = watches.Count == 0 ? 0 : watches.Values.Min(static watch => watch.Progress().Value);
+        if (least == 0)
+            requested = null;
+        if (least == 0 || least < Math.Max(oldest.Value, sentRevision))
+            return false;
+        requested = least < newest.Value ? (newest, newest) : null;
         WatchResponseWriter.WriteStatus(reply, headerAt(new Revision(least)), NoWatch);
         return true;
     }

@@ -26,9 +26,6 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
     private long nextId;
     private int isWaking;
 
-    // The revision of the store when progress was requested.
-    private Revision? wantedProgress;
-
     public WatchStream(EtcdCall call)
     {
         this.call = call;
@@ -47,12 +44,12 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
             {
                 var worked = await HandleRequestsAsync(requests);
                 worked |= await DeliverAsync(stop.Token);
-                worked |= AnswerProgress();
+                worked |= ready.IsEmpty && sender.SendStreamProgress();
                 worked |= waiting.IsCheckDue() && sender.SendWatchProgress();
                 if (worked && !await FlushAsync(stop.Token))
                     return;
                 if (!worked)
-                    await waiting.WaitAsync(wantedProgress is null ? null : ProgressRetryInterval, stop.Token);
+                    await waiting.WaitAsync(sender.AwaitsProgress ? ProgressRetryInterval : null, stop.Token);
             }
         }
         catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
@@ -87,7 +84,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
                     Cancel(request.CancelRequest.WatchId);
                     break;
                 case Pb.WatchRequest.RequestUnionOneofCase.ProgressRequest:
-                    wantedProgress = call.Node.Revision;
+                    sender.RequestProgress(call.Node.Revision);
                     break;
             }
         }
@@ -177,16 +174,6 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         return worked;
     }
 
-    // Only once all waiting events were sent. If a watch has not caught up there is no answer, and the client asks again.
-    private bool AnswerProgress()
-    {
-        if (wantedProgress is not { } wanted || !ready.IsEmpty)
-            return false;
-        var isSent = sender.SendStreamProgress(wanted, out var isImminent);
-        wantedProgress = isImminent ? wanted : null;
-        return isSent;
-    }
-
     private void SendStatus(long id, bool created = false, bool canceled = false) =>
         WatchResponseWriter.WriteStatus(call.Reply, call.Header(), id, created, canceled);
 
@@ -197,7 +184,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
     {
         ready.Enqueue(watch);
         if (Interlocked.Exchange(ref isWaking, 1) == 0)
-            call.Api.Wakeups.Add(this);
+            WatchWakeups.Shared.Add(this);
     }
 
     void WatchWakeups.IReader.Wake()

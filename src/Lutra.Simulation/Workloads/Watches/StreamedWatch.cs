@@ -105,7 +105,8 @@ internal sealed class StreamedWatch
         if (!isProgressRequested || ready.Count > 0)
             return worked;
         isProgressRequested = false;
-        return worked | sender.SendStreamProgress(Revision.None, out _) | sender.SendWatchProgress();
+        sender.RequestProgress(Revision.None);
+        return worked | sender.SendStreamProgress() | sender.SendWatchProgress();
     }
 
     // Without an account and a socket nothing waits, so the task is complete.
