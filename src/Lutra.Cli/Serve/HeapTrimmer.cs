@@ -4,7 +4,7 @@ namespace Lutra.Cli.Serve;
 
 /// <summary>
 /// Collects garbage when the process nears its memory limit, and when it is idle. The runtime alone lets garbage pile up while the
-/// machine has free memory, and its own hard limit would end the process.
+/// machine has free memory, and its own hard limit would end the process. Thread-safe.
 /// </summary>
 internal sealed class HeapTrimmer : IDisposable
 {
@@ -14,6 +14,9 @@ internal sealed class HeapTrimmer : IDisposable
 
     // The process allocates more until the next check, and a compacting collection needs memory too.
     private const long HeadroomBytesMin = 32 * 1024 * 1024;
+
+    // A check takes some 50 microseconds.
+    private const long UncheckedBytesMin = 2 * 1024 * 1024;
 
     // So many checks in a row with few allocations between them. An idle node collects about once a minute.
     private const int IdleChecks = 10;
@@ -27,7 +30,9 @@ internal sealed class HeapTrimmer : IDisposable
     private readonly Func<HeapUse> measure;
     private readonly Action collect;
     private readonly ManualResetEvent stopped = new(false);
+    private readonly Lock gate = new();
     private long nextBytes;
+    private long dueAtBytes;
     private long allocatedBytes;
     private long collectedAtBytes;
     private int quietChecks;
@@ -59,28 +64,33 @@ internal sealed class HeapTrimmer : IDisposable
     /// <returns>When to check again, in milliseconds.</returns>
     public int Check()
     {
-        var use = measure();
-        if (use.ProcessBytes <= limitBytes)
-            nextBytes = limitBytes;
-        quietChecks = use.AllocatedBytes - allocatedBytes <= IdleBytesMax ? quietChecks + 1 : 0;
-        allocatedBytes = use.AllocatedBytes;
-        if (use.ProcessBytes > nextBytes)
+        lock (gate)
         {
-            Collect();
-
-            // This is in use. Another collection helps only when there is more.
-            var keptBytes = measure().ProcessBytes;
-            var isFarAbove = keptBytes > limitBytes + (limitBytes / 32);
-            nextBytes = Math.Max(limitBytes, keptBytes + (limitBytes / (isFarAbove ? 16 : 8)));
+            var use = CheckLimit();
+            quietChecks = use.AllocatedBytes - allocatedBytes <= IdleBytesMax ? quietChecks + 1 : 0;
+            allocatedBytes = use.AllocatedBytes;
+            if (quietChecks >= IdleChecks && allocatedBytes - collectedAtBytes >= IdleGarbageBytes && use.HeapBytes <= IdleHeapBytesMax)
+                Collect(use);
+            if (quietChecks == 0 && use.ProcessBytes > limitBytes / 4 * 3)
+                return CheckMillisWhenNearlyFull;
+            return use.ProcessBytes > limitBytes / 2 ? CheckMillisWhenHalfFull : CheckMillis;
         }
-        else if (quietChecks >= IdleChecks && allocatedBytes - collectedAtBytes >= IdleGarbageBytes && use.HeapBytes <= IdleHeapBytesMax)
+    }
+
+    /// <summary>
+    /// For threads that are about to allocate. On a busy machine the trimmer's own thread can wait for a processor while they allocate more
+    /// than the headroom.
+    /// </summary>
+    /// <param name="totalBytes">All that was ever allocated.</param>
+    public void CheckIfDue(long totalBytes)
+    {
+        if (totalBytes < Volatile.Read(ref dueAtBytes))
+            return;
+        lock (gate)
         {
-            Collect();
+            if (totalBytes >= dueAtBytes)
+                CheckLimit();
         }
-
-        if (quietChecks == 0 && use.ProcessBytes > limitBytes / 4 * 3)
-            return CheckMillisWhenNearlyFull;
-        return use.ProcessBytes > limitBytes / 2 ? CheckMillisWhenHalfFull : CheckMillis;
     }
 
     public void Dispose()
@@ -90,10 +100,32 @@ internal sealed class HeapTrimmer : IDisposable
         stopped.Dispose();
     }
 
-    private void Collect()
+    private HeapUse CheckLimit()
+    {
+        var use = measure();
+        var keptBytes = use.ProcessBytes;
+        if (keptBytes <= limitBytes)
+            nextBytes = limitBytes;
+        if (keptBytes > nextBytes)
+        {
+            Collect(use);
+
+            // Other threads have gone on since the collection, and what they have allocated is mostly garbage again.
+            var after = measure();
+            keptBytes = after.ProcessBytes - (after.AllocatedBytes - use.AllocatedBytes);
+
+            // Another collection helps only when there is more.
+            nextBytes = Math.Max(limitBytes, Math.Clamp(limitBytes + (limitBytes / 16), keptBytes + (limitBytes / 16), keptBytes + (limitBytes / 8)));
+        }
+
+        Volatile.Write(ref dueAtBytes, use.AllocatedBytes + Math.Max(UncheckedBytesMin, (nextBytes - keptBytes) / 2));
+        return use;
+    }
+
+    private void Collect(HeapUse use)
     {
         collect();
-        collectedAtBytes = allocatedBytes;
+        collectedAtBytes = use.AllocatedBytes;
     }
 
     private void Run()

@@ -53,6 +53,7 @@ internal static class NodeProcess
             log.Said(note);
         await using var node = LutraNode.Create(options.Node, happened => log.Write(happened));
         using var heap = HeapTrimmer.Start(node.Options.MemoryLimitBytes);
+        node.Clients.Allocating = () => heap.CheckIfDue(GC.GetTotalAllocatedBytes());
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var bootstrap = options.InitialRootPassword is { } password ? new AuthBootstrap(node, password, log.Said) : null;
 

@@ -14,7 +14,7 @@ public sealed class HeapTrimmerTests
         Collects(0);
         memory = 1001;
         Collects(1);
-        memory += 125;
+        memory += 62;
         Collects(1);
         memory++;
         Collects(2);
@@ -30,6 +30,37 @@ public sealed class HeapTrimmerTests
             trimmer.Check();
             Assert.Equal(expected, collections);
         }
+    }
+
+    [Fact]
+    public void Threads_that_allocate_keep_the_limit_while_the_trimmer_does_not_run()
+    {
+        var (memory, allocated, measurements) = (100 * Mebibyte, 0L, 0);
+        using var trimmer = new HeapTrimmer(limitBytes: 200 * Mebibyte, Measure, () => memory = 100 * Mebibyte);
+        for (var step = 0; step < 1000; step++)
+        {
+            trimmer.CheckIfDue(allocated);
+            (memory, allocated) = (memory + Mebibyte, allocated + Mebibyte);
+            Assert.InRange(memory, 0, 203 * Mebibyte);
+        }
+
+        Assert.InRange(measurements, 10, 100);
+
+        HeapUse Measure()
+        {
+            measurements++;
+            return new HeapUse(memory, 0, allocated);
+        }
+    }
+
+    [Fact]
+    public void Garbage_that_arises_right_after_a_collection_does_not_postpone_the_next()
+    {
+        var (allocated, collections) = (0L, 0);
+        using var trimmer = new HeapTrimmer(limitBytes: 1000, () => new HeapUse(1050, 0, allocated), () => (allocated, collections) = (allocated + 300, collections + 1));
+        trimmer.Check();
+        trimmer.Check();
+        Assert.Equal(2, collections);
     }
 
     [Fact]

@@ -58,6 +58,9 @@ internal sealed class ClientAccounts
 
     public SliceScheduler Slices { get; } = new(Environment.ProcessorCount);
 
+    /// <summary>Called before each reservation and slice, so that the process can collect garbage first, which no account covers.</summary>
+    public Action? Allocating { get; set; }
+
     /// <summary>The account of the program that embeds the node.</summary>
     public ClientAccount Embedded { get; }
 

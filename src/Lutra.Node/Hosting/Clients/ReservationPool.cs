@@ -54,6 +54,7 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time, int
     /// <exception cref="TimeoutException">No memory became free in time.</exception>
     public ValueTask<Reservation> ReserveAsync(Holder holder, long bytes, TimeSpan timeout, CancellationToken cancellationToken)
     {
+        holder.Client.Accounts.Allocating?.Invoke();
         LinkedListNode<Waiter> place;
         lock (gate)
         {

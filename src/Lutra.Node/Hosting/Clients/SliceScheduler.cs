@@ -37,6 +37,7 @@ internal sealed class SliceScheduler(int runningMax)
         using (cancellationToken.UnsafeRegister((_, token) => Cancel(waiting, place, token), null))
             await waiter.Task.ConfigureAwait(false);
         client.Load.Add(LoadCount.Slices);
+        client.Accounts.Allocating?.Invoke();
         return new Turn(this, client);
     }
 
