@@ -21,7 +21,7 @@ internal sealed class CallerHistory(LutraNode node, CallerNode store) : ILutraHi
 
     // A narrower range must be readable as a whole: else refusals would reveal which keys it has.
     public ValueTask<HistoryPage<KeyUndo>> UndoPageAsync(UndoRequest request, CancellationToken cancellationToken = default) => ReadAsync(
-        request.Range is { From.IsEmpty: true, End.IsEmpty: true } ? null : request.Range,
+        IsAll(request.Range) ? null : request.Range,
         default,
         (state, caller) => new UndoCursor(request, state.Revision, state.Floor, store.IsRestricted ? key => CheckUndo(caller, key, request.Revision) : null),
         async cursor =>
@@ -35,6 +35,16 @@ internal sealed class CallerHistory(LutraNode node, CallerNode store) : ILutraHi
         cancellationToken);
 
     private static ValueTask<HistoryPage<T>> PageOf<T>(PageCursor<T> cursor) => new(cursor.ToPage());
+
+    private static bool IsAll(KeyRange range) => range is { From.IsEmpty: true, End.IsEmpty: true };
+
+    private void CheckRead(in Caller caller, KeyRange? range)
+    {
+        var refusal = range is { } keys ? node.Auth.CheckRead(caller, keys) : node.Auth.CheckUser(caller);
+        CallerNode.ThrowIf(refusal is { Error: LutraError.Denied } && range is { } denied && IsAll(denied)
+            ? new Refusal(LutraError.Denied, "This user may not read all keys. Specify a key or a prefix.")
+            : refusal);
+    }
 
     private void CheckUndo(in Caller caller, KeyRange key, Revision revision)
     {
@@ -61,7 +71,7 @@ internal sealed class CallerHistory(LutraNode node, CallerNode store) : ILutraHi
 
         using var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, store.Client);
         var state = host.Damage.Read(host.Keyspace, static keyspace => keyspace.BeginRead());
-        CallerNode.ThrowIf(range is { } keys ? node.Auth.CheckRead(caller, keys) : node.Auth.CheckUser(caller));
+        CheckRead(caller, range);
         var cursor = open(state, caller);
         await reader.ReadAllAsync(cursor, DiscardingSink.Instance, cancellationToken).ConfigureAwait(false);
         return await finish(cursor).ConfigureAwait(false);

@@ -28,7 +28,8 @@ export class HistoryPage {
     [this.fromLabel, this.toLabel] = [h('label', { for: 'history-from' }), h('label', { for: 'history-to' })];
     this.result = h('div');
     place.append(h('section', {}, h('div', { class: 'title' }, h('h1', {}, 'History'), h('button', { onclick: reload }, 'Refresh')),
-      h('div', { class: 'tools' }, this.view, this.prefix, this.only, this.fromLabel, this.from, this.toLabel, this.to), this.result));
+      h('div', { class: 'tools' }, this.view, this.prefix, this.only, h('span', { class: 'time' }, this.fromLabel, this.from), h('span', { class: 'time' }, this.toLabel, this.to)),
+      this.result));
     this.show(path);
   }
 
@@ -58,7 +59,7 @@ export class HistoryPage {
     this.reading?.abort();
     const { signal } = this.reading = new AbortController();
     const view = views[this.view.value];
-    this.from.hidden = this.fromLabel.hidden = !view.from;
+    this.from.parentElement.hidden = !view.from;
     [this.fromLabel.textContent, this.toLabel.textContent] = [view.from ?? '', view.to];
     const rows = h('tbody');
     const table = h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': view.label, hidden: true },
@@ -122,7 +123,7 @@ async function* readChanges({ range, from, to, signal, onUndo }) {
 function revisionRows(changes, onUndo) {
   const [{ revision, time, user }] = changes;
   const blank = () => h('td', { colspan: 3 });
-  const rows = changes.slice(-keysShown).reverse().map(({ type, kv, previous }, at) => h('tr', { class: at > 0 && 'same' },
+  const rows = changes.slice(0, keysShown).reverse().map(({ type, kv, previous }, at) => h('tr', { class: at > 0 && 'same' },
     at > 0 ? blank() : [h('td', {}, count(revision)), h('td', { title: time }, time ? dateAndTime(time) : '–'), h('td', {}, h('bdi', {}, user ? show(encode(user)) : '–'))],
     type === 'put' ? kindCell(kv.version === 1 ? 'created' : 'changed') : kindCell('deleted', type === 'delete' ? 'deleted' : type.replace('_', ' ')),
     keyCell(kv), type === 'put' ? valueCell(kv) : valueCell(previous, 'was: '),
