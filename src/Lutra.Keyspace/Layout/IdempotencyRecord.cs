@@ -12,8 +12,9 @@ internal readonly record struct IdempotencyRecord(ulong Number, long TimeMillis,
     // Two numbers and the hash.
     private const int HeadBytesMax = (2 * ByteReader.VarintBytesMax) + 16;
 
+    /// <param name="state">May be older than this record: a merge can take a table of a spilled batch without the last, which has the state.</param>
     public bool IsForgotten(in StateRecord state) =>
-        state.IdempotencyNumber - Number >= KeyspaceLimits.IdempotencyKeysMax
+        state.IdempotencyNumber >= Number + KeyspaceLimits.IdempotencyKeysMax
         || state.TimeMillis - TimeMillis >= KeyspaceLimits.IdempotencyMillis;
 
     public static void Write(ByteWriter target, ulong number, long timeMillis, UInt128 requestHash, ReadOnlySpan<byte> outcome)

@@ -191,5 +191,13 @@ public sealed class CompactionTests : IDisposable
         Assert.False(pass.Keep([TableKeys.User, 1], 3, tombstone.Written));
     }
 
+    [Fact]
+    public void An_idempotency_key_is_kept_by_a_merge_that_has_only_an_older_state()
+    {
+        var record = new ByteWriter();
+        IdempotencyRecord.Write(record, number: 7, timeMillis: 1000, requestHash: 0, outcome: [0]);
+        Assert.True(new KeyspaceMergePass(includesOldest: false).Keep([TableKeys.Idempotency, 1], 9, record.Written));
+    }
+
     public void Dispose() => fixture.Dispose();
 }
