@@ -19,7 +19,9 @@ public sealed partial class DamagedBackupTests
     public void Whichever_object_is_damaged_a_restore_is_complete_or_names_it_and_a_point_that_works(string damage, bool isEncrypted)
     {
         var backup = new BackedUpCluster(adjust: BackedUpCluster.FrequentBases, key: isEncrypted ? Key : null);
-        backup.Count(1, 15);
+        while (backup.Survey.Bases.Count() < 3)
+            backup.Count(1, 1);
+        backup.Count(2, 3);
         backup.Run(seconds: 3);
         var (refused, warned) = (0, 0);
         foreach (var name in backup.Destination.Objects.Keys)

@@ -102,6 +102,25 @@ public sealed class UploadTests
     }
 
     [Fact]
+    public void A_base_copy_begins_again_after_a_failed_read_of_the_tables()
+    {
+        var backup = new BackedUpCluster(adjust: BackedUpCluster.FrequentBases);
+        for (var key = 0; key < 200; key++)
+            backup.Put($"k{key}", new string('x', 3000));
+        var parts = 0;
+        backup.Destination.Fails = name =>
+        {
+            if (BaseCopy.ParsePart(name[(name.IndexOf('/', StringComparison.Ordinal) + 1)..]) is not null && ++parts == 10)
+                backup.Leader.Disk.Faults.FailReadIn = 1;
+            return false;
+        };
+        backup.Run(seconds: 10);
+        Assert.Contains(backup.Leader.LogLines, line => line.Text.StartsWith("Maintaining the backup failed", StringComparison.Ordinal));
+        Assert.Equal(2, backup.Survey.Bases.Count());
+        backup.AssertRestoresAll();
+    }
+
+    [Fact]
     public void A_late_upload_of_a_deposed_leader_overwrites_nothing_and_does_no_harm()
     {
         var backup = new BackedUpCluster(nodes: 3);

@@ -104,7 +104,7 @@ internal sealed class ArchiveKeeper(BackupContext context, Archive archive, Func
             for (; !current.HasAllParts; progressMillis = context.Clock.NowMillis)
                 current.WritePart();
         }
-        catch (Exception fault) when (fault is Storage.Files.DamagedFileException || context.Clock.NowMillis - progressMillis > StalledMillisMax)
+        catch when (current.IsBroken || context.Clock.NowMillis - progressMillis > StalledMillisMax)
         {
             Dispose();
             throw;

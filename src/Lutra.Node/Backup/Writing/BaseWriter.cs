@@ -5,7 +5,7 @@ using Lutra.Storage.Bytes;
 namespace Lutra.Node.Backup;
 
 /// <summary>
-/// Writes one base copy from a pinned view, so that its position and its data agree. A step that throws can be repeated. One thread only.
+/// Writes one base copy from a pinned view, so that its position and its data agree. An upload that fails can be repeated. One thread only.
 /// </summary>
 internal sealed class BaseWriter : IDisposable
 {
@@ -34,8 +34,12 @@ internal sealed class BaseWriter : IDisposable
     /// <summary>Only the manifest is left to write, and nothing is pinned any more.</summary>
     public bool HasAllParts => !isPinned;
 
+    /// <summary>Reading the tables failed. The scan would skip entries if it went on, so the copy must be given up.</summary>
+    public bool IsBroken { get; private set; }
+
     public void WritePart()
     {
+        IsBroken = true;
         while (part.Length < context.Options.Tuning.BackupObjectBytes && scan.Next())
         {
             entries++;
@@ -44,6 +48,7 @@ internal sealed class BaseWriter : IDisposable
             part.Bytes(scan.Value.Span);
         }
 
+        IsBroken = false;
         if (part.Length > 0)
         {
             Timeline.Put(Copy.PartName(Copy.Parts), part.Written);
