@@ -127,7 +127,10 @@ public sealed class ChartLifecycleTests : KubernetesTest
         await Cluster.HealthyAsync(3);
         await Cluster.ShellAsync($$"""
             kubectl create -f - <<END
-            { apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: shared }, spec: { accessModes: [ReadWriteMany], resources: { requests: { storage: 1Gi } } } }
+            apiVersion: v1
+            kind: PersistentVolumeClaim
+            metadata: { name: shared }
+            spec: { accessModes: [ReadWriteMany], resources: { requests: { storage: 1Gi } } }
             END
             helm() { command helm "$@" --dry-run=server; }
             {{Manual.Commands("kubernetes.md", "backup.destination=")}}
