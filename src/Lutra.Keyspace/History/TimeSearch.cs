@@ -64,6 +64,6 @@ internal sealed class TimeSearch(DateTimeOffset time, long current, long floor) 
     {
         null => $"no revision up to the current one, {current}, has a time. Use a revision instead.",
         var (revision, stamp) when revision == oldestRevision => $"it begins with revision {revision} at {Text(stamp.Time)}.",
-        var (revision, stamp) => $"times begin with revision {revision} at {Text(stamp.Time)}. Earlier revisions can be read by their number.",
+        var (revision, stamp) => $"times begin with revision {revision} at {Text(stamp.Time)}. For the state before it, use revision {revision - 1}.",
     });
 }
