@@ -100,7 +100,8 @@ internal sealed class LogShipper(BackupContext context, Archive archive)
     {
         var first = new TimelineName((ulong)context.Replica.Cluster.Value, Branch: 1, archive.KeyId);
         var ofCluster = archive.Timelines().Where(name => name.Cluster == first.Cluster && name.KeyId == first.KeyId);
-        return ofCluster.MaxBy(name => name.Branch) is { } newest ? (newest, archive[newest].FindHead(applied.Index - NearEntries)) : (first, null);
+        var near = shipped.Head?.First ?? (applied.Index - NearEntries);
+        return ofCluster.MaxBy(name => name.Branch) is { } newest ? (newest, archive[newest].FindHead(near)) : (first, null);
     }
 
     private UInt128? LinkOf(Timeline timeline, LogObject head)
