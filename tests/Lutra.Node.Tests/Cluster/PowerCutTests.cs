@@ -37,11 +37,11 @@ public sealed class PowerCutTests
             CutWhileWriting(cluster, ledger, ofTheLeader, faults => faults.CrashIn = at, $"operation {at}");
         foreach (var part in Writing)
         {
-            for (var round = 0; round < Tier.Pick(2, full: 20); round++)
+            for (var round = 0; round < Tier.Pick(4, full: 20); round++)
                 CutWhileWriting(cluster, ledger, ofTheLeader, faults => faults.CrashOn = part, part);
         }
 
-        Assert.True(ledger.Acknowledged > 500, $"{ledger.Acknowledged} writes were acknowledged.");
+        Assert.True(ledger.Acknowledged > 1000, $"{ledger.Acknowledged} writes were acknowledged.");
     }
 
     [Theory]
