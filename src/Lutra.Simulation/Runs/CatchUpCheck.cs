@@ -19,7 +19,8 @@ internal static class CatchUpCheck
     public static string? Run(FaultContext context, SimulatedNode leader, SimulatedNode follower, Func<Func<bool>, TimeSpan, bool> until)
     {
         var keptBytes = leader.Options.SegmentSizeBytes + leader.Options.MemtableBytes;
-        if (keptBytes > KeptBytesMax)
+        // With a quota, the writes would be refused and leave the store full.
+        if (keptBytes > KeptBytesMax || leader.Options.QuotaBytes > 0)
             return null;
         context.Note(follower, "is killed, and returns over a slow link while writes continue");
         follower.Kill();
