@@ -41,7 +41,7 @@ internal static class BackupCheck
     // Each node knows only of the snapshots that it sent itself. A new cluster is given time for its first one.
     private static IEnumerable<Finding> OfSnapshots(ReportedMember own, IReadOnlyList<ReportedMember> members)
     {
-        if (members.Any(member => member.Report is null))
+        if (members.Count == 0 || members.Any(member => member.Report is null))
             yield break;
         var last = members.Max(member => member.Number("last_snapshot"));
         if (last > 0 ? own.Number("now") - last > SnapshotInterval.TotalMilliseconds : members.All(member => member.Number("up_seconds") > SnapshotInterval.TotalSeconds))

@@ -32,6 +32,9 @@ public sealed class BackupCheckTests
     }
 
     [Fact]
+    public void A_node_that_has_no_members_yet_is_not_asked_for_a_backup() => Assert.Empty(BackupCheck.Of(Members(default(BackupStatus))[0], []));
+
+    [Fact]
     public void Faults_of_the_leader_are_found()
     {
         Finds(["Problem: The newest restorable point of the backup is 5 min old."], Leader with { Age = Nothing.Age }, Follower with { Age = Nothing.Age });
