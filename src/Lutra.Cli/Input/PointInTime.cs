@@ -36,6 +36,10 @@ internal static partial class PointInTime
     public static string Format(DateTimeOffset time) =>
         time.ToString(time.Offset == TimeSpan.Zero ? "yyyy-MM-dd'T'HH:mm:ss.fff'Z'" : "yyyy-MM-dd'T'HH:mm:ss.fffzzz", CultureInfo.InvariantCulture);
 
+    /// <summary>Whether .NET silently takes this value of TZ for UTC, as it does POSIX rules such as CET-1.</summary>
+    internal static bool IsUnknown(string zone) => zone.TrimStart(':') is var name and not ("" or "UTC" or "UTC0" or "GMT0")
+        && !Path.IsPathRooted(name) && !TimeZoneInfo.TryFindSystemTimeZoneById(name, out _);
+
     private static TimeSpan Duration(Match match, string text)
     {
         var seconds = match.Groups["count"].Captures
@@ -67,6 +71,8 @@ internal static partial class PointInTime
 
     private static TimeSpan LocalOffset(DateTime local, TimeZoneInfo zone, string text)
     {
+        if (zone == TimeZoneInfo.Local && Environment.GetEnvironmentVariable("TZ") is { } named && IsUnknown(named))
+            throw Refused(text, $"is a local time, but TZ is '{ResultWriter.Text(named)}', which is not the name of an installed time zone. Add a UTC offset");
         if (zone.IsInvalidTime(local))
             throw Refused(text, $"does not exist in the time zone {zone.Id}, because the clocks were set forward. Add a UTC offset");
         if (!zone.IsAmbiguousTime(local))

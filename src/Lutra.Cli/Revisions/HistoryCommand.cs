@@ -48,6 +48,8 @@ internal sealed class HistoryCommand : ClientCommand
             From = await FirstRevisionAsync(client, parsed, options, cancellationToken),
             To = await to.ResolveAsync(client, parsed, options, cancellationToken),
         };
+        if (!from.IsTime(parsed) && query.To != Revision.None && query.From > query.To)
+            throw new LutraException(LutraError.InvalidArgument, $"The first revision, {query.From}, is after the last, {query.To}.");
         if (revisions > 0 && await NewestAsync(client.History, query, revisions, options, cancellationToken) is { } newest)
         {
             query = newest;

@@ -40,6 +40,8 @@ internal sealed class UndoCommand : ClientCommand
             Range = KeyRange.Prefix(TextFormat.ToBytes(parsed.GetValue(prefix) ?? "")),
             DropEndedLeases = parsed.GetValue(dropEndedLeases),
         };
+        if (request.Revision.Value < 1)
+            throw new LutraException(LutraError.InvalidArgument, $"The revision must be at least 1, not {request.Revision}.");
         var isDryRun = parsed.GetValue(dryRun);
 
         // Standard output has only JSON, if that was asked for.

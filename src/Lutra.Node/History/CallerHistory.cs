@@ -50,7 +50,7 @@ internal sealed class CallerHistory(LutraNode node, CallerNode store) : ILutraHi
     {
         var refusal = node.Auth.CheckRead(caller, key) ?? node.Auth.CheckWrite(caller, key);
         CallerNode.ThrowIf(refusal is { Error: LutraError.Denied }
-            ? new Refusal(LutraError.Denied, $"Revision {revision} changed keys that this user may not both read and write. Limit the undo to a prefix.")
+            ? new Refusal(LutraError.Denied, $"Revision {revision} changed keys that this user may not both read and write. Limit the undo to a prefix with both permissions, or use another user.")
             : refusal);
     }
 

@@ -24,6 +24,13 @@ public sealed class PointInTimeTests
     }
 
     [Theory]
+    [InlineData("CET-1", true)]
+    [InlineData("Europe/Nowhere", true)]
+    [InlineData(":/etc/localtime", false)]
+    [InlineData("UTC0", false)]
+    public void Knows_which_values_of_TZ_would_be_taken_for_UTC(string zone, bool isUnknown) => Assert.Equal(isUnknown, PointInTime.IsUnknown(zone));
+
+    [Theory]
     [InlineData("2026-10-25 02:30", "Use 2026-10-25T02:30:00.000+02:00 or 2026-10-25T02:30:00.000+01:00")]
     [InlineData("2026-03-29 02:30", "clocks were set forward")]
     [InlineData("2026-02-30 10:00", "does not exist")]
