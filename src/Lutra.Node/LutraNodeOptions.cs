@@ -220,6 +220,7 @@ public sealed record LutraNodeOptions
         Check(HistoryRetentionRevisions >= 0, nameof(HistoryRetentionRevisions), HistoryRetentionRevisions, "must not be negative");
         if (Backup is { } backup)
         {
+            Check(!IsInOwnDirectory(backup.Destination), "--backup-to", backup.Destination.Location, "must be outside of the node's own directory");
             Check(backup.Retention >= TimeSpan.FromSeconds(1), "--backup-retention", backup.Retention, "must be at least 1 second");
             Check(!(backup.VerifyInterval < TimeSpan.FromSeconds(1)), "--backup-verify-interval", backup.VerifyInterval ?? default, "must be at least 1 second");
             Check(backup.VerifyInterval is null || !InMemory, "--backup-verify-interval", "set", "a node without a data directory has no place to restore to");
@@ -235,6 +236,9 @@ public sealed record LutraNodeOptions
             if (!holds)
                 errors.Add($"{option} is {value}, but {rule}.");
         }
+
+        bool IsInOwnDirectory(IBackupDestination destination) => destination is DirectoryDestination && own is not null && Directory.Length > 0 && !InMemory
+            && $"{destination.Location}{Path.DirectorySeparatorChar}".StartsWith($"{Path.GetFullPath(Path.Combine(Directory, Label))}{Path.DirectorySeparatorChar}", StringComparison.Ordinal);
 
         void Wrong(string option, string value, string fault) => errors.Add($"{option} is \"{value}\": {fault}.");
     }

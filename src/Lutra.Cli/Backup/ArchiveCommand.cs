@@ -64,6 +64,7 @@ internal abstract class ArchiveCommand : OfflineCommand
         using var interrupted = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Interrupt);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Interrupt);
+        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, Interrupt);
         using var heap = HeapTrimmer.Start(MemoryBudget.LimitBytesMin);
         var key = keyFile is null ? null : parsed.GetValue(keyFile) ?? Environment.GetEnvironmentVariable(SettingSource.EnvironmentName("backup-key-file"));
         var source = Destinations.Parse(parsed.GetRequiredValue(destination), isForReading: true);

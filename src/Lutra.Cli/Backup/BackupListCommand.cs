@@ -11,10 +11,11 @@ internal sealed class BackupListCommand() : ArchiveCommand("list", "Shows the in
     protected override ExitCode RunOnBackup(ParseResult parsed, ResultWriter writer)
     {
         var surveys = With(parsed, tools => tools.List(TimelineOf(parsed)));
+        var exitCode = surveys.Any(survey => survey.Intervals.Count > 0) ? ExitCode.Ok : ExitCode.Error;
         if (writer.IsJson)
         {
             ResultWriter.Json(new JsonObject { ["timelines"] = new JsonArray([.. surveys.Select(Json)]) });
-            return ExitCode.Ok;
+            return exitCode;
         }
 
         writer.CompactRows(["Timeline", "From", "To", "Revisions"], surveys.SelectMany(survey => survey.Intervals.Select(interval => (string[])
@@ -23,11 +24,11 @@ internal sealed class BackupListCommand() : ArchiveCommand("list", "Shows the in
         {
             foreach (var missing in survey.Damage)
                 ErrorOutput.Note(missing.Message);
-            if (!survey.IsEndRestorable && survey.End is { } end)
+            if (survey.LogEnd is { } end && !survey.Intervals.Any(interval => interval.End.Index >= end.Index))
                 ErrorOutput.Note($"Timeline {survey.Timeline.Name} continues to {end}, but no complete base copy leads there.");
         }
 
-        return ExitCode.Ok;
+        return exitCode;
     }
 
     private static JsonObject Json(Survey survey) => new()

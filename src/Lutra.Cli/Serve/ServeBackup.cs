@@ -50,7 +50,7 @@ internal static class ServeBackup
             return TimeSpan.FromDays((double)days);
         if (GoDuration.TryParse(given.Text, out var duration))
             return duration;
-        errors.Add($"{given.Origin} is \"{given.Text}\", but must be a duration with a unit, such as 90m, 36h or 7d.");
+        errors.Add($"{given.Origin} is \"{given.Text}\", but must be a duration from 1s to {DaysMax}d with a unit, such as 90m, 36h or 7d.");
         return null;
     }
 }

@@ -22,7 +22,7 @@ internal sealed class Survey
         var passed = 0;
         foreach (var log in timeline.LogFrom(0))
         {
-            SizeBytes += log.SizeBytes;
+            (Objects, SizeBytes) = (Objects + 1, SizeBytes + log.SizeBytes);
             if (!Extend(log))
                 continue;
             for (; passed < bases.Count && bases[passed].Copy.Point.Index <= log.End.Index; passed++)
@@ -36,6 +36,9 @@ internal sealed class Survey
         damage.AddRange(runs.Zip(runs.Skip(1), (before, run) => (before, run))
             .Where(each => !each.run.IsMarked && each.run.Start.Index > (Intervals is [var oldest, ..] ? oldest.Start.Index : 0))
             .Select(each => timeline.MissingLog(each.before.End.Index + 1)));
+        // A manifest is written only once the log has reached it.
+        if (bases is [.., var newest] && !(LogEnd?.Index >= newest.Copy.Point.Index))
+            damage.Add(LogEnd is { } end ? timeline.MissingLog(end.Index + 1) : timeline.Missing($"{LogObject.Directory}*"));
     }
 
     public Timeline Timeline { get; }
@@ -52,18 +55,21 @@ internal sealed class Survey
     /// <summary>The objects that are missing.</summary>
     public IReadOnlyList<BackupDamageException> Damage => damage;
 
+    public long Objects { get; private set; }
+
     public long SizeBytes { get; private set; }
 
     /// <summary>The oldest point of which there is an object, restorable or not; null if there is none.</summary>
     public BackupPoint? Start => Intervals is [var first, ..] ? first.Start : runs is [var run, ..] ? run.Start : null;
 
     /// <summary>The newest such point.</summary>
-    public BackupPoint? End => runs is [.., var run] && (Intervals is not [.., var last] || run.End.Index >= last.End.Index)
-        ? run.End
-        : Intervals is [.., var newest] ? newest.End : null;
+    public BackupPoint? End => Intervals is [.., var last] && !(LogEnd?.Index >= last.End.Index) ? last.End : LogEnd;
+
+    /// <summary>Null if there is no log.</summary>
+    public BackupPoint? LogEnd => runs.LastOrDefault()?.End;
 
     /// <summary>Whether a base copy and an unbroken log lead to <see cref="End"/>.</summary>
-    public bool IsEndRestorable => bases is [.., var newest] && (runs is not [.., var run] || newest.Copy.Point.Index >= run.Start.Index);
+    public bool IsEndRestorable => bases is [.., var newest] && runs is [.., var run] && RunOf(newest.Copy) == run;
 
     /// <summary>The <see cref="LogObject.Cost"/> of the log after the newest base copy.</summary>
     public long CostSinceBase => LogCost - (bases is [.., var newest] ? newest.LogCost : 0);
@@ -77,7 +83,7 @@ internal sealed class Survey
     public TimeSpan AgeOf(BaseCopy copy) => TimeSpan.FromMilliseconds(
         Math.Min(recordedMillis - bases.First(each => each.Copy == copy).RecordedMillis, End!.Value.TimeMillis - copy.Point.TimeMillis));
 
-    /// <summary>Whether this timeline took the place of another one, after a restore or a change of the key.</summary>
+    /// <summary>Whether this timeline seems to have taken the place of another one, after a restore or a change of the key.</summary>
     public bool Succeeds(Survey other)
     {
         if ((Start, End, other.End) is not ({ } start, { } end, { } otherEnd))
@@ -94,7 +100,7 @@ internal sealed class Survey
         Dictionary<(long Index, ulong Writer), int> counts = [];
         foreach (var found in Timeline.List(BaseCopy.PartsDirectory))
         {
-            SizeBytes += found.SizeBytes;
+            (Objects, SizeBytes) = (Objects + 1, SizeBytes + found.SizeBytes);
             if (BaseCopy.ParsePart(found.Name) is var (index, writer, part) && counts.GetValueOrDefault((index, writer)) == part)
                 counts[(index, writer)] = part + 1;
         }

@@ -113,7 +113,7 @@ internal static class FormationText
         return self.BaseState == 0
             ? $"Node {name} was restored from a snapshot, but this node is empty. Restore it from the same file with the same options, or remove {address} from --peers."
             : $"Node {name} was restored from a different snapshot or with different options. Restore both nodes from the same file with "
-                + "the same options.";
+                + "the same options, or from a backup with the same --timeline and --index.";
     }
 
     private static string RestoredNodeCannotJoin(string foundAt) =>

@@ -42,16 +42,20 @@ internal static class NewFolder
     public static T Make<T>(IFiles files, NodeIdentity identity, Func<T> writeTables)
     {
         using var held = files.Lock(IdentityFile.LockPath);
-        RequireFree(files);
-        if (!files.Exists(UnfinishedPath))
-            files.Create(UnfinishedPath).Dispose();
-        files.SyncDirectory("");
+        MarkUnfinished(files);
         Clear(files);
         var written = writeTables();
         IdentityFile.Create(files, identity);
         files.Delete(UnfinishedPath);
         files.SyncDirectory("");
         return written;
+    }
+
+    /// <summary>For a restore that prepares for a long time: until it has finished, no node starts in the folder.</summary>
+    public static void Reserve(IFiles files)
+    {
+        using var held = files.Lock(IdentityFile.LockPath);
+        MarkUnfinished(files);
     }
 
     /// <summary>Checked early, so that a long restore does not fail at its end.</summary>
@@ -73,6 +77,14 @@ internal static class NewFolder
                     $"The directory {files.Location} is not empty: it contains {(folder.Length > 0 ? $"{folder}/" : "")}{stranger}. Restore into an empty one; nothing was changed.");
             }
         }
+    }
+
+    private static void MarkUnfinished(IFiles files)
+    {
+        RequireFree(files);
+        if (!files.Exists(UnfinishedPath))
+            files.Create(UnfinishedPath).Dispose();
+        files.SyncDirectory("");
     }
 
     /// <summary>Deletes the files of an interrupted attempt.</summary>

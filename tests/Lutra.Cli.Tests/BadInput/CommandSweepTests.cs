@@ -81,7 +81,7 @@ public sealed class CommandSweepTests
     [InlineData("--max-request-bytes", "", "0", "-1", "abc", "99999999999")]
     [InlineData("--memtable-size", "", "0", "-1", "abc", "99999999999")]
     [InlineData("--segment-size", "", "0", "-1", "abc", "99999999999")]
-    [InlineData("--backup-to", "", "ftp://host/path")]
+    [InlineData("--backup-to", "", "ftp://host/path", "s3//bucket/prefix")]
     [InlineData("--backup-key-file", "without-a-destination")]
     [InlineData("--log-format", "", "xml")]
     [InlineData("--config", "/nonexistent/file")]

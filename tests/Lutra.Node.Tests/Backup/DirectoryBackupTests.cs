@@ -31,8 +31,11 @@ public sealed class DirectoryBackupTests : IDisposable
         }
 
         var options = new RestoreOptions { Directory = Path.Combine(root, "new") };
+        var interrupted = new BackupTools(DirectoryDestination.Existing(Destination), keyFile: null, default) { Progress = _ => throw new OperationCanceledException() };
+        Assert.Throws<OperationCanceledException>(() => interrupted.Restore(new RestoreRequest(), options));
+        Assert.Contains("restore", (await Assert.ThrowsAnyAsync<Exception>(() => StartAsync("new", backup: null))).Message, StringComparison.Ordinal);
         Assert.Equal(31, Tools.Restore(new RestoreRequest(), options).Node.Keys);
-        Assert.Equal(["1"], Directory.GetDirectories(options.Directory).Select(Path.GetFileName));
+        Assert.Equal(["tables"], Directory.GetDirectories(Path.Combine(options.Directory, "1")).Select(Path.GetFileName));
         Assert.Contains("already contains a node's data", Assert.Throws<LutraException>(() => Tools.Restore(new RestoreRequest(), options)).Message, StringComparison.Ordinal);
         await using var restored = await StartAsync("new", backup: null);
         Assert.Equal("last"u8.ToArray(), Assert.Single((await restored.LeaseAsync(lease, withKeys: true)).Keys).ToArray());
@@ -65,10 +68,20 @@ public sealed class DirectoryBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_key_file_that_is_too_short_is_refused_before_anything_is_written()
+    public void A_destination_in_the_nodes_own_directory_is_refused()
+    {
+        var options = new LutraNodeOptions { Directory = root };
+        Assert.Contains("outside", Assert.Single((options with { Backup = new BackupOptions(Path.Combine(root, "1", "backup")) }).Errors()), StringComparison.Ordinal);
+        Assert.Empty((options with { Backup = new BackupOptions(Path.Combine(root, "10")) }).Errors());
+    }
+
+    [Theory]
+    [InlineData("password", "utf-8")]
+    [InlineData("0123456789abcdef0123456789abcdef", "utf-16")]
+    public async Task A_key_file_that_is_too_short_or_UTF16_is_refused_before_anything_is_written(string key, string encoding)
     {
         var keyFile = Path.Combine(root, "key");
-        await File.WriteAllTextAsync(keyFile, "password");
+        await File.WriteAllTextAsync(keyFile, key, System.Text.Encoding.GetEncoding(encoding));
         var refusal = await Assert.ThrowsAsync<IOException>(() => StartAsync("old", new BackupOptions(Destination) { KeyFile = keyFile }));
         Assert.Contains(keyFile, refusal.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetDirectories(root));

@@ -44,32 +44,31 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void The_timeline_before_a_restore_expires_once_the_new_one_covers_the_retention()
+    public void The_timeline_under_an_earlier_key_expires_once_the_new_one_covers_the_retention()
     {
-        var first = new BackedUpCluster();
-        first.Count(1, 2);
-        var second = new BackedUpCluster(retention: Retention, from: first, seed: 2);
-        second.Count(3, 12);
-        Assert.Equal(2, second.Destination.Reader.Timelines().Count);
-        second.Count(13, 32);
-        Assert.Single(second.Destination.Reader.Timelines());
-        second.AssertRestoresAll();
+        var backup = new BackedUpCluster(retention: Retention);
+        var node = backup.Leader;
+        backup.Count(1, 2);
+        node.Kill();
+        backup.Destination.Key = new BackupKey("new"u8);
+        node.Start();
+        backup.Run(seconds: 4);
+        backup.Count(3, 12);
+        Assert.Equal(2, backup.Destination.Reader.Timelines().Count);
+        backup.Count(13, 32);
+        Assert.Single(backup.Destination.Reader.Timelines());
+        backup.AssertRestoresAll();
     }
 
     [Fact]
-    public void A_new_cluster_deletes_neither_the_backup_of_a_lost_one_nor_other_files()
+    public void A_restored_copy_deletes_neither_the_backup_of_the_original_nor_other_files()
     {
-        var lost = new BackedUpCluster();
-        lost.Count(1, 9);
-        var backup = new BackupOptions(lost.Destination) { Retention = Retention };
-        lost.Destination.AppliedMax = 0;
-        var fresh = new BackedUpCluster(adjust: options => options with { Backup = backup }, seed: 2);
-        lost.Destination.Objects["lutra-notes.txt"] = [];
-        fresh.Run(seconds: 30);
-        fresh.Count(1, 2);
-        fresh.Run(seconds: 60);
-        Assert.Equal(2, lost.Destination.Reader.Timelines().Count);
-        Assert.Equal("9", lost.Restored("n", new RestoreRequest { Revision = 10 }));
-        Assert.Contains("lutra-notes.txt", lost.Destination.Objects.Keys);
+        var original = new BackedUpCluster();
+        original.Count(1, 9);
+        original.Destination.Objects["lutra-notes.txt"] = [];
+        var copy = new BackedUpCluster(retention: Retention, from: original, seed: 2);
+        copy.Count(10, 60);
+        Assert.Equal("9", copy.Restored("n", new RestoreRequest { Revision = 10 }));
+        Assert.Contains("lutra-notes.txt", copy.Destination.Objects.Keys);
     }
 }

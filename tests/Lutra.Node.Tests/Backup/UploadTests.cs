@@ -24,15 +24,16 @@ public sealed class UploadTests
     }
 
     [Fact]
-    public void An_idle_cluster_sends_no_requests()
+    public void An_idle_cluster_uploads_nothing_and_sends_a_few_requests_a_minute()
     {
         var backup = new BackedUpCluster(nodes: 3);
         backup.Put("a", "1");
         backup.Run(seconds: 70);
-        var requests = 0;
+        var (requests, objects) = (0, backup.Destination.Objects.Count);
         backup.Destination.Fails = _ => ++requests < 0;
         backup.Run(seconds: 120);
-        Assert.Equal(0, requests);
+        Assert.Equal(objects, backup.Destination.Objects.Count);
+        Assert.InRange(requests, 0, 10);
         Assert.All(backup.Cluster.Nodes, node => Assert.True(node.Backup!.Running!.Status is { IsRestorable: true, Age.TotalSeconds: <= 1 }));
     }
 
@@ -141,12 +142,25 @@ public sealed class UploadTests
         Assert.Empty(backup.Verify().Problems);
     }
 
-    [Fact]
-    public void A_destination_that_is_emptied_gets_a_new_base_copy()
+    [Theory]
+    [InlineData("/", 0)]
+    [InlineData("/", 5)]
+    [InlineData("/parts/", 0)]
+    [InlineData("/bases/", 5)]
+    [InlineData("/log/", 0)]
+    [InlineData("/log/", 5)]
+    [InlineData("-00001-3-", 0)]
+    public void Within_a_minute_the_leader_makes_up_for_objects_that_were_deleted(string deleted, int laterWrites)
     {
         var backup = new BackedUpCluster();
-        backup.Destination.Objects.Clear();
-        backup.Count(1, 63);
+        backup.Count(1, 4);
+        backup.Run(seconds: 2);
+        foreach (var name in backup.Destination.Objects.Keys.Where(name => name.Contains(deleted, StringComparison.Ordinal)).ToArray())
+            backup.Destination.Objects.Remove(name);
+        Assert.NotEmpty(backup.Refusal());
+        backup.Count(1, laterWrites);
+        backup.Run(seconds: 60);
+        Assert.True(backup.Status is { IsRestorable: true, Age.TotalSeconds: <= 2 }, backup.Status.ToString());
         backup.AssertRestoresAll();
     }
 

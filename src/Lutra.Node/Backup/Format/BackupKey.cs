@@ -41,6 +41,8 @@ internal sealed class BackupKey
             throw new IOException($"The backup key file {path} cannot be read: {fault.Message}", fault);
         }
 
+        if (content is [0xFF, 0xFE, _, 0, _, 0, ..] or [0xFE, 0xFF, 0, _, 0, _, ..])
+            throw new IOException($"The backup key file {path} is UTF-16 text. Save it as ASCII or UTF-8.");
         return length is >= FileBytesMin and <= FileBytesMax
             ? new BackupKey(content.AsSpan(0, length))
             : throw new IOException($"The backup key file {path} must have from {FileBytesMin} to {FileBytesMax} random bytes. Create one with: openssl rand -base64 32");

@@ -41,7 +41,7 @@ internal static class RestorePlanner
     {
         var names = archive.Timelines();
         if (names.Count == 0)
-            throw new BackupException($"{archive.Location} contains no backup. Use the destination that the nodes have as --backup-to.");
+            throw new BackupException($"{archive.Location} contains no backup. Use the destination that the nodes have as --backup-to, which contains directories named {TimelineName.DirectoryPrefix}*.");
         TimelineName[] exact = [.. names.Where(name => name.ToString() == wanted)];
         TimelineName[] matching = exact.Length > 0 ? exact : [.. names.Where(name => name.ToString().StartsWith(wanted ?? "", StringComparison.Ordinal))];
         return matching.Length > 0 ? matching : throw new BackupException($"{archive.Location} has no timeline {wanted}. It has: {string.Join(", ", names)}.");

@@ -4,9 +4,10 @@ namespace Lutra.Node.Backup;
 /// Keeps the timeline restorable while this node leads: surveys it, writes base copies, and deletes what has expired. Its work can take hours,
 /// so it does not share a thread with the <see cref="LogShipper"/>. One thread only.
 /// </summary>
-internal sealed class ArchiveKeeper(BackupContext context, Archive archive, Func<ShippedLog> shipped) : IDisposable
+internal sealed class ArchiveKeeper(BackupContext context, Archive archive, LogShipper shipper) : IDisposable
 {
-    private const long CheckMillis = 60_000;
+    private const long SurveyMillisMin = 60_000;
+    private const long SurveyMillisPerObject = 6;
 
     // A base copy pins tables, which must not stay on the disk for as long as the destination is down.
     private const long StalledMillisMax = 60_000;
@@ -18,8 +19,6 @@ internal sealed class ArchiveKeeper(BackupContext context, Archive archive, Func
     private volatile BaseWriter? writer;
     private long progressMillis;
     private long nextSurveyMillis;
-    private long nextCheckMillis;
-    private long checkedCost;
     private bool isBaseRequested;
 
     /// <summary>Null while this node does not lead. Thread-safe, like the next member.</summary>
@@ -35,7 +34,7 @@ internal sealed class ArchiveKeeper(BackupContext context, Archive archive, Func
         // A deposed leader finishes its copy, or none might ever be finished where leaders change often.
         if (writer is { } unfinished && !ContinueBase(unfinished))
             return;
-        var log = shipped();
+        var log = shipper.Shipped;
         if (context.LeaderTerm != log.Term || log.Timeline is not { } name)
         {
             surveyed = null;
@@ -43,13 +42,15 @@ internal sealed class ArchiveKeeper(BackupContext context, Archive archive, Func
         }
 
         var timeline = archive[name];
-        if (IsSurveyDue(timeline, log))
+        if (surveyed?.Log.Takeovers != log.Takeovers || context.Clock.NowMillis >= nextSurveyMillis)
             SurveyAndPrune(timeline, log);
-        if (!IsBaseDue(surveyed!, log))
+        if (surveyed!.LacksLog)
+            shipper.RequestTakeover(surveyed.Log.Takeovers);
+        if (surveyed.LacksLog || !IsBaseDue(surveyed, log))
             return;
         (writer, progressMillis, nextSurveyMillis) = (new BaseWriter(context, timeline), context.Clock.NowMillis, 0);
         if (ContinueBase(writer))
-            SurveyAndPrune(timeline, shipped());
+            SurveyAndPrune(timeline, shipper.Shipped);
     }
 
     public void Dispose()
@@ -58,26 +59,18 @@ internal sealed class ArchiveKeeper(BackupContext context, Archive archive, Func
         writer = null;
     }
 
-    private bool IsSurveyDue(Timeline timeline, ShippedLog log)
-    {
-        if (surveyed is not { } known || known.Log.Takeovers != log.Takeovers || context.Clock.NowMillis >= nextSurveyMillis)
-            return true;
-        if (log.Cost == checkedCost || context.Clock.NowMillis < nextCheckMillis)
-            return false;
-        // Uploads would not notice that somebody has emptied the destination.
-        var isChanged = !timeline.Bases().Contains(known.Survey.Bases.LastOrDefault());
-        (checkedCost, nextCheckMillis) = (log.Cost, context.Clock.NowMillis + CheckMillis);
-        return isChanged;
-    }
-
     private void SurveyAndPrune(Timeline timeline, ShippedLog log)
     {
         Publish(timeline, log);
-        (nextSurveyMillis, nextCheckMillis) = (context.Clock.NowMillis + context.IntervalMillis(SurveyIntervalMax), context.Clock.NowMillis + CheckMillis);
+        // Uploads would not notice that somebody has deleted objects.
+        var pauseMillis = Math.Max(SurveyMillisMin, surveyed!.Survey.Objects * SurveyMillisPerObject);
+        nextSurveyMillis = context.Clock.NowMillis + Math.Min(pauseMillis, context.IntervalMillis(SurveyIntervalMax));
         // If deleting is denied, the next round goes on to write a base copy all the same.
-        if (Retention.Prune(surveyed!.Survey, context.Backup.Retention, context.Replica.Raft.Id.Value))
+        if (Retention.Prune(surveyed.Survey, context.Backup.Retention, context.Replica.Raft.Id.Value, Tell))
             Publish(timeline, log);
     }
+
+    private void Tell(string message) => context.Tell(new NodeEvent(NodeEventLevel.Information, message));
 
     private void Publish(Timeline timeline, ShippedLog log) => surveyed = new Surveyed(new Survey(timeline), log);
 
@@ -111,13 +104,13 @@ internal sealed class ArchiveKeeper(BackupContext context, Archive archive, Func
         }
 
         // Otherwise there would seem to be a gap between the log and the copy.
-        var log = shipped();
+        var log = shipper.Shipped;
         if (log.Timeline == current.Timeline.Name && log.Head!.Value.End.Index < current.Copy.Point.Index)
             return false;
         if (current.TryWriteManifest())
         {
             CoveragePoints.BackupBaseWritten.Hit();
-            context.Tell(new NodeEvent(NodeEventLevel.Information, $"Wrote a base copy of revision {current.Copy.Point.Revision} to {archive.Location}."));
+            Tell($"Wrote a base copy of revision {current.Copy.Point.Revision} to {archive.Location}.");
             isBaseRequested = false;
         }
 
@@ -127,4 +120,8 @@ internal sealed class ArchiveKeeper(BackupContext context, Archive archive, Func
 }
 
 /// <param name="Log">What had been uploaded when the survey began.</param>
-internal sealed record Surveyed(Survey Survey, ShippedLog Log);
+internal sealed record Surveyed(Survey Survey, ShippedLog Log)
+{
+    /// <summary>The end of that log is no longer there.</summary>
+    public bool LacksLog => !(Survey.LogEnd?.Index >= Log.Head?.End.Index);
+}

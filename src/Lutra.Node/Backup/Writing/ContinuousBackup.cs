@@ -23,7 +23,7 @@ internal sealed class ContinuousBackup : IDisposable
     {
         (this.context, logArchive, baseArchive) = (context, open(), open());
         shipper = new LogShipper(context, logArchive);
-        keeper = new ArchiveKeeper(context, baseArchive, () => shipper.Shipped);
+        keeper = new ArchiveKeeper(context, baseArchive, shipper);
         verification = context.Backup.VerifyInterval is { } interval ? new ScheduledVerification(context, interval, verify) : null;
         shipping = new Attempts(context, "Uploading the log", pauseMillisMax: 0);
         keeping = new Attempts(context, "Maintaining the backup", pauseMillisMax: 30_000);
@@ -36,7 +36,7 @@ internal sealed class ContinuousBackup : IDisposable
         {
             var (log, known, nowMillis) = (shipper.Shipped, keeper.Surveyed, context.Clock.NowMillis);
             var intervals = known?.Survey.Intervals ?? [];
-            var isBroken = known is { Survey.IsEndRestorable: false }
+            var isBroken = known is { Survey.IsEndRestorable: false } or { LacksLog: true }
                 || (log.HasBegunAnew && context.LeaderTerm == log.Term && known?.Log.Takeovers != log.Takeovers);
             var ageMillis = log.Head is null ? null
                 : !isBroken ? nowMillis - log.CompleteAtMillis
@@ -57,6 +57,9 @@ internal sealed class ContinuousBackup : IDisposable
             };
         }
     }
+
+    /// <inheritdoc cref="LogShipper.IsBehind"/>
+    public bool IsBehind => shipper.IsBehind;
 
     public void ShipLog() => shipping.Run(shipper.Round);
 

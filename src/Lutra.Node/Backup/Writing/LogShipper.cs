@@ -16,6 +16,7 @@ internal sealed class LogShipper(BackupContext context, Archive archive)
 
     private readonly ByteWriter content = new();
     private volatile ShippedLog shipped = new();
+    private volatile int outdatedTakeovers;
     private ulong? continuesInTerm;
     private long nextFollowMillis;
     private long nextMarkerMillis;
@@ -26,11 +27,14 @@ internal sealed class LogShipper(BackupContext context, Archive archive)
     /// <summary>Thread-safe.</summary>
     public ShippedLog Shipped => shipped;
 
+    /// <summary>Asks the destination again what it has, unless that has happened since this many takeovers. Thread-safe.</summary>
+    public void RequestTakeover(int after) => outdatedTakeovers = after;
+
     /// <summary>Uploads what was applied when it began. After an exception the next round asks the destination what it has.</summary>
     public void Round()
     {
         var leading = context.LeaderTerm;
-        var isOwn = continuesInTerm == leading;
+        var isOwn = continuesInTerm == leading && shipped.Takeovers > outdatedTakeovers;
         continuesInTerm = null;
         if (leading is null)
             Follow();
@@ -44,6 +48,9 @@ internal sealed class LogShipper(BackupContext context, Archive archive)
         if (link is not null)
             Ship(isLast: true);
     }
+
+    /// <summary>Whether this node was the last to upload, and has applied more. Thread-safe.</summary>
+    public bool IsBehind => shipped is { Term: > 0 } own && own.Term == context.Replica.Standing?.Term && own.Head?.End.Revision < context.Replica.Keyspace.Revision.Value;
 
     private void Follow()
     {
@@ -82,7 +89,7 @@ internal sealed class LogShipper(BackupContext context, Archive archive)
         context.CatchUp();
         var applied = context.Applied();
         if (head is not { End.Index: var last })
-            return Start(timeline, applied);
+            return Begin(timeline, applied);
         if (last > applied.Index)
             return Branch(timeline, applied);
         if (theirs is null || context.ReadLog(last, last) is not { } own)
@@ -115,6 +122,13 @@ internal sealed class LogShipper(BackupContext context, Archive archive)
             Warn(damage.Message);
             return null;
         }
+    }
+
+    private bool Begin(TimelineName timeline, BackupPoint applied)
+    {
+        if (applied.Revision > 1)
+            Warn($"{archive.Location} has no backup of this cluster; starting the timeline {timeline}. If there was one, check the destination, and that its volume is mounted.");
+        return Start(timeline, applied);
     }
 
     private bool Branch(TimelineName timeline, BackupPoint applied)

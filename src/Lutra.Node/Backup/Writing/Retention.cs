@@ -5,7 +5,7 @@ internal static class Retention
 {
     /// <param name="writer">This node, which is not writing a base copy now.</param>
     /// <returns>Whether a base copy was deleted.</returns>
-    public static bool Prune(Survey survey, TimeSpan retention, ulong writer)
+    public static bool Prune(Survey survey, TimeSpan retention, ulong writer, Action<string> tell)
     {
         var timeline = survey.Timeline;
         BaseCopy[] bases = [.. survey.Bases];
@@ -29,23 +29,27 @@ internal static class Retention
         foreach (var log in timeline.LogFrom(0).TakeWhile(log => log.First <= from).Where(log => log.End.Index < from))
             timeline.Delete(log.Name);
         if (oldest >= 0)
-            PrunePredecessors(survey, kept[0].Point);
+            PruneEarlierKeys(timeline, kept[0].Point, tell);
         return expired.Length > 0;
     }
 
-    /// <summary>Deletes the timelines that this one has replaced, once it covers the whole retention by itself.</summary>
-    private static void PrunePredecessors(Survey survey, BackupPoint oldest)
+    /// <summary>
+    /// Deletes this history under earlier keys, once this timeline covers the whole retention. Other timelines may belong to a cluster that
+    /// still runs, or have writes that this one never had.
+    /// </summary>
+    private static void PruneEarlierKeys(Timeline own, BackupPoint oldest, Action<string> tell)
     {
-        var archive = survey.Timeline.Archive;
-        foreach (var name in archive.Timelines().Where(name => name != survey.Timeline.Name))
+        var archive = own.Archive;
+        foreach (var name in archive.Timelines().Where(name => name != own.Name && name.HasHistoryOf(own.Name)))
         {
-            var other = new Survey(archive[name]);
-            if (other.End is not { } end || end.TimeMillis > oldest.TimeMillis || !survey.Succeeds(other))
+            var other = archive[name];
+            if (other.FindHead(oldest.Index) is not { End: var end } || end.Index > oldest.Index || end.TimeMillis > oldest.TimeMillis)
                 continue;
             // The log goes last, because its end is what shows that the timeline has expired.
             string[] directories = [BaseCopy.Directory, BaseCopy.PartsDirectory, Timeline.VerifiedDirectory, LogObject.Directory];
-            foreach (var found in directories.SelectMany(directory => other.Timeline.List(directory)))
-                other.Timeline.Delete(found.Name);
+            foreach (var found in directories.SelectMany(directory => other.List(directory)))
+                other.Delete(found.Name);
+            tell($"Deleted the expired backup timeline {name}, which had an earlier key.");
         }
     }
 }

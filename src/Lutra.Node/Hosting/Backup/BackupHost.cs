@@ -44,6 +44,11 @@ internal sealed class BackupHost : IDisposable
     {
         await finishing.CancelAsync().ConfigureAwait(false);
         await finished.Task.WaitAsync(FinishTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (backup is { IsBehind: true } behind)
+        {
+            tell(new NodeEvent(
+                NodeEventLevel.Warning, $"The backup lacks the writes of the last {behind.Status.Age.TotalSeconds:0} s. The next leader uploads them when the destination responds."));
+        }
     }
 
     public void Dispose()

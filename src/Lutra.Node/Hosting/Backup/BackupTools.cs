@@ -27,19 +27,20 @@ internal sealed class BackupTools(IBackupDestination destination, string? keyFil
         var folder = Path.Combine(options.Directory, Label.Parse(options.Label).Text);
         if (Directory.Exists(folder))
             NewFolder.RequireFree(new OsFiles(folder));
-        var plan = RestorePlanner.Plan(archive, request);
-        // No label has this character, so it is no node's directory.
-        using var scratch = new ScratchDirectory($"{folder}~restoring");
+        var plan = PlanOf(request);
+        var files = new OsFiles(folder);
+        NewFolder.Reserve(files);
+        using var scratch = new ScratchDirectory(Path.Combine(folder, "replay"));
         var context = scratch.ContextOf(Progress, Warn, cancellationToken);
         using var replay = Replay.Run(plan, context.Between(0, 0.6));
-        var node = BackupRestore.MakeNode(replay, plan.Timeline.Name, new OsFiles(folder), options, new SystemRandom(), context.Between(0.6, 1).Progress);
+        var node = BackupRestore.MakeNode(replay, plan.Timeline.Name, files, options, new SystemRandom(), context.Between(0.6, 1).Progress);
         return (node, plan.Timeline.Name, replay.Point);
     }
 
     /// <param name="write">Is called only once the point has been reached.</param>
     public BackupPoint Export(RestoreRequest request, KeyRange range, string workDirectory, Action<IEnumerable<KeyValue>> write)
     {
-        var plan = RestorePlanner.Plan(archive, request);
+        var plan = PlanOf(request);
         using var scratch = ScratchIn(workDirectory);
         using var replay = Replay.Run(plan, scratch.ContextOf(Progress, Warn, cancellationToken));
         write(BackupRestore.KeysOf(replay, range, cancellationToken));
@@ -49,8 +50,22 @@ internal sealed class BackupTools(IBackupDestination destination, string? keyFil
     public (TimelineName Timeline, VerificationResult Result) Verify(string? timeline, string workDirectory)
     {
         var survey = RestorePlanner.Choose(archive, new RestoreRequest { Timeline = timeline }).Survey;
+        MentionOthers(survey.Timeline.Name, timeline);
         using var scratch = ScratchIn(workDirectory);
         return (survey.Timeline.Name, Verification.Run(survey, scratch.ContextOf(Progress, Warn, cancellationToken), new SystemRandom()));
+    }
+
+    private RestorePlan PlanOf(RestoreRequest request)
+    {
+        var plan = RestorePlanner.Plan(archive, request);
+        MentionOthers(plan.Timeline.Name, request.Timeline);
+        return plan;
+    }
+
+    private void MentionOthers(TimelineName chosen, string? requested)
+    {
+        if (requested is null && archive.Timelines().Count is > 1 and var count)
+            Warn($"Using the timeline {chosen}, one of {count}. 'lutra backup list' shows all, and --timeline chooses another.");
     }
 
     private static ScratchDirectory ScratchIn(string directory) => new(Path.Combine(directory, $"lutra-replay-{Guid.NewGuid():N}"));

@@ -15,7 +15,15 @@ internal sealed class ScratchDirectory : IDisposable
     public ScratchDirectory(string path)
     {
         files = new OsFiles(path);
-        held = files.Lock("lock");
+        try
+        {
+            held = files.Lock("lock");
+        }
+        catch (DiskException fault) when (fault is not FolderInUseException)
+        {
+            Delete(path);
+            throw;
+        }
     }
 
     /// <summary>The replay ends when it is cancelled, and before it fills the disk, which a node may be using.</summary>
