@@ -83,6 +83,15 @@ internal sealed class Survey
     public TimeSpan AgeOf(BaseCopy copy) => TimeSpan.FromMilliseconds(
         Math.Min(recordedMillis - bases.First(each => each.Copy == copy).RecordedMillis, End!.Value.TimeMillis - copy.Point.TimeMillis));
 
+    /// <summary>The share of importing a base copy in the work of a replay from there to an index, from 0 to 1.</summary>
+    public double ShareOf(BaseCopy copy, long index)
+    {
+        var known = bases.First(each => each.Copy == copy);
+        var logCost = (double)(LogCost - known.LogCost) * (index - copy.Point.Index) / Math.Max(1, End!.Value.Index - copy.Point.Index);
+        // What is replayed is also flushed and merged.
+        return known.SizeBytes / (known.SizeBytes + (4 * logCost) + 1);
+    }
+
     /// <summary>Whether this timeline seems to have taken the place of another one, after a restore or a change of the key.</summary>
     public bool Succeeds(Survey other)
     {
@@ -96,20 +105,21 @@ internal sealed class Survey
 
     private void SurveyParts(BaseCopy[] manifests)
     {
-        // Of each copy, the number of parts before the first that is missing.
-        Dictionary<(long Index, ulong Writer), int> counts = [];
+        // Of each copy, the parts before the first that is missing.
+        Dictionary<(long Index, ulong Writer), (int Count, long Bytes)> parts = [];
         foreach (var found in Timeline.List(BaseCopy.PartsDirectory))
         {
             (Objects, SizeBytes) = (Objects + 1, SizeBytes + found.SizeBytes);
-            if (BaseCopy.ParsePart(found.Name) is var (index, writer, part) && counts.GetValueOrDefault((index, writer)) == part)
-                counts[(index, writer)] = part + 1;
+            if (BaseCopy.ParsePart(found.Name) is var (index, writer, part) && parts.GetValueOrDefault((index, writer)) is var before && before.Count == part)
+                parts[(index, writer)] = (part + 1, before.Bytes + found.SizeBytes);
         }
 
         foreach (var copy in manifests)
         {
-            if (counts.GetValueOrDefault((copy.Point.Index, copy.Writer)) is var count && count >= copy.Parts)
+            var (count, bytes) = parts.GetValueOrDefault((copy.Point.Index, copy.Writer));
+            if (count >= copy.Parts)
             {
-                bases.Add(new SurveyedBase(copy, 0, 0));
+                bases.Add(new SurveyedBase(copy, bytes, 0, 0));
                 continue;
             }
 
@@ -140,7 +150,7 @@ internal sealed class Survey
     /// <param name="IsMarked">Its writer knew that it did not continue the log before it.</param>
     private sealed record LogRun(BackupPoint Start, BackupPoint End, bool IsMarked);
 
-    private readonly record struct SurveyedBase(BaseCopy Copy, long RecordedMillis, long LogCost);
+    private readonly record struct SurveyedBase(BaseCopy Copy, long SizeBytes, long RecordedMillis, long LogCost);
 }
 
 /// <summary>Base copies and the unbroken log after them: every point from the first copy to <see cref="End"/> can be restored.</summary>

@@ -47,9 +47,7 @@ internal sealed class Replay : IDisposable
     /// <exception cref="BackupException">An object is missing or corrupt.</exception>
     public static Replay Run(RestorePlan plan, ReplayContext context, Action<Replay, BaseCopy>? imported = null)
     {
-        var (newest, tried) = (plan.Bases[0], 0);
-        // A part takes about as long as 10,000 entries.
-        var share = newest.Parts / (newest.Parts + ((plan.Until.Index - newest.Point.Index) / 10_000.0));
+        var (share, tried) = (plan.Survey.ShareOf(plan.Bases[0], plan.Until.Index), 0);
         var replay = ImportAny();
         try
         {

@@ -32,8 +32,8 @@ internal sealed class BackupTools(IBackupDestination destination, string? keyFil
         NewFolder.Reserve(files);
         using var scratch = new ScratchDirectory(Path.Combine(folder, "replay"));
         var context = scratch.ContextOf(Progress, Warn, cancellationToken);
-        using var replay = Replay.Run(plan, context.Between(0, 0.6));
-        var node = BackupRestore.MakeNode(replay, plan.Timeline.Name, files, options, new SystemRandom(), context.Between(0.6, 1).Progress);
+        using var replay = Replay.Run(plan, context.Between(0, 0.75));
+        var node = BackupRestore.MakeNode(replay, plan.Timeline.Name, files, options, new SystemRandom(), context.Between(0.75, 1).Progress);
         return (node, plan.Timeline.Name, replay.Point);
     }
 
