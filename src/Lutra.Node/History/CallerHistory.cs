@@ -8,16 +8,19 @@ using Lutra.Node.Hosting.Results;
 namespace Lutra.Node.History;
 
 /// <summary>The history as one caller may see it. Pages are read in slices, on the account of its client.</summary>
-internal sealed class CallerHistory(LutraNode node, CallerNode store) : ILutraHistory
+/// <param name="handOver">Gets the keys of each page while its memory is still reserved, so that it can reserve what comes next.</param>
+internal sealed class CallerHistory(LutraNode node, CallerNode store, Func<IEnumerable<KeyValue?>, ValueTask>? handOver = null) : ILutraHistory
 {
+    public CallerHistory With(Func<IEnumerable<KeyValue?>, ValueTask> receiver) => new(node, store, receiver);
+
     public ValueTask<Revision> RevisionAtAsync(DateTimeOffset time, ReadOptions options = default, CancellationToken cancellationToken = default) =>
         ReadAsync(range: null, options, (state, _) => new TimeSearch(time, state.Revision, state.Floor), static search => new ValueTask<Revision>(search.Result), cancellationToken);
 
     public ValueTask<HistoryPage<KeyChange>> ReadPageAsync(HistoryQuery query, ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        ReadAsync(query.Range, options, (state, _) => new HistoryCursor(query, state.Revision, state.Floor), PageOf<KeyChange>, cancellationToken);
+        ReadAsync(query.Range, options, (state, _) => new HistoryCursor(query, state.Revision, state.Floor), cursor => HandOverAsync(cursor.ToPage(), KeysOf), cancellationToken);
 
     public ValueTask<HistoryPage<KeyDifference>> DiffPageAsync(DiffQuery query, ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        ReadAsync(query.Range, options, (state, _) => new DiffCursor(query, state.Revision, state.Floor), PageOf<KeyDifference>, cancellationToken);
+        ReadAsync(query.Range, options, (state, _) => new DiffCursor(query, state.Revision, state.Floor), cursor => HandOverAsync(cursor.ToPage(), static each => [each.Before, each.After]), cancellationToken);
 
     // A narrower range must be readable as a whole: else refusals would reveal which keys it has.
     public ValueTask<HistoryPage<KeyUndo>> UndoPageAsync(UndoRequest request, CancellationToken cancellationToken = default) => ReadAsync(
@@ -28,15 +31,23 @@ internal sealed class CallerHistory(LutraNode node, CallerNode store) : ILutraHi
         {
             var page = cursor.ToPage();
             var done = request.DryRun ? page.Items.Length : await UndoWriter.WriteAsync(store, page.Items, cancellationToken).ConfigureAwait(false);
-            return new HistoryPage<KeyUndo>(
+            var undone = new HistoryPage<KeyUndo>(
                 node.Revision, page.CompactRevision, [.. page.Items.Take(done).Select(static step => step.Undo)],
                 done < page.Items.Length ? page.Items[done].Position.ToString() : page.Next);
+            return await HandOverAsync(undone, static each => KeysOf(each.Change)).ConfigureAwait(false);
         },
         cancellationToken);
 
-    private static ValueTask<HistoryPage<T>> PageOf<T>(PageCursor<T> cursor) => new(cursor.ToPage());
+    private static KeyValue?[] KeysOf(KeyChange change) => [change.Current, change.Previous];
 
     private static bool IsAll(KeyRange range) => range is { From.IsEmpty: true, End.IsEmpty: true };
+
+    private async ValueTask<HistoryPage<T>> HandOverAsync<T>(HistoryPage<T> page, Func<T, KeyValue?[]> keysOf)
+    {
+        if (handOver is not null)
+            await handOver(page.Items.SelectMany(keysOf)).ConfigureAwait(false);
+        return page;
+    }
 
     private void CheckRead(in Caller caller, KeyRange? range)
     {

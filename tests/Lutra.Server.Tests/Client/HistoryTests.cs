@@ -147,6 +147,28 @@ public sealed class HistoryTests(AuthNode node) : IClassFixture<AuthNode>
         Assert.Equal(later, Assert.Single(pages.Current.Items).Revision);
     }
 
+    [Theory]
+    [InlineData("GET", "history?from_revision={1}")]
+    [InlineData("GET", "diff?from_revision={0}")]
+    [InlineData("POST", "undo?dry_run&revision={1}")]
+    public async Task A_page_is_reserved_at_its_size_in_JSON_until_its_client_has_read_it(string method, string query)
+    {
+        // Each of these bytes takes six, which is more than the sockets buffer.
+        const int ValueBytes = 1_400_000;
+        var key = Encoding.UTF8.GetBytes(prefix);
+        var first = await node.Node.PutAsync(new PutOperation(key, Enumerable.Repeat((byte)1, ValueBytes).ToArray()));
+        var second = await node.Node.PutAsync(new PutOperation(key, Enumerable.Repeat((byte)2, ValueBytes).ToArray()));
+        var target = string.Format(provider: null, query, first.Revision, second.Revision);
+        using var http = new HttpClient();
+        using var request = new HttpRequestMessage(new HttpMethod(method), $"http://{node.Served.Address}/{target}&key={Uri.EscapeDataString(prefix)}");
+        request.Headers.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"both:{AuthNode.Password}")));
+
+        using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        Assert.InRange(response.EnsureSuccessStatusCode().Content.Headers.ContentLength!.Value, 12 * ValueBytes, node.Node.Clients.Responses.UsedBytes);
+        await response.Content.CopyToAsync(Stream.Null);
+        await Poll.UntilAsync(() => node.Node.Clients.Responses.UsedBytes == 0);
+    }
+
     [Fact]
     public async Task The_first_write_of_a_new_cluster_has_a_time()
     {

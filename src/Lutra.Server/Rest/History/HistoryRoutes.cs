@@ -28,8 +28,9 @@ internal static class HistoryRoutes
         var asked = new HistoryQuery(RangeOf(call, query)) { Descending = query.Flag("descending"), PageSize = PageSize(query), Page = query.Text("page") };
         var from = await RevisionParameter.ReadAsync(call, query, "from_revision", "from_time");
         var to = await RevisionParameter.ReadAsync(call, query, "to_revision", "to_time");
-        var page = await call.Node.History.ReadPageAsync(asked with { From = query.Has("from_time") ? from.Next : from, To = to }, query.Consistency(), call.Aborted);
-        Reply(call, page, ToReply);
+        using var response = new PageResponse(call);
+        var page = await response.History.ReadPageAsync(asked with { From = query.Has("from_time") ? from.Next : from, To = to }, query.Consistency(), call.Aborted);
+        await SendAsync(response, page, ToReply);
     }
 
     private static async Task DiffAsync(RestCall call)
@@ -40,10 +41,11 @@ internal static class HistoryRoutes
         if (from == Revision.None)
             throw new RefusedException(Problem.Malformed("Specify what to compare with: 'from_revision' or 'from_time'."));
         var to = await RevisionParameter.ReadAsync(call, query, "to_revision", "to_time");
-        var page = await call.Node.History.DiffPageAsync(
+        using var response = new PageResponse(call);
+        var page = await response.History.DiffPageAsync(
             new DiffQuery(range, from) { To = to, PageSize = pageSize, Page = query.Text("page") }, query.Consistency(), call.Aborted);
         DifferenceReply[] differences = [.. page.Items.Select(static one => new DifferenceReply(one.Before?.ToBody(), one.After?.ToBody()))];
-        call.Reply(new DiffReply(from.Value, page.Revision.Value, page.CompactRevision.Value, differences, page.Next), LutraJson.Lenient.DiffReply);
+        await response.SendAsync(new DiffReply(from.Value, page.Revision.Value, page.CompactRevision.Value, differences, page.Next), LutraJson.Lenient.DiffReply);
     }
 
     private static async Task RevisionAtAsync(RestCall call)
@@ -71,9 +73,10 @@ internal static class HistoryRoutes
             DropEndedLeases = query.Flag("drop_ended_leases"),
             Page = query.Text("page"),
         };
-        var page = await call.Node.History.UndoPageAsync(request, call.Aborted);
+        using var response = new PageResponse(call);
+        var page = await response.History.UndoPageAsync(request, call.Aborted);
         call.SetRevision(page.Revision);
-        Reply(call, page, static undo => ToReply(undo.Change) with { Undo = HistoryNames.UndoActions[(int)undo.Action] });
+        await SendAsync(response, page, static undo => ToReply(undo.Change) with { Undo = HistoryNames.UndoActions[(int)undo.Action] });
     }
 
     private static KeyRange RangeOf(RestCall call, QueryParameters query)
@@ -85,8 +88,8 @@ internal static class HistoryRoutes
 
     private static int PageSize(QueryParameters query) => (int)Math.Min(query.Number("limit"), int.MaxValue);
 
-    private static void Reply<T>(RestCall call, HistoryPage<T> page, Func<T, ChangeReply> select) =>
-        call.Reply(new HistoryReply(page.Revision.Value, page.CompactRevision.Value, [.. page.Items.Select(select)], page.Next), LutraJson.Lenient.HistoryReply);
+    private static Task SendAsync<T>(PageResponse response, HistoryPage<T> page, Func<T, ChangeReply> select) =>
+        response.SendAsync(new HistoryReply(page.Revision.Value, page.CompactRevision.Value, [.. page.Items.Select(select)], page.Next), LutraJson.Lenient.HistoryReply);
 
     private static ChangeReply ToReply(KeyChange change) => new(
         change.Revision.Value, HistoryNames.Types[(int)change.Kind], change.Current.ToBody(), change.Previous?.ToBody(), change.Time?.UtcDateTime, change.User);

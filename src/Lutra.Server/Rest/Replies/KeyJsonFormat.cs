@@ -20,7 +20,10 @@ internal class KeyJsonFormat(HttpResponse response) : ResultFormat
 
     public override RestOutput Output { get; } = new(response, MediaTypes.Json);
 
-    public override int SizeBytes(in FoundKey found) => FieldsBytes + SizeBytes(found.Key) + SizeBytes(found.Value);
+    /// <summary>About the most that a key takes in JSON.</summary>
+    public static int SizeBytes(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => FieldsBytes + SizeBytes(key) + SizeBytes(value);
+
+    public override int SizeBytes(in FoundKey found) => SizeBytes(found.Key, found.Value);
 
     public override void Encode(ResultPart part, in FoundKey found, bool isFirst)
     {
