@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net.Http.Headers;
 using System.Text.Json;
 
 namespace Lutra.Bench.Compare;
@@ -56,7 +57,7 @@ internal static class BackupBench
                 using var http = new HttpClient();
                 for (var started = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(started) < after;)
                 {
-                    using var response = await http.PutAsync($"http://{cluster.Endpoints.Split(',')[0]}/key/probe", new StringContent("""{"value":""}"""));
+                    using var response = await http.PutAsync($"http://{cluster.Endpoints.Split(',')[0]}/key/probe", new StringContent("""{"value":""}""", new MediaTypeHeaderValue("application/json")));
                     acknowledged.Add((RevisionIn(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(), "revision"), Stopwatch.GetElapsedTime(started)));
                 }
 
