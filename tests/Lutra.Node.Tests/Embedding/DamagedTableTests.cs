@@ -83,9 +83,9 @@ public sealed class DamagedTableTests : IDisposable
     {
         foreach (var table in Directory.GetFiles(folder, "*.table", SearchOption.AllDirectories))
         {
-            // Blocks of entries, starting with the second, because the first ones may be read when the table is opened.
+            // Blocks of entries, except the first and the last ones, in which a starting node reads its state and its newest stamp.
             var bytes = await File.ReadAllBytesAsync(table, TestContext.Current.CancellationToken);
-            for (var place = 10_000; place < bytes.Length * 9 / 10; place += 1000)
+            for (var place = 10_000; place < bytes.Length - 20_000; place += 1000)
                 bytes[place] ^= 1;
             await File.WriteAllBytesAsync(table, bytes, TestContext.Current.CancellationToken);
         }
