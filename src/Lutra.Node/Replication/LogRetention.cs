@@ -70,7 +70,8 @@ internal sealed class LogRetention(ReplicaContext context, RaftNode raft, Replic
         foreach (var follower in raft.Status.Followers)
         {
             var transfer = transfers.To(follower.Node);
-            var isLive = follower.RecentlyActive && context.Peers.HelloOf(follower.Node) is not null;
+            // On a slow link the offer of a state waits behind earlier data. If the log moved on meanwhile, every offer would arrive too late.
+            var isLive = (follower.RecentlyActive || transfer is not null) && context.Peers.HelloOf(follower.Node) is not null;
             if (transfer is { Window.HasStarted: true } || (isLive && catchingUp.ContainsKey(follower.Node)))
                 catchingUp[follower.Node] = isLive ? nowMillis : transfer!.Window.ProgressMillis;
             var mayResume = catchingUp.TryGetValue(follower.Node, out var heardMillis) && nowMillis - heardMillis <= context.Options.Tuning.CatchUpIdleMillisMax;
