@@ -59,6 +59,9 @@ internal sealed class PeerConnections
     /// <summary>The bytes of a state transfer that wait to be sent to a peer.</summary>
     public long QueuedChunkBytes(NodeId peer) => links.Find(peer)?.Preferred!.Outgoing.BytesIn(Lane.Bulk) ?? 0;
 
+    /// <summary>A time before which everything that left the queue has reached the peer, as far as pings show; 0 if unknown.</summary>
+    public long DeliveredMs(NodeId peer) => links.Find(peer)?.Preferred!.DeliveredMs ?? 0;
+
     /// <summary>When the next dial, ping or timeout is due; <see cref="long.MaxValue"/>: never.</summary>
     public long DueMs => links.DueMs;
 

@@ -5,11 +5,12 @@ internal readonly record struct Chunk(int File, long OffsetBytes, int LengthByte
 
 /// <summary>
 /// The flow control of one transfer. Each request of the receiver acknowledges everything before its position, and the sender stays a number
-/// of chunks ahead of it. A repeated request alone does not send anything twice, because the link may just be slow. Loop only, except
-/// <see cref="TakeChunk"/>.
+/// of chunks ahead of it. However slow the link is, a chunk is sent again only if it is still missing after something sent later has
+/// arrived, or after the connection broke. Loop only, except <see cref="TakeChunk"/>.
 /// </summary>
 internal sealed class SendWindow(long[] fileBytes, int chunkBytes, long startMillis)
 {
+    // More than the interval of repeated requests, between which a chunk may have left the queue unnoticed.
     private const long LostAfterMillis = 1500;
 
     private readonly Lock gate = new();
@@ -36,7 +37,8 @@ internal sealed class SendWindow(long[] fileBytes, int chunkBytes, long startMil
     /// <summary>The receiver has everything before this position. An invalid position is ignored.</summary>
     /// <param name="windowChunks">How many chunks the receiver can buffer.</param>
     /// <param name="isLinkBusy">Chunks may still be queued on this side of the connection.</param>
-    public void Acknowledge(int file, long offsetBytes, int windowChunks, bool isLinkBusy, long nowMillis)
+    /// <param name="deliveredMillis">What left the queue before this time has arrived.</param>
+    public void Acknowledge(int file, long offsetBytes, int windowChunks, bool isLinkBusy, long deliveredMillis, long nowMillis)
     {
         if (file < 0 || file > fileBytes.Length || offsetBytes < 0 || offsetBytes >= (file < fileBytes.Length ? fileBytes[file] : 1))
             return;
@@ -47,7 +49,7 @@ internal sealed class SendWindow(long[] fileBytes, int chunkBytes, long startMil
                 (acknowledged, ProgressMillis, activeMillis) = (position, nowMillis, nowMillis);
             if (isLinkBusy)
                 activeMillis = nowMillis;
-            if (wasInterrupted || nowMillis - activeMillis >= LostAfterMillis || position.CompareTo(next) > 0)
+            if (wasInterrupted || deliveredMillis - activeMillis >= LostAfterMillis || position.CompareTo(next) > 0)
             {
                 inFlight.Clear();
                 (acknowledged, next, activeMillis, wasInterrupted) = (position, position, nowMillis, false);

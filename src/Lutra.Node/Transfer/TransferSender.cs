@@ -111,7 +111,7 @@ internal sealed class TransferSender(
             attempts[from] = AttemptsOf(from) + 1;
         silentSince.Remove(from);
         var windowChunks = peers.HelloOf(from) is { ProtocolMax: >= PeerProtocol.PipelinesTransfers } ? WindowChunks : ChunksPerRequest;
-        transfer.Window.Acknowledge(wanted.File, wanted.OffsetBytes, windowChunks, peers.QueuedChunkBytes(from) > 0, nowMillis);
+        transfer.Window.Acknowledge(wanted.File, wanted.OffsetBytes, windowChunks, peers.QueuedChunkBytes(from) > 0, peers.DeliveredMs(from), nowMillis);
         Schedule(transfer);
         events.Wake(this);
     }

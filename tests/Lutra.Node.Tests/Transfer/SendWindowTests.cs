@@ -29,6 +29,10 @@ public sealed class SendWindowTests
     }
 
     [Fact]
+    public void Chunks_that_may_still_be_in_the_network_are_not_sent_again() =>
+        Assert.Equal("", Request(0, 0, nowMillis: 60_000, deliveredMillis: 0));
+
+    [Fact]
     public void The_first_request_after_a_broken_connection_resumes()
     {
         window.Interrupt();
@@ -47,9 +51,9 @@ public sealed class SendWindowTests
         Assert.Equal(0, window.AcknowledgedBytes);
     }
 
-    private string Request(int file, long offsetBytes, long nowMillis, bool isLinkBusy = false)
+    private string Request(int file, long offsetBytes, long nowMillis, bool isLinkBusy = false, long? deliveredMillis = null)
     {
-        window.Acknowledge(file, offsetBytes, windowChunks: 4, isLinkBusy, nowMillis);
+        window.Acknowledge(file, offsetBytes, windowChunks: 4, isLinkBusy, deliveredMillis ?? nowMillis, nowMillis);
         List<string> sent = [];
         while (window.TakeChunk() is { } chunk)
             sent.Add($"{chunk.File}:{chunk.OffsetBytes}");

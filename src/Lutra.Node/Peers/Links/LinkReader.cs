@@ -143,7 +143,7 @@ internal sealed class LinkReader(LinkSet links, IPeerEvents events)
     private void OnPong(PeerLink link, ulong token)
     {
         if (token <= (ulong)links.NowMs)
-            link.RoundTripMs = links.NowMs - (long)token;
+            (link.RoundTripMs, link.DeliveredMs) = (links.NowMs - (long)token, (long)token);
         if (token == (ulong)link.PingedAt.Ms)
             link.Measures!.RoundTrips.Stop(link.PingedAt.Timestamp);
     }

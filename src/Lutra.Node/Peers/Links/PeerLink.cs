@@ -69,6 +69,9 @@ internal sealed class PeerLink(long number, LinkInbox inbox, PeerOptions options
 
     public long? RoundTripMs { get; set; }
 
+    /// <summary>When the last ping that the peer has responded to was sent. What was written before it has arrived.</summary>
+    public long DeliveredMs { get; set; }
+
     /// <summary>When the last ping was sent: in milliseconds, which it carries, and with full precision.</summary>
     public (long Ms, long Timestamp) PingedAt { get; set; }
 
