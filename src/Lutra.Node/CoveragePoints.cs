@@ -63,6 +63,7 @@ internal static class CoveragePoints
     public static readonly Mark WatchFellBehind = new(MarkClass.Rare);
     public static readonly Mark WatchScansMerged = new(MarkClass.Rare);
     public static readonly Mark WatchReadsLargeRevision = new(MarkClass.Rare);
+    public static readonly Mark WatchSharesPart = new(MarkClass.Rare);
     public static readonly Mark LogRetainedForFollower = new(MarkClass.Rare);
     public static readonly Mark LeaseTimeWrittenDown = new(MarkClass.Rare);
     public static readonly Mark LeaseCountedFromWhatWasWrittenDown = new(MarkClass.Rare);

@@ -63,7 +63,7 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
         throw ClientAccount.Overloaded();
     }
 
-    private static StrongBox<SharedBatch?> ProgressAt(Revision revision) => new(new(new WatchBatch(revision, []), sizeBytes: 0));
+    private static StrongBox<SharedBatch?> ProgressAt(Revision revision) => new(SharedBatch.Uncharged(new WatchBatch(revision, [])));
 
     private WatchHub Hub =>
         loop.Replica?.Watches ?? throw new LutraException(LutraError.Unavailable, "This node does not belong to a cluster yet.");

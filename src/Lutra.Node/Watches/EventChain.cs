@@ -91,6 +91,7 @@ internal sealed class EventChain
         var events = new WatchEvent[count];
         for (var (chain, at) = (this, count - 1); at >= 0; chain = chain.earlier!, at--)
             events[at] = chain.change!;
-        return batch = new SharedBatch(new WatchBatch(upTo, ImmutableCollectionsMarshal.AsImmutableArray(events)), sizeBytes, Watches);
+        var whole = new WatchBatch(upTo, ImmutableCollectionsMarshal.AsImmutableArray(events));
+        return batch = new SharedBatch(new EncodedEvents(whole), sizeBytes, Watches);
     }
 }

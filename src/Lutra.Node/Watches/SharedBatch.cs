@@ -5,7 +5,7 @@ namespace Lutra.Node.Watches;
 /// one that still holds it, and so ends with the slowest. Thread-safe.
 /// </summary>
 /// <param name="watches">The number of watches to which it is offered.</param>
-internal sealed class SharedBatch(WatchBatch batch, long sizeBytes, int watches = 0)
+internal sealed class SharedBatch(EncodedEvents events, long sizeBytes, int watches = 0)
 {
     /// <summary>Events are in memory as objects and encoded.</summary>
     public const int Copies = 2;
@@ -14,18 +14,21 @@ internal sealed class SharedBatch(WatchBatch batch, long sizeBytes, int watches 
     private const int HolderBytes = 32;
 
     private readonly Lock gate = new();
-    private readonly Lock encoding = new();
     private readonly IWatchMemory?[] holders = new IWatchMemory?[watches];
-    private (Delegate Encoder, ReadOnlyMemory<byte> Bytes)[] encodings = [];
-    private WatchBatch? batch = batch;
+    private EncodedEvents? events = events;
     private int slots;
     private int payer = -1;
 
-    public WatchBatch Batch => batch ?? throw new InvalidOperationException("The batch was discarded.");
+    public WatchBatch Batch => Events.Batch;
 
     public long SizeBytes => sizeBytes;
 
+    private EncodedEvents Events => events ?? throw new InvalidOperationException("The batch was discarded.");
+
     private long ChargeBytes => (Copies * sizeBytes) + (holders.Length * HolderBytes);
+
+    /// <summary>A batch that is in no queue, and that no account pays for.</summary>
+    public static SharedBatch Uncharged(WatchBatch batch) => new(new EncodedEvents(batch), sizeBytes: 0);
 
     public static int SizeOf(WatchEvent change) => SizeOf(change.Current) + (change.Previous is { } previous ? SizeOf(previous) : 0);
 
@@ -72,25 +75,11 @@ internal sealed class SharedBatch(WatchBatch batch, long sizeBytes, int watches 
         }
     }
 
-    /// <summary>Frees the events of a batch that only one watch had, even if waiting callers still refer to it.</summary>
-    public void Discard() => (batch, encodings) = (null, []);
+    /// <summary>Lets go of the events of a batch that only one watch had, even if waiting callers still refer to it.</summary>
+    public void Discard() => events = null;
 
-    /// <summary>The result of <paramref name="encoder"/>, which must depend on the batch alone.</summary>
-    public ReadOnlyMemory<byte> Encoded(Func<WatchBatch, ReadOnlyMemory<byte>> encoder)
-    {
-        // Not the gate: the hub must not wait for an encoder.
-        lock (encoding)
-        {
-            foreach (var known in encodings)
-            {
-                if (known.Encoder.Equals(encoder))
-                    return known.Bytes;
-            }
-
-            encodings = [.. encodings, (encoder, encoder(Batch))];
-            return encodings[^1].Bytes;
-        }
-    }
+    /// <inheritdoc cref="EncodedEvents.As"/>
+    public ReadOnlyMemory<byte> Encoded(Func<WatchBatch, ReadOnlyMemory<byte>> encoder) => Events.As(encoder);
 
     private static int SizeOf(KeyValue version) => EventOverheadBytes + version.Key.Length + version.Value.Length;
 }

@@ -3,8 +3,8 @@ using Lutra.Keyspace;
 namespace Lutra.Node.Watches;
 
 /// <summary>
-/// Changes that a watch reads from the tables itself, because they did not fit in its queue. Nothing stays pinned between steps. For the
-/// watch's reader only.
+/// Changes that a watch reads from the tables itself, because they did not fit in its queue. It takes each part from
+/// <see cref="RecentParts"/> if another watch has just read it. Nothing stays pinned between steps. For the watch's reader only.
 /// </summary>
 /// <param name="end">The watch wants no later change of the same revision.</param>
 internal sealed class UnreadChanges(WatchHub hub, Watcher watcher, ChangePosition position, ChangePosition end)
@@ -14,12 +14,13 @@ internal sealed class UnreadChanges(WatchHub hub, Watcher watcher, ChangePositio
 
     private readonly List<WatchEvent> events = [];
     private ChangePosition position = position;
+    private PartRequest request;
     private long sizeBytes;
 
     // Where the last revision among the events begins.
     private (ChangePosition Position, int Events, long SizeBytes) lastRevision;
 
-    public bool IsDone { get; private set; }
+    public bool IsDone => !position.IsBefore(end);
 
     /// <summary>The limit for the next batch, if revisions may be split. A step that meets a larger event raises it.</summary>
     public long BatchBytesMax { get; private set; } = hub.Tuning.StepBytes;
@@ -38,6 +39,32 @@ internal sealed class UnreadChanges(WatchHub hub, Watcher watcher, ChangePositio
     public SharedBatch? Step()
     {
         using var view = hub.Pin();
+        if (events.Count == 0)
+        {
+            request = new(new(position, BatchBytesMax, IsSplit), end, view.CompactRevision, watcher.Interest, watcher.AllowsPartial);
+            if (hub.RecentParts.Find(request) is { } known)
+            {
+                CoveragePoints.WatchSharesPart.Hit();
+                return Take(known);
+            }
+        }
+
+        if (Read(view) is not { } part)
+            return null;
+        hub.RecentParts.Add(part);
+        return Take(part);
+    }
+
+    private SharedBatch Take(Part part)
+    {
+        events.Clear();
+        (sizeBytes, lastRevision) = (0, (part.LastRevision, 0, 0));
+        (position, BatchBytesMax, IsSplit) = part.Next;
+        return new SharedBatch(part.Events, part.SizeBytes);
+    }
+
+    private Part? Read(KeyspaceView view)
+    {
         using var changes = view.ChangesFrom(position);
         for (var (scanned, readBytes) = (0, 0); (position = changes.Position).IsBefore(end); changes.Next(), scanned++)
         {
@@ -51,8 +78,7 @@ internal sealed class UnreadChanges(WatchHub hub, Watcher watcher, ChangePositio
                 return Cut(SharedBatch.SizeOf(change));
         }
 
-        IsDone = true;
-        return events.Count > 0 ? TakeBatch(isPartial: false) : null;
+        return events.Count > 0 ? ToPart(isPartial: false) : null;
     }
 
     private bool TryAdd(WatchEvent change)
@@ -69,22 +95,20 @@ internal sealed class UnreadChanges(WatchHub hub, Watcher watcher, ChangePositio
     }
 
     /// <summary>Ends the batch before the current event, after a whole revision if it has one.</summary>
-    private SharedBatch? Cut(int eventBytes)
+    private Part? Cut(int eventBytes)
     {
         BatchBytesMax = Math.Max(hub.Tuning.StepBytes, eventBytes);
         if (lastRevision.Events == 0)
-            return events.Count > 0 ? TakeBatch(isPartial: true) : null;
+            return events.Count > 0 ? ToPart(isPartial: true) : null;
         events.RemoveRange(lastRevision.Events, events.Count - lastRevision.Events);
         (position, _, sizeBytes) = lastRevision;
-        return TakeBatch(isPartial: false);
+        return ToPart(isPartial: false);
     }
 
-    private SharedBatch TakeBatch(bool isPartial)
+    private Part ToPart(bool isPartial)
     {
         var upTo = new Revision(events[^1].Current.ModRevision.Value - (isPartial ? 1 : 0));
-        var batch = new SharedBatch(new WatchBatch(upTo, [.. events]) { IsPartial = isPartial }, sizeBytes);
-        events.Clear();
-        (sizeBytes, IsSplit) = (0, isPartial);
-        return batch;
+        var batch = new WatchBatch(upTo, [.. events]) { IsPartial = isPartial };
+        return new Part(request, new EncodedEvents(batch), sizeBytes, lastRevision.Position, new(position, BatchBytesMax, isPartial));
     }
 }

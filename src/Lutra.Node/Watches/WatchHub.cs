@@ -37,9 +37,12 @@ internal sealed class WatchHub : IStage
         (this.keyspace, this.scheduler, this.watchesMax, Tuning) = (keyspace, scheduler, watchesMax, tuning);
         live = new WatchGroup(tuning, default);
         behind = new CatchUpScans(tuning, live);
+        RecentParts = new RecentParts(tuning.RecentPartsBytes);
     }
 
     public WatchTuning Tuning { get; }
+
+    public RecentParts RecentParts { get; }
 
     public string Name => "watch hub";
 

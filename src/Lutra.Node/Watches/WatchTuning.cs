@@ -18,6 +18,9 @@ internal sealed record WatchTuning
     /// <summary>The size of the events that one step reads.</summary>
     public int StepBytes { get; init; } = 128 * 1024;
 
+    /// <summary>The size of the events in <see cref="RecentParts"/>.</summary>
+    public int RecentPartsBytes { get; init; } = 2 * 1024 * 1024;
+
     /// <summary>A revision whose events exceed this size is large too. The default fits the largest put with its previous value.</summary>
     public int RevisionBytesMax { get; init; } = 4 * 1024 * 1024;
 }

@@ -49,7 +49,7 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
 
     public bool WantsPrevious => watch.ReturnPrevious;
 
-    public (bool NoPuts, bool NoDeletes, bool ReturnPrevious) Filters => (watch.NoPuts, watch.NoDeletes, watch.ReturnPrevious);
+    public WatchInterest Interest => new(watch.Range, watch.NoPuts, watch.NoDeletes, watch.ReturnPrevious);
 
     public bool AllowsPartial => watch.AllowPartialRevisions;
 

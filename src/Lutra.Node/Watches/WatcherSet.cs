@@ -9,7 +9,10 @@ namespace Lutra.Node.Watches;
 /// <param name="unsortedMax">See <see cref="WatcherIndex"/>.</param>
 internal sealed class WatcherSet(int unsortedMax) : IReadOnlyCollection<Watcher>
 {
-    private readonly HashSet<Watcher> firsts = new(new TwinComparer());
+    private static readonly EqualityComparer<Watcher> twins =
+        EqualityComparer<Watcher>.Create(static (left, right) => left!.Interest == right!.Interest, static watcher => watcher.Interest.GetHashCode());
+
+    private readonly HashSet<Watcher> firsts = new(twins);
     private readonly WatcherIndex index = new(unsortedMax);
 
     public int Count { get; private set; }
@@ -65,22 +68,5 @@ internal sealed class WatcherSet(int unsortedMax) : IReadOnlyCollection<Watcher>
     {
         firsts.Add(watcher);
         index.Add(watcher);
-    }
-
-    private sealed class TwinComparer : IEqualityComparer<Watcher>
-    {
-        public bool Equals(Watcher? left, Watcher? right) =>
-            left!.Filters == right!.Filters && left.Range.IsSingleKey == right.Range.IsSingleKey
-            && left.Range.From.Span.SequenceEqual(right.Range.From.Span) && EndOf(left).SequenceEqual(EndOf(right));
-
-        public int GetHashCode(Watcher watcher)
-        {
-            var hash = new HashCode();
-            hash.AddBytes(watcher.Range.From.Span);
-            hash.AddBytes(EndOf(watcher));
-            return hash.ToHashCode();
-        }
-
-        private static ReadOnlySpan<byte> EndOf(Watcher watcher) => watcher.Range.End.GetValueOrDefault().Span;
     }
 }

@@ -122,6 +122,38 @@ public sealed class WatchLoadTests
     }
 
     [Fact]
+    public void Watches_with_the_same_interest_share_the_parts_of_a_large_revision_while_they_are_close()
+    {
+        hub = new WatchHub(cluster.Nodes[0].Loop!.Replica!.Keyspace, new IdleScheduler(), watchesMax: 1000, small with { RecentPartsBytes = 3 * small.StepBytes });
+        Fill("k", 40);
+        Watcher OpenPartial(string end, bool previous = false) =>
+            hub.Open(new WatchOperation(new KeyRange(Bytes("k"), Bytes(end)), ReturnPrevious: previous) { AllowPartialRevisions = true }, default, () => { });
+        var (first, twin, late) = (OpenPartial("l"), OpenPartial("l"), OpenPartial("l"));
+        var (withPrevious, narrow) = (OpenPartial("l", previous: true), OpenPartial("k02"));
+        Assert.All([first, twin, late, withPrevious, narrow], watcher => Assert.Null(watcher.TryTake()));
+        cluster.Nodes[0].Requests.Write(new WriteCommand(new DeleteOperation(KeyRange.All)), null, _ => { });
+        Fill("other", 1);
+        RunHub();
+
+        List<WatchBatch> parts = [Next(first)];
+        Assert.NotNull(Next(withPrevious).Events[0].Previous);
+        Assert.Equal(2, Next(narrow).Events.Length);
+        Assert.Same(parts[0], Next(twin));
+        while (parts[^1].IsPartial)
+        {
+            parts.Add(Next(first));
+            Assert.Same(parts[^1], Next(twin));
+        }
+
+        Assert.Equal(40, parts.Sum(part => part.Events.Length));
+        var readAgain = TakeAll(late);
+        Assert.NotSame(parts[0], readAgain[0]);
+        Assert.Equal(40, readAgain.Sum(part => part.Events.Length));
+
+        static WatchBatch Next(Watcher watcher) => Enumerable.Range(0, 100).Select(_ => watcher.TryTake()).First(batch => batch is not null)!;
+    }
+
+    [Fact]
     public void A_shared_batch_is_charged_once_and_to_the_watch_that_stalls()
     {
         var (quickAccount, stalledAccount) = (new Account(long.MaxValue), new Account(long.MaxValue));

@@ -29,7 +29,7 @@ internal static class WatchRoutes
         using var either = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping);
         var source = call.Node is CallerNode local
             ? local.WatchAsync(watch, call.Http.Abort, either.Token)
-            : call.Node.WatchAsync(watch, either.Token).Select(static batch => new StrongBox<SharedBatch?>(new(batch, sizeBytes: 0)));
+            : call.Node.WatchAsync(watch, either.Token).Select(static batch => new StrongBox<SharedBatch?>(SharedBatch.Uncharged(batch)));
         await using var batches = source.GetAsyncEnumerator(either.Token);
 
         // Wait for the first message before the answer starts, so that a refusal still gets its own status.
