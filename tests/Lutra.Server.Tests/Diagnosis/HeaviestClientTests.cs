@@ -17,8 +17,14 @@ public sealed class HeaviestClientTests(EtcdNode node) : IClassFixture<EtcdNode>
     public async Task Reports_name_the_heaviest_client_but_only_to_root()
     {
         await Task.WhenAll(Enumerable.Range(0, 200).Select(number => node.PutAsync($"/registry/pods/default/{number}", "x")));
-        node.Served.Node.Clients.All.Single(client => client.Load.Kind.Prefix.Length > 0).CountDropped();
-        Assert.Matches(@"dropped 1 in the last minute.*KV/Put of prefix '/registry/pods/' from 127\.0\.0\.1:\d+: 200 requests", await GetAsync("/doctor"));
+        using var light = node.Served.Node.Clients.Open("app:1");
+        light.Count("Range", null, "jobs/"u8);
+        (await light.TurnAsync(CancellationToken.None)).Dispose();
+        light.CountThrottled();
+        Assert.Matches(
+            @"throttled 1 request .*Affected: Range of prefix 'jobs/' from app:1: 1 request in the last minute, 1 scan slice, 0 B held, 1 throttled\. "
+            + @"Other heavy clients: KV/Put of prefix '/registry/pods/' from 127\.0\.0\.1:\d+: 200 requests",
+            await GetAsync("/doctor"));
         Assert.Matches("Top client 1.{0,20}KV/Put", await GetAsync("/doctor/cluster"));
         Assert.Contains("""{rank="1",host="127.0.0.1",request="/etcdserverpb.KV/Put",prefix="/registry/pods/"}""", await GetAsync("/metrics"), StringComparison.Ordinal);
 
