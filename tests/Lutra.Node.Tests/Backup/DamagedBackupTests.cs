@@ -118,6 +118,12 @@ public sealed partial class DamagedBackupTests
         Assert.Contains(name, backup.Status.VerifyFailure, StringComparison.Ordinal);
         Assert.Equal(verified, backup.Status.Verified);
         backup.AssertRestoresAll();
+
+        // Nothing was written since that copy.
+        var part = backup.Survey.Bases.Last().PartName(0);
+        backup.Destination.Objects[backup.Destination.Objects.Keys.Single(each => each.EndsWith(part, StringComparison.Ordinal))] = [];
+        backup.Run(seconds: 12);
+        backup.AssertRestoresAll();
     }
 
     private static IReadOnlyList<string> Problems(SimulatedDestination destination) =>

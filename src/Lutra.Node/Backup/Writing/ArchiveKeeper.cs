@@ -78,14 +78,13 @@ internal sealed class ArchiveKeeper(BackupContext context, Archive archive, LogS
     private bool IsBaseDue(Surveyed known, ShippedLog log)
     {
         var survey = known.Survey;
-        if (!survey.IsEndRestorable)
+        if (!survey.IsEndRestorable || isBaseRequested)
             return true;
         var (newest, tuning) = (survey.Bases.Last(), context.Options.Tuning);
         if (log.Head!.Value.End.Index <= newest.Point.Index)
             return false;
         var cost = survey.CostSinceBase + log.Cost - known.Log.Cost;
-        return isBaseRequested
-            || cost >= Math.Max(tuning.BackupLogCostMin, 2L * newest.Parts * tuning.BackupObjectBytes)
+        return cost >= Math.Max(tuning.BackupLogCostMin, 2L * newest.Parts * tuning.BackupObjectBytes)
             || survey.AgeOf(newest).TotalMilliseconds >= context.IntervalMillis(BaseIntervalMax);
     }
 
