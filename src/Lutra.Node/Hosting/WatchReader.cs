@@ -81,14 +81,20 @@ internal sealed class WatchReader(Watcher watcher, CorruptionGuard damage, Clien
                 memory = await client.ReserveResponseAsync(SharedBatch.Copies * reservedBytes, cancellationToken).ConfigureAwait(false);
             }
 
-            using SliceScheduler.Turn? turn = client is null ? null : await client.TurnAsync(cancellationToken).ConfigureAwait(false);
-            watcher.ThrowIfClosed();
-            if (damage.Read(unread, static each => each.Step()) is not { } batch)
+            // Without waiting for a turn, so that a watch gains on the one that does the reading.
+            if ((unread.TakeRecent() ?? await StepAsync(unread, cancellationToken).ConfigureAwait(false)) is not { } batch)
                 continue;
             memory?.BeginTransfer(Abort!);
             return lastRead = batch;
         }
 
         return null;
+    }
+
+    private async ValueTask<SharedBatch?> StepAsync(UnreadChanges unread, CancellationToken cancellationToken)
+    {
+        using SliceScheduler.Turn? turn = client is null ? null : await client.TurnAsync(cancellationToken).ConfigureAwait(false);
+        watcher.ThrowIfClosed();
+        return damage.Read(unread, static each => each.Step());
     }
 }

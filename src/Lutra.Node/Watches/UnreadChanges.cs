@@ -38,21 +38,23 @@ internal sealed class UnreadChanges(WatchHub hub, Watcher watcher, ChangePositio
     /// <summary>Returns a batch with events, or null if this step completed none. Throws <see cref="LutraException"/>: compacted.</summary>
     public SharedBatch? Step()
     {
-        using var view = hub.Pin();
-        if (events.Count == 0)
-        {
-            request = new(new(position, BatchBytesMax, IsSplit), end, view.CompactRevision, watcher.Interest, watcher.AllowsPartial);
-            if (hub.RecentParts.Find(request) is { } known)
-            {
-                CoveragePoints.WatchSharesPart.Hit();
-                return Take(known);
-            }
-        }
-
-        if (Read(view) is not { } part)
+        if (TakeRecent() is { } known)
+            return known;
+        if (Read() is not { } part)
             return null;
         hub.RecentParts.Add(part);
         return Take(part);
+    }
+
+    /// <summary>The next batch if another watch has just read it, else null. It does not read the tables.</summary>
+    public SharedBatch? TakeRecent()
+    {
+        if (events.Count == 0)
+            request = new(new(position, BatchBytesMax, IsSplit), end, hub.CompactRevision, watcher.Interest, watcher.AllowsPartial);
+        if (hub.RecentParts.Find(request) is not { } known)
+            return null;
+        CoveragePoints.WatchSharesPart.Hit();
+        return Take(known);
     }
 
     private SharedBatch Take(Part part)
@@ -63,8 +65,9 @@ internal sealed class UnreadChanges(WatchHub hub, Watcher watcher, ChangePositio
         return new SharedBatch(part.Events, part.SizeBytes);
     }
 
-    private Part? Read(KeyspaceView view)
+    private Part? Read()
     {
+        using var view = hub.Pin();
         using var changes = view.ChangesFrom(position);
         for (var (scanned, readBytes) = (0, 0); (position = changes.Position).IsBefore(end); changes.Next(), scanned++)
         {

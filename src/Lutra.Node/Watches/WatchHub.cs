@@ -51,6 +51,8 @@ internal sealed class WatchHub : IStage
     /// <summary>The newest revision of the store.</summary>
     public long Revision => keyspace.Revision.Value;
 
+    public Revision CompactRevision => keyspace.CompactRevision;
+
     /// <summary>Watches that have caught up were given everything up to this revision.</summary>
     public long Dispatched => Volatile.Read(ref dispatched);
 
