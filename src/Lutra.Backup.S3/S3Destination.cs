@@ -113,7 +113,7 @@ public sealed class S3Destination : IBackupDestination
     private static async Task<byte[]> ReadAsync(GetObjectResponse response, Action progressed, CancellationToken cancellationToken)
     {
         if (response.ContentLength is < 0 or > BackupObject.SizeBytesMax)
-            throw new InvalidDataException(response.ContentLength < 0 ? "The response has no Content-Length." : $"It has {response.ContentLength} bytes, more than any object of a backup.");
+            throw new InvalidDataException(response.ContentLength < 0 ? "The response has no Content-Length." : $"It has {response.ContentLength} bytes, which exceeds the maximum size of a backup object.");
         var content = new byte[response.ContentLength];
         for (var filled = 0; filled < content.Length; progressed())
             filled += await response.ResponseStream.ReadAtLeastAsync(content.AsMemory(filled), 1, throwOnEndOfStream: true, cancellationToken).ConfigureAwait(false);

@@ -27,7 +27,7 @@ internal static class S3Failures
         { ErrorCode: "InvalidAccessKeyId" } => "The access key is unknown. Check AWS_ACCESS_KEY_ID and the endpoint.",
         { ErrorCode: "SignatureDoesNotMatch" } => "The signature was rejected. Check AWS_SECRET_ACCESS_KEY.",
         { ErrorCode: "ExpiredToken" or "InvalidToken" or "InvalidTokenId" } => "The session token is invalid or has expired. Check AWS_SESSION_TOKEN.",
-        { ErrorCode: "RequestTimeTooSkewed" } => "The clock of this machine differs too much from the server's.",
+        { ErrorCode: "RequestTimeTooSkewed" } => "The clock of this machine differs too much from the server's. Synchronize it with NTP.",
         { ErrorCode: "PermanentRedirect" } or { StatusCode: HttpStatusCode.MovedPermanently } => "The bucket is in another region. Check AWS_REGION.",
         { ErrorCode: "AccessDenied" } => $"{Sentence(refusal.Message)} The credentials need the permission {permission}.",
         _ => Sentence($"HTTP {(int)refusal.StatusCode} ({refusal.ErrorCode}): {refusal.Message}"),

@@ -18,7 +18,7 @@ internal abstract class ArchiveCommand : OfflineCommand
     private static readonly TimeSpan ProgressLineInterval = TimeSpan.FromSeconds(10);
 
     private readonly Argument<string> destination = new("destination") { Description = "The directory or s3://bucket/prefix that the nodes have as --backup-to" };
-    private readonly Option<string?> timeline = new("--timeline") { Description = "The id of a timeline, or its beginning, as 'lutra backup list' shows it" };
+    private readonly Option<string?> timeline = new("--timeline") { Description = "The id of a timeline, or a prefix of it, as 'lutra backup list' shows it" };
     private readonly Option<string?>? keyFile;
 
     protected ArchiveCommand(string name, string description, bool needsKey = true)

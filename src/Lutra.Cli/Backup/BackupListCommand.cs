@@ -6,7 +6,7 @@ using Lutra.Node.Backup;
 
 namespace Lutra.Cli.Backup;
 
-internal sealed class BackupListCommand() : ArchiveCommand("list", "Shows the intervals that can be restored, judging by the names of the objects", needsKey: false)
+internal sealed class BackupListCommand() : ArchiveCommand("list", "Shows the intervals that can be restored. Lists the objects without verifying them", needsKey: false)
 {
     protected override ExitCode RunOnBackup(ParseResult parsed, ResultWriter writer)
     {
@@ -25,7 +25,7 @@ internal sealed class BackupListCommand() : ArchiveCommand("list", "Shows the in
             foreach (var missing in survey.Damage)
                 ErrorOutput.Note(missing.Message);
             if (survey.LogEnd is { } end && !survey.Intervals.Any(interval => interval.End.Index >= end.Index))
-                ErrorOutput.Note($"Timeline {survey.Timeline.Name} continues to {end}, but no complete base copy leads there.");
+                ErrorOutput.Note($"Timeline {survey.Timeline.Name} continues to {end}, but that point cannot be restored without a complete base copy.");
         }
 
         return exitCode;

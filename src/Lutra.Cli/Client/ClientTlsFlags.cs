@@ -14,7 +14,7 @@ internal sealed class ClientTlsFlags
 
     private readonly Option<bool> skipVerification = new("--insecure-skip-tls-verify")
     {
-        Description = "Do not verify the server's certificate. Anyone in between can read and change everything",
+        Description = "Do not verify the server's certificate. Insecure: allows man-in-the-middle attacks",
     };
 
     public void AddTo(Command command)

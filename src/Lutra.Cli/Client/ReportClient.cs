@@ -58,7 +58,7 @@ internal sealed class ReportClient : IDisposable
             {
                 HttpStatusCode.OK => new ClusterReport(endpoint, ParseObject(await answer.Content.ReadAsByteArrayAsync(cancellationToken))),
                 HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => throw new LutraException(LutraError.Denied, $"{endpoint.Authority} requires a user: --user NAME:PASSWORD"),
-                HttpStatusCode.NotFound => throw new LutraException(LutraError.InvalidArgument, $"{endpoint.Authority} runs a version without these reports."),
+                HttpStatusCode.NotFound => throw new LutraException(LutraError.InvalidArgument, $"{endpoint.Authority} runs an older version, which does not support status reports."),
                 var status => throw new LutraException(LutraError.Unavailable, $"{endpoint.Authority} returned HTTP status {(int)status}."),
             };
         }

@@ -54,7 +54,7 @@ internal sealed class HistoryCommand : ClientCommand
         {
             query = newest;
             if (parsed.GetValue(limit) is null)
-                ErrorOutput.Hint($"The newest {revisions} revisions; --limit 0 shows all.");
+                ErrorOutput.Hint($"Showing the newest {revisions} revisions; --limit 0 shows all.");
         }
 
         var printer = new ChangePrinter(writer);

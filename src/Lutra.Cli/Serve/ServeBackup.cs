@@ -12,7 +12,7 @@ internal static class ServeBackup
         ("backup-to", "DIR|s3://BUCKET/PREFIX", "Back up every write continuously to this destination, the same for all nodes [default: no backup]"),
         ("backup-retention", "DURATION", "How far back the backup can be restored, such as 36h or 30d [default: 7d]"),
         ("backup-key-file", "FILE", "Encrypt and authenticate the backup with the key in this file, which has at least 32 random bytes"),
-        ("backup-verify-interval", "DURATION", "The leader rehearses a restore this often, such as 1d. It needs room for two more copies of the store [default: never]"),
+        ("backup-verify-interval", "DURATION", "The leader verifies the backup with a test restore this often, such as 1d. It needs disk space for two more copies of the store [default: never]"),
     ];
 
     private const int DaysMax = 36_500;

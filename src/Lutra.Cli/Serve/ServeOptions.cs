@@ -128,7 +128,7 @@ internal sealed record ServeOptions(
         if (errors.Count == 0 && peerListen is not null && tls is { Peers: null, PeerSecret: null } && !insecure && !Server.Port.ListenAddress.Parse(peerListen.Text).IsLoopback)
         {
             errors.Add(
-                $"{peerListen.Origin}: {peerListen.Text} is reachable from other machines without TLS, so anyone there could take part in the cluster. Add --peer-secret or --peer-cert-file, "
+                $"{peerListen.Origin}: {peerListen.Text} is reachable from other machines without TLS, so anyone who can connect could join the cluster. Add --peer-secret or --peer-cert-file, "
                 + "or --insecure-listen (LUTRA_INSECURE_LISTEN=true) if the network is trusted.");
         }
 

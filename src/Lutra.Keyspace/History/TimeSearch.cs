@@ -62,8 +62,8 @@ internal sealed class TimeSearch(DateTimeOffset time, long current, long floor) 
 
     private LutraException TooEarly() => new(LutraError.Compacted, $"The history does not reach back to {Text(time)}: " + oldest switch
     {
-        null => $"no revision up to the current one, {current}, has a time. Use a revision instead.",
+        null => $"no revision up to the current one, {current}, has a timestamp. Use a revision instead.",
         var (revision, stamp) when revision == oldestRevision => $"it begins with revision {revision} at {Text(stamp.Time)}.",
-        var (revision, stamp) => $"times begin with revision {revision} at {Text(stamp.Time)}. For the state before it, use revision {revision - 1}.",
+        var (revision, stamp) => $"timestamps begin with revision {revision} at {Text(stamp.Time)}. For the state before it, use revision {revision - 1}.",
     });
 }

@@ -146,7 +146,7 @@ internal sealed class Applier(
     private void EndContained(in Entry entry)
     {
         if (OwnNumberOf(entry) is { } number && pending.Take(number) is { } write)
-            write.Failed(LutraError.OutcomeUnknown, "This node installed a newer state that contains the write but not its result: it may or may not have succeeded.");
+            write.Failed(LutraError.OutcomeUnknown, "This node installed a snapshot that contains the write but not its result: it may or may not have succeeded.");
     }
 
     private ulong? OwnNumberOf(in Entry entry) =>

@@ -82,7 +82,7 @@ internal sealed class Archive(IBackupDestination destination, BackupKey? key, Ra
     public BackupDamageException Corrupt(string name, Exception reason) => new($"The backup object {Location}/{name} is corrupt: {reason.Message.TrimEnd('.')}.", reason);
 
     private Task<byte[]?> Get(BackupObject wanted) => wanted.SizeBytes > BackupObject.SizeBytesMax
-        ? Task.FromException<byte[]?>(Corrupt(wanted.Name, new FormatException($"it has {wanted.SizeBytes} bytes, more than Lutra writes")))
+        ? Task.FromException<byte[]?>(Corrupt(wanted.Name, new FormatException($"it has {wanted.SizeBytes} bytes, which exceeds the maximum size of a backup object")))
         : destination.GetAsync(wanted.Name, cancellationToken);
 
     private byte[] Open(string name, Task<byte[]?> stored)

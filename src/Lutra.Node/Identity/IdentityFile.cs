@@ -157,7 +157,7 @@ internal sealed class IdentityFile : IDisposable
         foreach (var folder in FoldersOfData)
         {
             if (files.List(folder).Count > 0)
-                throw new DamagedFileException(Path, 0, $"the file is missing, but '{folder}' in {files.Location} contains data; restore the file, or start with an empty directory");
+                throw new DamagedFileException(Path, 0, $"the file is missing, but '{folder}' in {files.Location} contains data; move the file back if it was moved, or run 'lutra member replace ID' and start the node with an empty directory");
         }
         if (files.Exists(NewPath))
             files.Delete(NewPath);
@@ -174,7 +174,7 @@ internal sealed class IdentityFile : IDisposable
         var first = ReadSlot(0, out var firstFault);
         var second = ReadSlot(1, out _);
         if (first is null && second is null)
-            throw new DamagedFileException(Path, 0, $"{firstFault} (in {files.Location}); restore the directory from a copy made while the node was stopped, or start as a new node with an empty directory");
+            throw new DamagedFileException(Path, 0, $"{firstFault} (in {files.Location}); run 'lutra member replace ID' and start the node with an empty directory, or restore a backup if it was the only member");
 
         var secondIsNewer = first is null || second?.Sequence > first.Value.Sequence;
         (Current, sequence) = secondIsNewer ? second!.Value : first!.Value;

@@ -48,5 +48,5 @@ internal sealed class PeerValidator(ClusterMembers members)
     /// <summary>The message for a node whose data folder is an older copy.</summary>
     public static string OlderCopyRefusal(Hello hello, string evidence) =>
         $"The data directory of id {hello.Label} (node {hello.Node}) was rolled back to an older copy: {evidence}. It may have lost votes "
-        + "and acknowledged entries. Restore the newest copy, or remove the member and add it again with an empty directory.";
+        + "and acknowledged entries. If its current directory exists, start with it. Otherwise stop the node, run 'lutra member replace {hello.Label}' and start it with an empty directory.";
 }

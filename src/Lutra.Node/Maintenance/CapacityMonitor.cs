@@ -60,7 +60,7 @@ internal sealed class CapacityMonitor(ReplicaContext context, ReplicaStorage sto
                 "leases", keyspace.Counts.Leases, KeyspaceLimits.LeasesMax,
                 "Each expiring key has one. Use shorter times to live, or revoke unused leases with 'lutra lease prune'."),
             CapacityWarning.OfLimit("watches", watches.Count, context.Options.WatchesMax, "Watch prefixes instead of single keys, or spread the clients over more nodes."),
-            CapacityWarning.OfLimit("members", raft.Configuration.Members.Length, ClusterProposal.MembersMax, "Remove the members that are gone."),
+            CapacityWarning.OfLimit("members", raft.Configuration.Members.Length, ClusterProposal.MembersMax, "Remove members that are no longer in use with 'lutra member remove'."),
             CapacityWarning.OfLimit("users", auth.Users.Count, KeyspaceLimits.UsersMax, "Delete unused users."),
             CapacityWarning.OfLimit("roles", auth.Roles.Count, KeyspaceLimits.RolesMax, "Delete unused roles."),
             CapacityWarning.OfLimit("roles of one user", largest.Roles, KeyspaceLimits.RolesOfUserMax, "Combine them into fewer roles."),

@@ -35,7 +35,7 @@ internal sealed class HistoryFile(IFiles files, Action<Action> inBackground, Act
             if (reader.Byte() != Version || reader.UInt128() != cluster.Value)
                 return null;
             var ages = HistoryAgesCodec.Read(ref reader);
-            return reader.UInt32() == Crc32C.Compute(bytes.Span[..^sizeof(uint)]) ? ages : throw new FormatException("The checksum is wrong.");
+            return reader.UInt32() == Crc32C.Compute(bytes.Span[..^sizeof(uint)]) ? ages : throw new FormatException("Checksum mismatch.");
         }
         catch (Exception failure) when (failure is DiskException or FormatException)
         {
@@ -76,7 +76,7 @@ internal sealed class HistoryFile(IFiles files, Action<Action> inBackground, Act
             }
             catch (DiskException failure)
             {
-                warn($"Could not save the ages of revisions, so a restart may delay the next compaction: {failure.Message}");
+                warn($"Could not save the revision timestamps for automatic compaction, so a restart may delay the next compaction: {failure.Message}");
             }
         }
     }

@@ -50,7 +50,7 @@ internal sealed class LogRetention(ReplicaContext context, RaftNode raft, Replic
         {
             context.Node.Tell(new NodeEvent(
                 NodeEventLevel.Warning,
-                $"The log cannot grow beyond {storage.Log.Sizes.FileBytes} bytes for a follower that is behind; it will need a new snapshot. Its link or disk is slower than the writes."));
+                $"The log cannot grow beyond {storage.Log.Sizes.FileBytes} bytes for a follower that is behind; it will need a new snapshot. Its link or disk is too slow for the write rate."));
             upTo = backup = flushed.Index;
         }
 

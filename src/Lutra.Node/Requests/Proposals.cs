@@ -272,7 +272,7 @@ internal sealed class Proposals(
         ProposeOutcome.Appended => default,
         ProposeOutcome.NotLeader => new(LutraError.Unavailable, "Leadership is changing. Nothing was changed."),
         ProposeOutcome.Transferring => new(LutraError.Unavailable, "A leadership transfer is in progress. Nothing was changed."),
-        ProposeOutcome.Overloaded => new(LutraError.Overloaded, "Too many writes are waiting to be committed. Nothing was changed."),
+        ProposeOutcome.Overloaded => new(LutraError.Overloaded, "Too many writes are waiting to be committed. Nothing was changed; try again later."),
         ProposeOutcome.TooLarge => new(LutraError.TooLarge, "The request exceeds the maximum size of a log entry. Nothing was changed."),
         _ => new(LutraError.InvalidArgument, result.Reason ?? "The leader refused the command. Nothing was changed."),
     };

@@ -7,7 +7,7 @@ internal static class ConfigurationRules
     public static string? FindProblem(IReadOnlyList<Member> members, IReadOnlyCollection<NodeId> outgoingVoters)
     {
         if (members.Count > ConfigurationFormat.MembersMax)
-            return $"{members.Count} members are above the limit of {ConfigurationFormat.MembersMax}";
+            return $"{members.Count} members exceed the limit of {ConfigurationFormat.MembersMax}";
 
         var ids = new SortedSet<MemberId>();
         var nodes = new SortedSet<NodeId>();

@@ -68,7 +68,7 @@ internal static class BackupCheck
             best.Failure is not null ? "Writes continue, and are backed up when the destination works again."
             : !isLeader ? "Check that the leader has the same --backup-to and can write there, and that a directory is shared."
             : best.NewestGap is { To: null } || !best.IsRestorable ? "It needs a complete base copy, which the leader writes automatically."
-            : "The destination or the network is slower than the writes, or hangs.")
+            : "The destination or the network is too slow for the write rate, or is not responding.")
         {
             Over = "The backup is up to date.",
         };
@@ -78,7 +78,7 @@ internal static class BackupCheck
     private static IEnumerable<Finding> OfFailures(ReportedBackup best, ReportedBackup[] backups)
     {
         if (backups.Where(backup => backup.Failure is not null).ToArray() is [var first, ..] failing)
-            yield return new Finding(FindingLevel.Warning, $"The backup fails on {Nodes(failing.Select(backup => backup.Member))}.", best.Failure ?? first.Failure!);
+            yield return new Finding(FindingLevel.Warning, $"The backup is failing on {Nodes(failing.Select(backup => backup.Member))}.", best.Failure ?? first.Failure!);
     }
 
     private static IEnumerable<Finding> OfGaps(ReportedBackup best)
@@ -117,7 +117,7 @@ internal static class BackupCheck
         }
 
         if (Groups(backups, backup => backup.DestinationId, backup => backup.Destination ?? "one") is { } destinations)
-            yield return new Finding(FindingLevel.Warning, $"The nodes have different backup destinations: {destinations}.", "Unless these lead to the same place, each new leader starts another backup. Set the same --backup-to on all nodes.");
+            yield return new Finding(FindingLevel.Warning, $"The nodes have different backup destinations: {destinations}.", "Unless these are the same location, each new leader starts a separate backup. Set the same --backup-to on all nodes.");
         if (Groups(backups, backup => backup.KeyId, backup => backup.KeyId ?? "none") is { } keys)
             yield return new Finding(FindingLevel.Warning, $"The nodes have different backup keys: {keys}.", "This is expected while you change the key. Give all nodes the same --backup-key-file.");
     }
@@ -130,7 +130,7 @@ internal static class BackupCheck
         if (blind.Length > 0 && best.IsRestorable && best.Age <= AgeMax)
         {
             yield return new Finding(
-                FindingLevel.Problem, $"The backup that node {best.Member.Name} sees is missing or outdated on {Nodes(blind)}.",
+                FindingLevel.Problem, $"The backup is up to date at the destination of node {best.Member.Name}, but missing or outdated at that of {Nodes(blind)}.",
                 "The destination is probably not shared, so each leader writes a separate backup. Mount the same directory on all nodes, or give them the same S3 endpoint.");
         }
     }

@@ -191,7 +191,7 @@ internal sealed class ClusterCheck
         if (isReached || store > quota / 10 * 8)
         {
             Add(
-                isReached ? FindingLevel.Problem : FindingLevel.Warning, $"The store on node {member.Name} has {Figures.Size(store)}, and its quota is {Figures.Size(quota)}.",
+                isReached ? FindingLevel.Problem : FindingLevel.Warning, $"The store on node {member.Name} uses {Figures.Size(store)}, and its quota is {Figures.Size(quota)}.",
                 isReached ? "Writes are refused. Delete keys and compact the history, or raise --quota." : "Delete keys and compact the history, or raise --quota.",
                 "lutra compact --keep 1000", $"The store on node {member.Name} is well below its quota again.");
         }
@@ -239,7 +239,7 @@ internal sealed class ClusterCheck
         Add(
             FindingLevel.Problem, $"The data of nodes {string.Join(", ", different)} differs, and no majority agrees on one copy.",
             "Compare the copies (lutra get KEY --local), make a correct node the leader (lutra leader transfer), and replace the others:", "lutra member replace ID",
-            "The data of all members is the same again.");
+            "The data of all members is consistent again.");
     }
 
     private void CheckAlarms()

@@ -17,7 +17,7 @@ internal static class ProgressCheck
                 FindingLevel.Problem, $"Node {member.Name} has not applied committed entries for {Duration(millis)}.",
                 "Requests to it time out. Check whether the disk of its data directory is hanging or full.")
             {
-                Over = $"Node {member.Name} applies entries again.",
+                Over = $"Node {member.Name} is applying entries again.",
             };
         }
         else if (member.Number("apply_delay") is >= SlowMillis and var delayMillis)
@@ -46,9 +46,9 @@ internal static class ProgressCheck
         if (stalledMillis < StalledMillis && attempts <= AttemptsMax)
             return new Finding(FindingLevel.Note, $"Node {name} is receiving a snapshot: {share}.", "It serves requests again once it has caught up.");
         var text = attempts > AttemptsMax
-            ? $"Node {name} has begun {attempts} snapshots without catching up."
+            ? $"Node {name} has started {attempts} snapshot transfers without catching up."
             : $"The snapshot for node {name} has been stuck at {share} for {Duration(stalledMillis)}.";
-        return new Finding(FindingLevel.Problem, text, "Check its disk and its link to the leader. Both must be faster than the writes.")
+        return new Finding(FindingLevel.Problem, text, "Check its disk and its link to the leader. Both must keep up with the write rate.")
         {
             Over = $"The snapshot for node {name} is no longer stuck.",
         };

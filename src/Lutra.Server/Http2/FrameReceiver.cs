@@ -75,7 +75,7 @@ internal sealed class FrameReceiver(Http2Connection connection, Func<Http2Connec
         {
             while (TryRead(ref bytes, out var frame, out var payload))
                 Handle(frame, payload);
-            Require(!connection.Output.IsOverrun, "The client does not read the responses to its frames.", Http2Error.EnhanceYourCalm);
+            Require(!connection.Output.IsOverrun, "The client is not reading the responses to its frames.", Http2Error.EnhanceYourCalm);
         }
         catch (Http2Exception)
         {

@@ -220,7 +220,7 @@ internal sealed class Http2Connection
         }
         catch (TimeoutException)
         {
-            Transport.Abort(new ConnectionAbortedException("The client does not read."));
+            Transport.Abort(new ConnectionAbortedException("The client is not reading responses."));
         }
 
         await drained.Task;

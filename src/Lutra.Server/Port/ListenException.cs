@@ -13,7 +13,7 @@ public sealed class ListenException : IOException
     }
 
     internal static ListenException NotLoopback(ListenAddress address, OptionNames names) => new(
-        $"{address} is reachable from other machines without TLS, so anyone there could read and write everything. Listen on localhost, or "
+        $"{address} is reachable from other machines without TLS, so anyone who can connect could read and write all data. Listen on localhost, or "
         + names.Translate("set --insecure-listen if the network is trusted."),
         null);
 
@@ -26,7 +26,7 @@ public sealed class ListenException : IOException
             if (cause is AddressInUseException or SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse })
                 return new($"{address} is in use by another process. Stop it, or choose another address with {option}.", failure);
             if (cause is SocketException { SocketErrorCode: SocketError.AccessDenied })
-                return new($"Listening on {address} is not permitted: ports below 1024 need a privilege. Choose another with {option}.", failure);
+                return new($"Listening on {address} is not permitted: ports below 1024 usually require privileges. Choose another with {option}.", failure);
             if (cause is SocketException { SocketErrorCode: SocketError.AddressNotAvailable })
                 return new($"{address} is not an address of this machine. Choose one with {option}; 0.0.0.0 means all interfaces.", failure);
         }

@@ -28,7 +28,7 @@ internal sealed class ConsoleAccess(ServerAddresses addresses, bool hasTls, Func
     public void Check(RestCall call)
     {
         if (Fault(call) is { } fault)
-            throw new RefusedException(new Problem(StatusCodes.Status403Forbidden, ProblemCodes.Denied, "The console is closed here", fault));
+            throw new RefusedException(new Problem(StatusCodes.Status403Forbidden, ProblemCodes.Denied, "The console is not available at this address", fault));
     }
 
     // A connection that was handed over may not know its port: then every address must be local.

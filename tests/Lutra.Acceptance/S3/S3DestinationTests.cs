@@ -27,7 +27,7 @@ public sealed class S3DestinationTests
         }
 
         await bucket.PutAsync("a/b", random, default);
-        Assert.Contains("more than any object of a backup", await FailureAsync(bucket.GetAsync("a/b", default)), StringComparison.Ordinal);
+        Assert.Contains("exceeds the maximum size of a backup object", await FailureAsync(bucket.GetAsync("a/b", default)), StringComparison.Ordinal);
         await bucket.DeleteAsync("a/b", default);
         await bucket.DeleteAsync("a/b", default);
         Assert.Null(await bucket.GetAsync("a/b", default));

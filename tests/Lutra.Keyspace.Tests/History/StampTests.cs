@@ -36,7 +36,7 @@ public sealed class StampTests
         PutAt(fixture, Start + 200);
         Assert.Equal([null, Start + 200], fixture.Changes(All).Select(change => change.Time?.ToUnixTimeMilliseconds()));
         Assert.Equal([2, 3], new[] { Start + 150, Start + 200 }.Select(fixture.RevisionAt));
-        Assert.Contains("times begin with revision 2", Assert.Throws<LutraException>(() => fixture.RevisionAt(Start + 50)).Message, StringComparison.Ordinal);
+        Assert.Contains("timestamps begin with revision 2", Assert.Throws<LutraException>(() => fixture.RevisionAt(Start + 50)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

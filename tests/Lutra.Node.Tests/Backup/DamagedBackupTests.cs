@@ -90,7 +90,7 @@ public sealed partial class DamagedBackupTests
         var content = new Storage.Bytes.ByteWriter();
         (timeline.Read(log) with { Previous = 1 }).Write(content);
         timeline.Put(log.Name, content.Written);
-        Assert.Contains($"{log.Name} is corrupt: it does not continue the log before it", backup.Refusal(), StringComparison.Ordinal);
+        Assert.Contains($"{log.Name} is corrupt: it is not contiguous with the preceding log", backup.Refusal(), StringComparison.Ordinal);
     }
 
     [Fact]

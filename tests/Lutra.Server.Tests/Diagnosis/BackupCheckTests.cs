@@ -38,7 +38,7 @@ public sealed class BackupCheckTests
     public void Faults_of_the_leader_are_found()
     {
         Finds(["Problem: The newest restorable point of the backup is 5 min old."], Leader with { Age = Nothing.Age }, Follower with { Age = Nothing.Age });
-        Finds(["Problem: The backup has no restorable point.", "Warning: The backup fails on nodes 1, 2."], Nothing with { Failure = "a" }, Nothing with { Failure = "b" });
+        Finds(["Problem: The backup has no restorable point.", "Warning: The backup is failing on nodes 1, 2."], Nothing with { Failure = "a" }, Nothing with { Failure = "b" });
         Finds(["Warning: The backup has no restorable point."], Nothing with { IsWritingBase = true }, Follower);
         Finds([], Nothing with { Age = TimeSpan.FromSeconds(3) }, Nothing with { Age = TimeSpan.FromSeconds(3) });
         Finds(["Problem: The last verification of the backup failed."], Leader with { VerifyFailure = "corrupt" }, Follower);
@@ -57,9 +57,9 @@ public sealed class BackupCheckTests
         Finds(["Problem: The newest restorable point of the backup is 5 min old, as node 2 sees it.", "Warning: Continuous backup is not configured on node 1."], null, Follower with { Age = Nothing.Age });
         Finds(["Warning: The nodes have different backup destinations: /mnt/backup on node 1; /other on node 2."], Leader, Nothing with { Destination = "/other" });
         Finds(["Warning: The nodes have different backup keys: none on node 1; 0a0b0c0d on node 2."], Leader, Nothing with { KeyId = "0a0b0c0d" });
-        Finds(["Problem: The backup that node 1 sees is missing or outdated on node 2."], Leader, Nothing);
-        Finds(["Problem: The backup that node 1 sees is missing or outdated on node 2."], Leader, Follower with { Age = Nothing.Age });
-        Finds(["Warning: The backup fails on node 2."], Leader, Nothing with { Failure = "denied" });
+        Finds(["Problem: The backup is up to date at the destination of node 1, but missing or outdated at that of node 2."], Leader, Nothing);
+        Finds(["Problem: The backup is up to date at the destination of node 1, but missing or outdated at that of node 2."], Leader, Follower with { Age = Nothing.Age });
+        Finds(["Warning: The backup is failing on node 2."], Leader, Nothing with { Failure = "denied" });
     }
 
     [Fact]

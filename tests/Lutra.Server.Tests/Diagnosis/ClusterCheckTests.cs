@@ -36,7 +36,7 @@ public sealed class ClusterCheckTests
         """, "The snapshot for node 3 has been stuck at 1 KiB of 4 KiB for 9 s.")]
     [InlineData("""
         "peers":[{"name":"3","transfer_received":1024,"transfer_total":4096,"transfer_stalled":100,"transfer_attempts":3}]
-        """, "Node 3 has begun 3 snapshots without catching up.")]
+        """, "Node 3 has started 3 snapshot transfers without catching up.")]
     public void Each_fault_is_named_with_advice(string fault, string text)
     {
         // Of two properties with the same name the last one counts.
@@ -50,7 +50,7 @@ public sealed class ClusterCheckTests
     public void Only_the_quota_of_the_leader_counts(string store, bool isReached)
     {
         var full = $"{Healthy},\"quota\":100,{store}";
-        Assert.Contains(Check(full, full, full), finding => finding.Level == (isReached ? FindingLevel.Problem : FindingLevel.Warning) && finding.Text.StartsWith("The store on node 1 has", StringComparison.Ordinal));
+        Assert.Contains(Check(full, full, full), finding => finding.Level == (isReached ? FindingLevel.Problem : FindingLevel.Warning) && finding.Text.StartsWith("The store on node 1 uses", StringComparison.Ordinal));
         Assert.Empty(Check($"{Healthy},\"quota\":100", full, $"{Healthy},\"quota\":100"));
     }
 

@@ -102,7 +102,7 @@ public sealed class DamageTests
         var bytes = fixture.Disk.ReadAll(path);
 
         fixture.Disk.Plant(path, bytes.AsSpan(0, bytes.Length - 1));
-        Assert.Contains("the manifest says", Assert.Throws<DamagedFileException>(() => fixture.Restart()).Message, StringComparison.Ordinal);
+        Assert.Contains("the manifest lists", Assert.Throws<DamagedFileException>(() => fixture.Restart()).Message, StringComparison.Ordinal);
         fixture.Disk.Restore(saved);
         Remove(fixture, path);
         Assert.Contains(

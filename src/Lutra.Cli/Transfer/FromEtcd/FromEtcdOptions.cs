@@ -96,7 +96,7 @@ internal sealed class FromEtcdOptions
         if (copy.Expired > 0)
             ErrorOutput.Hint($"{Plural.Of(copy.Expired, "key")} expired before being copied.");
         if (leases.Count > 0)
-            ErrorOutput.Hint("The copied leases expire from now on, unless their holders keep them alive in this cluster.");
+            ErrorOutput.Hint("The time to live of the copied leases starts now. They expire unless their holders keep them alive in this cluster.");
         if (users is { Users: > 0 } or { Roles: > 0 })
         {
             Console.Out.WriteLine($"Copied {Plural.Of(users.Users, "user")} and {Plural.Of(users.Roles, "role")}.");

@@ -62,7 +62,7 @@ internal sealed class ObjectEnvelope(BackupKey? key, Random random)
     public byte[] Open(string name, byte[] stored)
     {
         if (stored.Length < HeaderBytes + TrailerBytes || !stored.AsSpan().StartsWith(Magic))
-            throw new FormatException("it is truncated, or no object of a backup");
+            throw new FormatException("it is truncated, or is not a backup object");
         if (BinaryPrimitives.ReadUInt32LittleEndian(stored.AsSpan(8)) is var version and not Version)
             throw new FormatException($"it has format version {version}, but this version of Lutra reads {Version}");
         var body = stored.AsSpan(HeaderBytes..^TrailerBytes);

@@ -159,13 +159,13 @@ internal sealed class Replay : IDisposable
     {
         var applied = (int)(Point.Index + 1 - log.First);
         if (link is not null && link != (applied == 0 ? content.Previous : LogContent.HashOf(content.Entries[applied - 1])))
-            throw timeline.Corrupt(log.Name, new FormatException("it does not continue the log before it"));
+            throw timeline.Corrupt(log.Name, new FormatException("it is not contiguous with the preceding log"));
         foreach (var entry in content.Entries.Skip(applied))
         {
             if (IsAtEnd(plan) || plan.IsTooLate(entry))
                 return false;
             if (entry.Term < Keyspace.Applied.Term)
-                throw timeline.Corrupt(log.Name, new FormatException($"the term of entry {entry.Index} is lower than that before it"));
+                throw timeline.Corrupt(log.Name, new FormatException($"the term of entry {entry.Index} is lower than that of the previous entry"));
             store.Apply(entry);
             timeMillis = LogContent.TimeOf(entry) ?? timeMillis;
         }

@@ -25,7 +25,7 @@ internal static class RestorePlanner
             throw Refusal([.. all.Select(each => each.Survey)], request);
         var chosen = candidates.OrderByDescending(each => each.Survey.End?.TimeMillis).FirstOrDefault(each => candidates.TrueForAll(other => Replaces(each.Survey, other.Survey)));
         if (chosen.Survey is null)
-            throw new BackupException($"{archive.Location} has more than one timeline that could be meant. Choose one with --timeline:{Describe(candidates.Select(each => each.Survey))}");
+            throw new BackupException($"{archive.Location} has more than one matching timeline. Choose one with --timeline:{Describe(candidates.Select(each => each.Survey))}");
         RequireKey(archive, chosen.Survey.Timeline.Name);
         return chosen;
 

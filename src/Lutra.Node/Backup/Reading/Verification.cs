@@ -51,7 +51,7 @@ internal sealed class Verification
                 var (read, before) = (content(), link);
                 link = (log.End.Index, read.Link);
                 if (!log.IsStart && before?.Index == log.First - 1 && before.Value.Hash != read.Previous)
-                    throw Timeline.Corrupt(log.Name, new FormatException("it does not continue the log before it"));
+                    throw Timeline.Corrupt(log.Name, new FormatException("it is not contiguous with the preceding log"));
             });
         }
     }

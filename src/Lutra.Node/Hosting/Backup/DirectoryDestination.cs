@@ -49,7 +49,7 @@ public sealed class DirectoryDestination : IBackupDestination
             return Task.FromResult<byte[]?>(null);
         using var file = files.Open(name, writable: false);
         if (file.Length > BackupObject.SizeBytesMax)
-            throw new DiskException(file.Path, "read", $"it has {file.Length} bytes, more than any object of a backup");
+            throw new DiskException(file.Path, "read", $"it has {file.Length} bytes, which exceeds the maximum size of a backup object");
         var content = new byte[file.Length];
         Array.Resize(ref content, file.Read(content, 0));
         return Task.FromResult<byte[]?>(content);

@@ -57,7 +57,7 @@ internal static class PageQuery
         if (range.End is not { } end)
             throw SingleKey();
         if (after.Length == 0)
-            throw new RefusedException(Problem.Malformed("'after' is empty, and no key precedes the empty key."));
+            throw new RefusedException(Problem.Malformed("'after' must not be empty in descending order. Omit it to start at the last key."));
         return end.IsEmpty || end.Span.SequenceCompareTo(after) > 0 ? range with { End = after } : range;
     }
 

@@ -28,7 +28,7 @@ internal static class JsonErrorText
         if (message.StartsWith("Duplicate", StringComparison.Ordinal))
             return $"Duplicate member: {FirstQuoted(message)}.";
         if (message.Contains("does not contain any JSON tokens", StringComparison.Ordinal))
-            return "It is empty. Send {} for no members.";
+            return "It is empty. Send {} for an object without fields.";
         if (message.Contains("could not be converted to", StringComparison.Ordinal))
             return "A value has the wrong type.";
         return message.Contains("System.", StringComparison.Ordinal) || message.Contains("Lutra.", StringComparison.Ordinal)

@@ -70,7 +70,7 @@ internal readonly record struct SegmentHeader(LogIdentity Identity, ulong Number
         if (header.Identity != expected)
             throw new DamagedFileException(path, 16, $"it belongs to node {header.Identity.Node} of cluster {header.Identity.Cluster}, not to {expected.Node} of {expected.Cluster}");
         if (header.Number != number)
-            throw new DamagedFileException(path, 40, $"the header says segment {header.Number}, but the file name says segment {number}");
+            throw new DamagedFileException(path, 40, $"the header has segment number {header.Number}, but the file name has {number}");
         return header;
     }
 

@@ -64,7 +64,7 @@ internal sealed class Table
         {
             var length = file.Length;
             if (length != record.LengthBytes)
-                throw new DamagedFileException(path, length, $"the table has {length} bytes, the manifest says {record.LengthBytes}");
+                throw new DamagedFileException(path, length, $"the table has {length} bytes, but the manifest lists {record.LengthBytes}");
             return new Table(path, record, file, ReadFooter(file), cache, unused);
         }
         catch
