@@ -12,8 +12,11 @@ public sealed record RaftOptions
     /// <summary>The number of ticks between a leader's heartbeats.</summary>
     public int HeartbeatTicks { get; init; } = 1;
 
-    /// <summary>The maximum size of the entries in one append. A larger entry is sent alone.</summary>
-    public int AppendBytesMax { get; init; } = 512 * 1024;
+    /// <summary>
+    /// The maximum size of the entries in one append. A larger entry is sent alone. On a slow link an append delays heartbeats, and starts
+    /// over if the connection breaks.
+    /// </summary>
+    public int AppendBytesMax { get; init; } = 128 * 1024;
 
     /// <summary>The maximum number of appends in flight to one follower.</summary>
     public int InflightAppendsMax { get; init; } = 256;

@@ -28,7 +28,7 @@ internal static class RandomNodeOptions
             {
                 Raft = new RaftOptions
                 {
-                    AppendBytesMax = Or(random, 512 * 1024, 1, 65_536),
+                    AppendBytesMax = Or(random, 128 * 1024, 1, 65_536),
                     InflightAppendsMax = Or(random, 256, 1, 16),
                     InflightBytesMax = Or(random, 8 * 1024 * 1024, 1, 65_536),
                     PendingReadsMax = Or(random, 65_536, 1, 16),
