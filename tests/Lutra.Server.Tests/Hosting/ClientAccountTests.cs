@@ -237,6 +237,23 @@ public sealed class ClientAccountTests
     }
 
     [Fact]
+    public async Task A_crowd_of_stalled_clients_does_not_delay_those_that_come_after_it()
+    {
+        var crowd = Enumerable.Range(0, 100).Select(_ => ResponseAsync(6 * MiB)).ToArray();
+        Assert.Equal(2, crowd.Count(waiting => waiting.IsCompleted));
+
+        // The express part has room for one at a time.
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => ResponseAsync(1_000_000)).ToArray().Select(async small => (await small)!.Dispose()));
+
+        var large = ResponseAsync(6 * MiB);
+        (await crowd[0])!.Dispose();
+        (await crowd[1])!.Dispose();
+        await Task.WhenAll(large, crowd[2]);
+
+        Task<Reservation?> ResponseAsync(long bytes) => accounts.Open("other").ReserveResponseAsync(bytes, default).AsTask().WaitAsync(Patience);
+    }
+
+    [Fact]
     public async Task First_slices_alternate_with_those_of_long_work()
     {
         var (slices, order) = (new SliceScheduler(runningMax: 1), "");

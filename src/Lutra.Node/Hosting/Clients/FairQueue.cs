@@ -11,7 +11,19 @@ internal sealed class FairQueue<T>
     /// <summary>The first waiter of each client, beginning with the client whose turn it is.</summary>
     public IEnumerable<LinkedListNode<T>> Heads => order.Select(static lane => lane.First!);
 
-    public bool HasOthersThan(ClientAccount client) => order.Count > (lanes.ContainsKey(client) ? 1 : 0);
+    /// <summary>The same in reverse order.</summary>
+    public IEnumerable<LinkedListNode<T>> HeadsFromLast
+    {
+        get
+        {
+            for (var lane = order.Last; lane is not null; lane = lane.Previous)
+                yield return lane.Value.First!;
+        }
+    }
+
+    public bool Has(ClientAccount client) => lanes.ContainsKey(client);
+
+    public bool HasOthersThan(ClientAccount client) => order.Count > (Has(client) ? 1 : 0);
 
     public LinkedListNode<T> Add(ClientAccount client, T waiter)
     {

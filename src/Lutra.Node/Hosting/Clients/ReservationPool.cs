@@ -4,7 +4,8 @@ namespace Lutra.Node.Hosting.Clients;
 
 /// <summary>
 /// Memory that calls reserve before they allocate it. A client gets more only while it holds less than is free, so the heaviest one waits
-/// first. Waiting clients take turns. An express part lets small calls pass large ones that wait. Thread-safe.
+/// first. Waiting clients take turns, and every other turn goes to the newest, so that a crowd of stalled clients, each of which must time
+/// out, does not delay those that come after it. An express part lets small calls pass large ones that wait. Thread-safe.
 /// </summary>
 /// <param name="guaranteedBytes">A client that holds no more than this does not wait, unless thousands do the same.</param>
 internal sealed class ReservationPool(long capacityBytes, TimeProvider time, int guaranteedBytes = ClientAccount.SmallBytes)
@@ -14,6 +15,12 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time, int
 
     // A client that holds more than this share of the pool does not keep its place in the queue.
     private const int HeavyShare = 16;
+
+    // The newest clients are searched among this many at the end of the queue.
+    private const int NewestMax = 16;
+
+    // They may still enter the express part for a moment. Later they would only fill it with the crowd.
+    private static readonly TimeSpan ExpressWait = TimeSpan.FromSeconds(1);
 
     // A transfer may take one second, and another for each of this many bytes that its connection holds, up to the timeout.
     private const double TransferBytesPerSecond = 1024 * 1024;
@@ -28,6 +35,7 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time, int
     private readonly Dictionary<Reservation, long> transfers = [];
     private long mainBytes;
     private long expressBytes;
+    private bool isNewestNext;
     private ITimer? checking;
 
     public long CapacityBytes => capacityBytes;
@@ -62,7 +70,8 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time, int
                 return new(Take(holder, bytes, isExpress: false));
             if (FitsExpress(holder, bytes))
                 return new(Take(holder, bytes, isExpress: true));
-            place = waiting.Add(holder.Client, new Waiter(holder, bytes));
+            var isNewcomer = holder.MainBytes == 0 && !waiting.Has(holder.Client);
+            place = waiting.Add(holder.Client, new Waiter(holder, bytes, time.GetTimestamp()) { IsNewcomer = isNewcomer });
             Admit();
             if (place.Value.Task.IsCompleted)
                 return new(place.Value.Task);
@@ -138,15 +147,26 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time, int
 
     private void Admit()
     {
-        while (!waiting.IsEmpty && NextAdmitted() is { Value: var waiter } place)
-        {
-            waiting.Remove(waiter.Holder.Client, place);
-            waiter.SetResult(Take(waiter.Holder, waiter.Bytes, isExpress: false));
-        }
+        for (; !waiting.IsEmpty && NextInMain() is { } place; isNewestNext = !isNewestNext)
+            Admit(place, isExpress: false);
+        while (!waiting.IsEmpty && NextInExpress() is { } place)
+            Admit(place, isExpress: true);
     }
 
-    private LinkedListNode<Waiter>? NextAdmitted()
+    private void Admit(LinkedListNode<Waiter> place, bool isExpress)
     {
+        var waiter = place.Value;
+        waiting.Remove(waiter.Holder.Client, place);
+        waiter.SetResult(Take(waiter.Holder, waiter.Bytes, isExpress));
+    }
+
+    private LinkedListNode<Waiter>? NextInExpress() => waiting.HeadsFromLast.Take(NewestMax).FirstOrDefault(
+        head => FitsExpress(head.Value.Holder, head.Value.Bytes) && time.GetElapsedTime(head.Value.BeganAt) < ExpressWait);
+
+    private LinkedListNode<Waiter>? NextInMain()
+    {
+        if (isNewestNext && waiting.HeadsFromLast.Take(NewestMax).FirstOrDefault(static head => head.Value.IsNewcomer) is { } newest)
+            return FitsMain(newest.Value.Holder, newest.Value.Bytes) ? newest : null;
         foreach (var head in waiting.Heads)
         {
             if (FitsMain(head.Value.Holder, head.Value.Bytes))
@@ -225,10 +245,15 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time, int
         public long Bytes => MainBytes + ExpressBytes;
     }
 
-    private sealed class Waiter(Holder holder, long bytes) : TaskCompletionSource<Reservation>(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class Waiter(Holder holder, long bytes, long beganAt) : TaskCompletionSource<Reservation>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public Holder Holder => holder;
 
         public long Bytes => bytes;
+
+        public long BeganAt => beganAt;
+
+        /// <summary>Its client neither held memory nor waited for any.</summary>
+        public bool IsNewcomer { get; init; }
     }
 }
