@@ -74,18 +74,18 @@ public sealed class KeyspaceView : IDisposable
     public ChangeReader ChangesFrom(Revision from) => ChangesFrom(new ChangePosition(from.Value));
 
     /// <inheritdoc cref="ChangesFrom(Revision)"/>
-    internal ChangeReader ChangesFrom(ChangePosition from)
+    internal ChangeReader ChangesFrom(ChangePosition from, HistoryHold? hold = null)
     {
-        CheckWatchable(from.Revision);
-        return new ChangeReader(tables, from, State.Revision, State.Floor);
+        var floor = FloorWith(hold);
+        CheckWatchable(from.Revision, floor);
+        return new ChangeReader(tables, from, State.Revision, floor);
     }
 
-    /// <summary>Throws <see cref="LutraException"/> if the changes of a revision were compacted.</summary>
-    internal void CheckWatchable(long revision)
-    {
-        if (revision < State.Floor)
-            throw new LutraException(LutraError.Compacted, $"Revision {revision} has been compacted; the oldest revision that can be watched is {State.Floor}.");
-    }
+    /// <summary>The oldest revision whose changes can be read by the owner of a hold.</summary>
+    internal long FloorWith(HistoryHold? hold) => Math.Min(State.Floor, hold?.Floor ?? long.MaxValue);
+
+    /// <summary>Throws <see cref="LutraException"/> if the changes of a revision were compacted and are not held.</summary>
+    internal void CheckWatchable(long revision, HistoryHold? hold = null) => CheckWatchable(revision, FloorWith(hold));
 
     /// <summary>Up to <paramref name="countMax"/> leases above <paramref name="after"/>, by number.</summary>
     public IReadOnlyList<GrantedLease> Leases(long after, int countMax) => LeaseReader.Leases(tables, after, countMax);
@@ -172,6 +172,12 @@ public sealed class KeyspaceView : IDisposable
         tables.TryGet(TableKeys.State, ulong.MaxValue, out _, out var bytes) ? StateRecord.Read(bytes) : StateRecord.Initial;
 
     internal static Revision FloorAsRevision(in StateRecord state) => new(Math.Max(0, state.Floor));
+
+    private void CheckWatchable(long revision, long floor)
+    {
+        if (revision < floor)
+            throw new LutraException(LutraError.Compacted, $"Revision {revision} has been compacted; the oldest revision that can be watched is {State.Floor}.");
+    }
 
     private static void ThrowIf(Refusal? refusal)
     {

@@ -23,12 +23,14 @@ internal sealed class HeldHistory
         }
     }
 
-    public Floor Hold()
+    /// <param name="floor">One that is held already; null for the newest.</param>
+    public Floor Hold(Floor? floor = null)
     {
         lock (gate)
         {
-            current.Readers++;
-            return current;
+            floor ??= current;
+            floor.Readers++;
+            return floor;
         }
     }
 

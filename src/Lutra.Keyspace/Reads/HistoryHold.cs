@@ -3,13 +3,31 @@ using Lutra.Storage.Tables;
 namespace Lutra.Keyspace;
 
 /// <summary>Keeps every revision readable that was readable when the hold was taken, until it is disposed.</summary>
-internal sealed class HistoryHold(TableStore tables, HeldHistory history) : IDisposable
+internal sealed class HistoryHold : IDisposable
 {
-    private readonly HeldHistory.Floor floor = history.Hold();
+    private readonly TableStore tables;
+    private readonly HeldHistory history;
+    private readonly HeldHistory.Floor floor;
+    private readonly int installations;
+    private bool isDisposed;
 
     // An installation that is under way counts as one that comes later.
-    private readonly int installations = tables.InstallationSteps & ~1;
-    private bool isDisposed;
+    public HistoryHold(TableStore tables, HeldHistory history)
+        : this(tables, history, history.Hold(), tables.InstallationSteps & ~1)
+    {
+    }
+
+    private HistoryHold(TableStore tables, HeldHistory history, HeldHistory.Floor floor, int installations) =>
+        (this.tables, this.history, this.floor, this.installations) = (tables, history, floor, installations);
+
+    /// <summary>
+    /// The oldest revision that it keeps readable in views that were pinned before this call. <see cref="long.MaxValue"/> if it has expired,
+    /// or the tables were replaced.
+    /// </summary>
+    public long Floor => floor.HasExpired || tables.InstallationSteps != installations ? long.MaxValue : floor.Revision;
+
+    /// <summary>Another hold on the same revisions, which expires at the same time.</summary>
+    public HistoryHold Share() => new(tables, history, history.Hold(floor), installations);
 
     /// <summary>Pins the newest tables for one slice of a read.</summary>
     /// <exception cref="LutraException">Unavailable: the held revisions are gone.</exception>

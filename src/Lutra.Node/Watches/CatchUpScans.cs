@@ -8,7 +8,7 @@ namespace Lutra.Node.Watches;
 /// that resume at about the same time soon share one scan; the other steps go round, so no group starves. Hub only.
 /// </summary>
 /// <param name="live">The group that has caught up.</param>
-internal sealed class CatchUpScans(WatchTuning tuning, WatchGroup live)
+internal sealed class CatchUpScans(KeyspaceStore keyspace, WatchTuning tuning, WatchGroup live)
 {
     // The rearmost first.
     private readonly List<WatchGroup> groups = [];
@@ -41,6 +41,7 @@ internal sealed class CatchUpScans(WatchTuning tuning, WatchGroup live)
         {
             if (group.Count > 0 && group.Position.IsBefore(ahead.Position))
                 group.Step(view, ahead.Position);
+            group.AdvanceHistory(keyspace);
         }
         catch (DiskException failure)
         {

@@ -8,8 +8,8 @@ namespace Lutra.Node.Watches;
 internal readonly record struct ReadProgress(ChangePosition Position, long BatchBytesMax, bool IsSplit);
 
 /// <summary>Everything that determines the next part of a watch's unread changes.</summary>
-/// <param name="Compacted">A compaction removes previous values.</param>
-internal readonly record struct PartRequest(ReadProgress From, ChangePosition End, Revision Compacted, WatchInterest Interest, bool AllowsPartial);
+/// <param name="HasPrevious">The previous values of its first revision are not compacted.</param>
+internal readonly record struct PartRequest(ReadProgress From, ChangePosition End, bool HasPrevious, WatchInterest Interest, bool AllowsPartial);
 
 /// <summary>A batch that was read from the tables.</summary>
 /// <param name="LastRevision">Where the last revision among its events begins.</param>

@@ -50,7 +50,11 @@ internal sealed class UnreadChanges(WatchHub hub, Watcher watcher, ChangePositio
     public SharedBatch? TakeRecent()
     {
         if (events.Count == 0)
-            request = new(new(position, BatchBytesMax, IsSplit), end, hub.CompactRevision, watcher.Interest, watcher.AllowsPartial);
+        {
+            var floor = Math.Min(hub.CompactRevision.Value, watcher.History?.Floor ?? long.MaxValue);
+            request = new(new(position, BatchBytesMax, IsSplit), end, position.Revision > floor, watcher.Interest, watcher.AllowsPartial);
+        }
+
         if (hub.RecentParts.Find(request) is not { } known)
             return null;
         CoveragePoints.WatchSharesPart.Hit();
@@ -68,7 +72,7 @@ internal sealed class UnreadChanges(WatchHub hub, Watcher watcher, ChangePositio
     private Part? Read()
     {
         using var view = hub.Pin();
-        using var changes = view.ChangesFrom(position);
+        using var changes = view.ChangesFrom(position, watcher.History);
         for (var (scanned, readBytes) = (0, 0); (position = changes.Position).IsBefore(end); changes.Next(), scanned++)
         {
             if (scanned == hub.Tuning.StepChanges || readBytes > ReadBytesMax)

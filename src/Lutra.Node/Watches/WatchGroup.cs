@@ -3,7 +3,10 @@ using Lutra.Keyspace.Commands;
 
 namespace Lutra.Node.Watches;
 
-/// <summary>Watches that are served by one scan of the changes. It holds nothing between steps but its position. Hub only.</summary>
+/// <summary>
+/// Watches that are served by one scan of the changes. Between steps it pins nothing, but holds the history from its position on, so that a
+/// compaction does not end watches that only wait for the scan. Hub only.
+/// </summary>
 internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
 {
     // Queueing a batch takes about as long as this many matches.
@@ -14,6 +17,7 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
     private readonly WatcherSet members = new(tuning.UnsortedMax);
     private readonly List<Watcher> found = [];
     private readonly List<Watcher> touched = [];
+    private HistoryHold? history;
 
     /// <summary>The first change that was not scanned. It lies within a revision only if that has more changes than a step scans.</summary>
     public ChangePosition Position { get; set; } = position;
@@ -24,12 +28,28 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
     {
         members.Add(watcher);
         watcher.Group = this;
+        KeepOlder(watcher.ExchangeHistory(null));
     }
 
     public void Remove(Watcher watcher)
     {
         members.Remove(watcher);
         watcher.Group = null;
+        watcher.ExchangeHistory(history?.Share())?.Dispose();
+        if (Count == 0)
+            ReleaseHistory();
+    }
+
+    /// <summary>Lets go of compacted revisions once the scan has passed them.</summary>
+    public void AdvanceHistory(KeyspaceStore keyspace)
+    {
+        var compacted = keyspace.CompactRevision.Value;
+        if (history is null || Math.Max(history.Floor, 0) == compacted || Position.Revision <= compacted)
+            return;
+        var newest = keyspace.Hold();
+        if (newest.Floor < Position.Revision)
+            ReleaseHistory();
+        KeepOlder(newest);
     }
 
     /// <summary>Takes over the watches of a group at the same position, which is not used any more.</summary>
@@ -37,6 +57,7 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
     {
         foreach (var watcher in other.members.ToArray())
             Add(watcher);
+        KeepOlder(other.history);
     }
 
     /// <summary>Suspends all watches. Each resumes by itself, or finds out why it cannot.</summary>
@@ -55,7 +76,7 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
     /// <param name="leaveBehind">Takes over watches that slow the scan down, and their position. Null to keep all.</param>
     public void Step(KeyspaceView view, ChangePosition end, Action<Watcher, ChangePosition>? leaveBehind = null)
     {
-        if (Position.Revision < view.CompactRevision.Value)
+        if (Position.Revision < view.FloorWith(history))
         {
             Dissolve();
             return;
@@ -77,10 +98,23 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
             Locate(view);
     }
 
+    private void KeepOlder(HistoryHold? other)
+    {
+        if (history is null || other?.Floor < history.Floor)
+            (history, other) = (other, history);
+        other?.Dispose();
+    }
+
+    private void ReleaseHistory()
+    {
+        history?.Dispose();
+        history = null;
+    }
+
     /// <summary>Collects the events of whole revisions. True if it stopped at a large one.</summary>
     private bool Collect(KeyspaceView view, long endRevision)
     {
-        using var changes = view.ChangesFrom(Position);
+        using var changes = view.ChangesFrom(Position, history);
         var work = new Work();
         while (changes.Position.Revision is var revision && revision < endRevision
             && work.Changes < tuning.StepChanges && work.Bytes < tuning.StepBytes && work.Matches < tuning.StepMatches)
@@ -185,7 +219,7 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
     private void Locate(KeyspaceView view)
     {
         var (revision, endSub) = (Position.Revision, (long)Position.Sub + tuning.StepChanges);
-        using var changes = view.ChangesFrom(Position);
+        using var changes = view.ChangesFrom(Position, history);
         List<ReadOnlyMemory<byte>> keys = [];
         while (HasMore())
         {

@@ -36,7 +36,7 @@ internal sealed class WatchHub : IStage
     {
         (this.keyspace, this.scheduler, this.watchesMax, Tuning) = (keyspace, scheduler, watchesMax, tuning);
         live = new WatchGroup(tuning, default);
-        behind = new CatchUpScans(tuning, live);
+        behind = new CatchUpScans(keyspace, tuning, live);
         RecentParts = new RecentParts(tuning.RecentPartsBytes);
     }
 
@@ -116,13 +116,15 @@ internal sealed class WatchHub : IStage
 
     public KeyspaceView Pin() => keyspace.Pin();
 
+    public HistoryHold Hold() => keyspace.Hold();
+
     public bool IsLive(WatchGroup? group) => group == live;
 
-    /// <summary>Returns the newest revision. Throws <see cref="LutraException"/> if <paramref name="revision"/> was compacted.</summary>
-    public long CheckAvailable(long revision)
+    /// <summary>Returns the newest revision. Throws <see cref="LutraException"/> if <paramref name="revision"/> was compacted and is not held.</summary>
+    public long CheckAvailable(long revision, HistoryHold? history = null)
     {
         using var view = Pin();
-        view.CheckWatchable(revision);
+        view.CheckWatchable(revision, history);
         return view.Revision.Value;
     }
 
@@ -140,6 +142,7 @@ internal sealed class WatchHub : IStage
             live.Step(view, end, behind.Add);
         Volatile.Write(ref dispatched, live.Position.Revision - 1);
         behind.Step(view);
+        live.AdvanceHistory(keyspace);
         return live.Position.IsBefore(end) || !behind.IsEmpty || !notified.IsEmpty;
     }
 

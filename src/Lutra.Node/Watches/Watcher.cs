@@ -33,6 +33,7 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     private bool isSuspended = true;
     private volatile bool isClosed;
     private volatile WatchGroup? group;
+    private volatile HistoryHold? history;
 
     // It was not behind when it resumed, so it has progress to report before the hub has seen it.
     private bool resumedAtEnd;
@@ -54,6 +55,9 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     public bool AllowsPartial => watch.AllowPartialRevisions;
 
     public bool IsClosed => isClosed;
+
+    /// <summary>Keeps its changes readable while it is in no group, unless it was suspended because its reader is slow.</summary>
+    public HistoryHold? History => history;
 
     /// <summary>The last revision that the watch no longer needs from the hub.</summary>
     public long Before => Volatile.Read(ref next) - 1;
@@ -121,7 +125,7 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
                 return null;
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
-            resumedAtEnd = hub.CheckAvailable(next) < next;
+            resumedAtEnd = hub.CheckAvailable(next, history ??= hub.Hold()) < next;
             isSuspended = false;
         }
 
@@ -164,6 +168,17 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
         signal();
     }
 
+    /// <summary>Returns the hold that the watch no longer owns: its previous one, or the new one if it is closed.</summary>
+    public HistoryHold? ExchangeHistory(HistoryHold? other)
+    {
+        lock (gate)
+        {
+            if (!isClosed)
+                (history, other) = (other, history);
+            return other;
+        }
+    }
+
     /// <summary>False if the watch's account has no memory for the batch. Called by the hub.</summary>
     /// <param name="sizeBytes">The size of the queue afterwards.</param>
     public bool TryEnqueue(SharedBatch batch, out long sizeBytes)
@@ -186,6 +201,8 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     /// <param name="skipped">Changes before that revision which the watch wants and did not get.</param>
     public void Suspend(long revision, (ChangePosition From, ChangePosition End)? skipped = null, Exception? failure = null)
     {
+        if (skipped is null)
+            ExchangeHistory(null)?.Dispose();
         lock (gate)
         {
             if (isClosed)
@@ -203,6 +220,8 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
         lock (gate)
         {
             isClosed = true;
+            history?.Dispose();
+            history = null;
             ReleaseTaken();
             while (queue.TryDequeue(out var queued))
                 queued.Batch.Release(queued.Slot);

@@ -199,10 +199,50 @@ public sealed class WatchLoadTests
         Assert.Equal(0, account.Bytes);
     }
 
-    private void Fill(string prefix, int keys)
+    [Fact]
+    public void A_compaction_takes_nothing_from_watches_that_only_wait_for_the_node()
+    {
+        var tables = cluster.Nodes[0].Loop!.Replica!.Tables;
+        Fill("k", 40, new string('x', 10_000));
+        var quiet = Open(KeyRange.Prefix(Bytes("quiet")), from: 0);
+        var all = hub.Open(new WatchOperation(KeyRange.All, ReturnPrevious: true) { AllowPartialRevisions = true }, default, () => { });
+        Assert.Empty(TakeAll(all));
+
+        cluster.Nodes[0].Requests.Write(new WriteCommand(new DeleteOperation(KeyRange.All)), null, _ => { });
+        Fill("quiet", 2);
+        CompactAndMerge();
+        Assert.Equal(2, TakeAll(quiet).Sum(batch => batch.Events.Length));
+        Assert.Equal(LutraError.Compacted, Assert.Throws<LutraException>(() => Open(KeyRange.All, from: 42)).Error);
+
+        // The scan has passed the deletion, but one watch has yet to read it.
+        CompactAndMerge();
+        var heldBytes = tables.Sizes.TableBytes;
+        Assert.Equal([.. Enumerable.Repeat(10_000, 40), 0, 0], TakeAll(all).SelectMany(batch => batch.Events).Select(change => change.Previous?.Value.Length ?? 0));
+        Assert.True(cluster.Scheduler.RunUntil(() => tables.Sizes.TableBytes < heldBytes / 4, Long));
+    }
+
+    [Fact]
+    public void A_watch_whose_reader_is_slow_holds_no_history()
+    {
+        var slow = Open(KeyRange.All, from: 0);
+        Fill("k", 40);
+        RunHub();
+        CompactAndMerge();
+        Assert.Equal(LutraError.Compacted, Assert.Throws<LutraException>(() => TakeAll(slow)).Error);
+    }
+
+    private void CompactAndMerge()
+    {
+        cluster.Nodes[0].Requests.Write(new CompactCommand(new Revision(hub.Revision)), null, _ => { });
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
+        cluster.Nodes[0].Loop!.Replica!.Tables.RequestFlush();
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(20));
+    }
+
+    private void Fill(string prefix, int keys, string value = "x")
     {
         for (var key = 0; key < keys; key++)
-            cluster.MustPut(cluster.Nodes[0], $"{prefix}{key:D2}", "x");
+            cluster.MustPut(cluster.Nodes[0], $"{prefix}{key:D2}", value);
     }
 
     private Watcher Open(KeyRange range, long from, Account? account = null)

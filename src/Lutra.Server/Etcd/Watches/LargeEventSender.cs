@@ -54,7 +54,7 @@ internal sealed class LargeEventSender(MessageWriter reply, StreamWatch watch, R
         }
         finally
         {
-            // Bytes are also missing if a compaction removed the previous values meanwhile.
+            // Bytes are also missing if the hold on compacted previous values expired meanwhile.
             if (leftBytes != 0)
                 reply.Abort();
         }
