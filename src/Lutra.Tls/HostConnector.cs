@@ -130,6 +130,9 @@ internal static class HostConnector
         {
             configure(socket);
             await socket.ConnectAsync(address, cancellationToken).ConfigureAwait(false);
+
+            // The socket remembers it. After a reset the first read throws, and HttpClient would pass that on as a bare SocketException.
+            _ = socket.RemoteEndPoint;
             return socket;
         }
         catch

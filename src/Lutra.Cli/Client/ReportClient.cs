@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Lutra.Client;
@@ -62,7 +63,8 @@ internal sealed class ReportClient : IDisposable
                 var status => throw new LutraException(LutraError.Unavailable, $"{endpoint.Authority} returned HTTP status {(int)status}."),
             };
         }
-        catch (Exception silent) when (silent is HttpRequestException or JsonException || (silent is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (Exception silent) when (silent is HttpRequestException or SocketException or JsonException
+            || (silent is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             throw new LutraException(LutraError.Unavailable, $"{endpoint.Authority} does not respond: {silent.GetBaseException().Message}", silent);
         }

@@ -27,6 +27,18 @@ public sealed class HostConnectorTests
     }
 
     [Fact]
+    public async Task A_connection_that_is_reset_at_once_still_has_its_address()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var address = (IPEndPoint)listener.LocalEndpoint;
+        using var socket = await HostConnector.ConnectAsync("127.0.0.1", address.Port, static _ => { }, TestContext.Current.CancellationToken);
+        (await listener.AcceptSocketAsync(TestContext.Current.CancellationToken)).Close(timeout: 0);
+        Assert.True(socket.Poll(TimeSpan.FromMinutes(1), SelectMode.SelectRead));
+        Assert.Equal(address, socket.RemoteEndPoint);
+    }
+
+    [Fact]
     public async Task The_most_informative_failure_is_reported()
     {
         var failure = await Assert.ThrowsAsync<SocketException>(() => RaceAsync(Timeout.InfiniteTimeSpan, (First, Outcome.Refuses), (Second, Outcome.HasNoRoute)));
