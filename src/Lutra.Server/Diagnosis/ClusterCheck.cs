@@ -119,9 +119,13 @@ internal sealed class ClusterCheck
             }
             else if (member.IsSilent)
             {
+                // Members cannot be changed without a leader.
+                var hasLeader = own.Text("leader") is not null;
                 Add(
                     FindingLevel.Problem, $"Node {member.Name} is unreachable.",
-                    "Check its process and restart it; it catches up automatically. If its disk is lost, replace the member:", $"lutra member replace {member.Name}",
+                    "Check its process and restart it; it catches up automatically. "
+                    + (hasLeader ? "If its disk is lost, replace the member:" : "If the disks of a majority are lost, see 'lutra recover --help'."),
+                    hasLeader ? $"lutra member replace {member.Name}" : null,
                     over: $"Node {member.Name} is reachable again.");
             }
             else if (member.Fault is { } fault)

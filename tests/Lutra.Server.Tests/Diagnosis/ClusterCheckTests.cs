@@ -72,6 +72,13 @@ public sealed class ClusterCheckTests
     }
 
     [Fact]
+    public void Replacing_a_member_is_advised_only_while_there_is_a_leader()
+    {
+        Assert.Equal("lutra member replace 2", Check(Healthy, null, Healthy)[0].Command);
+        Assert.All(Check($"{Healthy},\"leader\":null", null, null), finding => Assert.Null(finding.Command));
+    }
+
+    [Fact]
     public void A_week_without_a_backup_is_a_warning()
     {
         const string Old = $"{Healthy},\"up_seconds\":1000000";
