@@ -339,7 +339,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         Volatile.Write(ref replica, opened);
         formation.LogOpened(new OpenedLog(opened.Raft.Term, opened.Raft.Last.Index), peers);
         context.Tell(new NodeEvent(
-            NodeEventLevel.Information, $"Cluster {begun.Cluster}: opened at {opened.Storage.OpenedAt}, {opened.Storage.ReplayedBytes} bytes of log to replay."));
+            NodeEventLevel.Information, $"Cluster {begun.Cluster}: opened at log entry {opened.Storage.OpenedAt.Index}, with {opened.Storage.ReplayedBytes} bytes of log to replay."));
         if (opened.Raft.Configuration.Voters.Count == 1)
             opened.Raft.Campaign();
     }

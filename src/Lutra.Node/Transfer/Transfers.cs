@@ -124,7 +124,7 @@ internal sealed class Transfers : IDisposable
         }
 
         raft.SnapshotInstalled(state.Position, state.Configuration);
-        context.Tell(new NodeEvent(NodeEventLevel.Information, $"Installed a snapshot at {state.Position} from the leader."));
+        context.Tell(new NodeEvent(NodeEventLevel.Information, $"Installed a snapshot from the leader, up to log entry {state.Position.Index}."));
         installing = null;
         if (received is not null)
             receiver.Forget(received);
