@@ -76,16 +76,19 @@ public sealed class KeyspaceView : IDisposable
     /// <inheritdoc cref="ChangesFrom(Revision)"/>
     internal ChangeReader ChangesFrom(ChangePosition from, HistoryHold? hold = null)
     {
-        var floor = FloorWith(hold);
-        CheckWatchable(from.Revision, floor);
-        return new ChangeReader(tables, from, State.Revision, floor);
+        CheckWatchable(from.Revision, hold);
+        return new ChangeReader(tables, from, State.Revision, FloorWith(hold));
     }
 
     /// <summary>The oldest revision whose changes can be read by the owner of a hold.</summary>
     internal long FloorWith(HistoryHold? hold) => Math.Min(State.Floor, hold?.Floor ?? long.MaxValue);
 
     /// <summary>Throws <see cref="LutraException"/> if the changes of a revision were compacted and are not held.</summary>
-    internal void CheckWatchable(long revision, HistoryHold? hold = null) => CheckWatchable(revision, FloorWith(hold));
+    internal void CheckWatchable(long revision, HistoryHold? hold = null)
+    {
+        if (revision < FloorWith(hold))
+            throw new LutraException(LutraError.Compacted, $"Revision {revision} has been compacted; the oldest revision that can be watched is {State.Floor}.");
+    }
 
     /// <summary>Up to <paramref name="countMax"/> leases above <paramref name="after"/>, by number.</summary>
     public IReadOnlyList<GrantedLease> Leases(long after, int countMax) => LeaseReader.Leases(tables, after, countMax);
@@ -172,12 +175,6 @@ public sealed class KeyspaceView : IDisposable
         tables.TryGet(TableKeys.State, ulong.MaxValue, out _, out var bytes) ? StateRecord.Read(bytes) : StateRecord.Initial;
 
     internal static Revision FloorAsRevision(in StateRecord state) => new(Math.Max(0, state.Floor));
-
-    private void CheckWatchable(long revision, long floor)
-    {
-        if (revision < floor)
-            throw new LutraException(LutraError.Compacted, $"Revision {revision} has been compacted; the oldest revision that can be watched is {State.Floor}.");
-    }
 
     private static void ThrowIf(Refusal? refusal)
     {

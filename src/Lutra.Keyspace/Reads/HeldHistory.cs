@@ -11,7 +11,7 @@ internal sealed class HeldHistory
 
     private readonly Lock gate = new();
     private readonly Queue<(Floor Floor, long CompactedAtMillis)> older = new();
-    private Floor current = new(long.MaxValue);
+    private Floor current = new(long.MaxValue, installations: 0);
 
     /// <summary>The highest compacted revision that a merge may act on.</summary>
     public long FloorMax
@@ -45,15 +45,16 @@ internal sealed class HeldHistory
     }
 
     /// <summary>Called after each state has been published.</summary>
+    /// <param name="installations">See <see cref="Floor.Installations"/>.</param>
     /// <returns>Whether merges may now drop more.</returns>
-    public bool Published(in StateRecord state)
+    public bool Published(in StateRecord state, int installations)
     {
         lock (gate)
         {
-            if (state.Floor != current.Revision)
+            if (state.Floor != current.Revision || installations != current.Installations)
             {
                 older.Enqueue((current, state.TimeMillis));
-                current = new Floor(state.Floor);
+                current = new Floor(state.Floor, installations);
             }
 
             return Trim(state.TimeMillis - HoldMillisMax);
@@ -69,9 +70,12 @@ internal sealed class HeldHistory
     }
 
     /// <summary>A compacted revision, and the reads that began while it was the newest.</summary>
-    public sealed class Floor(long revision)
+    public sealed class Floor(long revision, int installations)
     {
         public long Revision => revision;
+
+        /// <summary>Identifies the tables in which it is the compacted revision. Tables that are installed later may have a higher one.</summary>
+        public int Installations => installations;
 
         public int Readers { get; set; }
 

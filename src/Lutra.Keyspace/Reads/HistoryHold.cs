@@ -24,7 +24,7 @@ internal sealed class HistoryHold : IDisposable
     /// The oldest revision that it keeps readable in views that were pinned before this call. <see cref="long.MaxValue"/> if it has expired,
     /// or the tables were replaced.
     /// </summary>
-    public long Floor => floor.HasExpired || tables.InstallationSteps != installations ? long.MaxValue : floor.Revision;
+    public long Floor => floor.HasExpired || tables.InstallationSteps != floor.Installations ? long.MaxValue : floor.Revision;
 
     /// <summary>Another hold on the same revisions, which expires at the same time.</summary>
     public HistoryHold Share() => new(tables, history, history.Hold(floor), installations);

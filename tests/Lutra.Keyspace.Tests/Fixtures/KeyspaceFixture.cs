@@ -185,7 +185,8 @@ internal sealed class KeyspaceFixture : IDisposable
     }
 
     /// <summary>Installs another fixture's tables as a transfer does, with its log up to their position.</summary>
-    public void Install(KeyspaceFixture other)
+    /// <param name="beforeReload">Runs when the tables are replaced, and the keyspace does not know it yet.</param>
+    public void Install(KeyspaceFixture other, Action? beforeReload = null)
     {
         using var set = other.Tables.PinTables();
         List<string> paths = [];
@@ -201,6 +202,7 @@ internal sealed class KeyspaceFixture : IDisposable
         Tables.Install(paths, set.Applied, () => isInstalled = true);
         Scheduler.RunUntilIdle();
         Assert.True(isInstalled);
+        beforeReload?.Invoke();
         Store.Reload();
         Log.Clear();
         Log.AddRange(other.Log.Take((int)set.Applied.Index.Value));

@@ -114,6 +114,22 @@ public sealed class RangeCursorTests
         Assert.Equal(LutraError.Unavailable, Assert.Throws<LutraException>(hold.Pin).Error);
     }
 
+    [Fact]
+    public void A_hold_from_the_middle_of_an_installation_promises_no_compacted_changes()
+    {
+        using var leader = new KeyspaceFixture();
+        using var follower = new KeyspaceFixture();
+        var first = leader.Put("k").Revision;
+        leader.Compact(leader.Put("k").Revision.Value);
+        leader.Flush();
+        follower.Install(leader, beforeReload: () =>
+        {
+            using var hold = follower.Store.Hold();
+            using var view = follower.Store.Pin();
+            Assert.Equal(LutraError.Compacted, Assert.Throws<LutraException>(() => view.CheckWatchable(first.Value, hold)).Error);
+        });
+    }
+
     private static DeferredKeys Open(KeyspaceFixture fixture, RangeOperation range)
     {
         using var view = fixture.Store.Pin();
