@@ -15,8 +15,8 @@ internal readonly record struct MemoryBudget(long LimitBytes)
 
     private long DividedBytes => Math.Max(LimitBytes, LimitBytesMin) - FixedBytes;
 
-    /// <summary>A quarter, falling to an eighth at the lowest limit, because the cache is always full, and the system caches the same files.</summary>
-    public long BlockCacheBytes => Math.Min(DividedBytes / 4, (DividedBytes / 2) - (60L * 1024 * 1024));
+    /// <summary>A quarter, falling to 12 MiB at the lowest limit, because the cache is always full, and the system caches the same files.</summary>
+    public long BlockCacheBytes => Math.Min(DividedBytes / 4, (DividedBytes / 2) - (68L * 1024 * 1024));
 
     /// <summary>
     /// The largest that fits: three may be in memory, and others that were flushed until the next collection. The least limit has room for

@@ -30,6 +30,8 @@ internal sealed class RecentParts(int sizeBytesMax)
     private readonly Queue<Part> parts = new();
     private long sizeBytes;
 
+    public bool IsEmpty => Volatile.Read(ref sizeBytes) == 0;
+
     public Part? Find(PartRequest request)
     {
         lock (gate)
@@ -47,6 +49,15 @@ internal sealed class RecentParts(int sizeBytesMax)
             parts.Enqueue(part);
             for (sizeBytes += part.HeldBytes; sizeBytes > sizeBytesMax || parts.Count > CountMax;)
                 sizeBytes -= parts.Dequeue().HeldBytes;
+        }
+    }
+
+    public void Clear()
+    {
+        lock (gate)
+        {
+            parts.Clear();
+            sizeBytes = 0;
         }
     }
 }

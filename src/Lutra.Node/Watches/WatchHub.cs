@@ -143,6 +143,8 @@ internal sealed class WatchHub : IStage
         Volatile.Write(ref dispatched, live.Position.Revision - 1);
         behind.Step(view);
         live.AdvanceHistory(keyspace);
+        if (!RecentParts.IsEmpty && Behind == 0)
+            RecentParts.Clear();
         return live.Position.IsBefore(end) || !behind.IsEmpty || !notified.IsEmpty;
     }
 

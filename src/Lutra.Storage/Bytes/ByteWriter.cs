@@ -7,9 +7,12 @@ namespace Lutra.Storage.Bytes;
 /// <summary>
 /// Writes fields one after another into a buffer that grows: little-endian numbers, and varints (7 bits a byte, lowest first).
 /// </summary>
-/// <param name="isPooled">The buffer comes from the shared pool; <see cref="Release"/> returns it.</param>
+/// <param name="isPooled">The buffer comes from the shared pool, unless it is large; <see cref="Release"/> returns it.</param>
 public sealed class ByteWriter(int capacityBytes = 256, bool isPooled = false) : IBufferWriter<byte>
 {
+    // The shared pool keeps dozens of arrays of each size for each processor, which the memory limit has no share for.
+    private const int PooledBytesMax = 256 * 1024;
+
     private byte[] buffer = Allocate(capacityBytes, isPooled);
 
     public int Length { get; private set; }
@@ -36,8 +39,7 @@ public sealed class ByteWriter(int capacityBytes = 256, bool isPooled = false) :
     /// <summary>Returns a pooled buffer. The writer must not be used afterwards.</summary>
     public void Release()
     {
-        if (isPooled && buffer.Length > 0)
-            ArrayPool<byte>.Shared.Return(buffer);
+        ReturnBuffer();
         buffer = [];
         Length = 0;
     }
@@ -117,7 +119,7 @@ public sealed class ByteWriter(int capacityBytes = 256, bool isPooled = false) :
     }
 
     private static byte[] Allocate(int sizeBytes, bool isPooled) =>
-        isPooled ? ArrayPool<byte>.Shared.Rent(sizeBytes) : GC.AllocateUninitializedArray<byte>(sizeBytes);
+        isPooled && sizeBytes <= PooledBytesMax ? ArrayPool<byte>.Shared.Rent(sizeBytes) : GC.AllocateUninitializedArray<byte>(sizeBytes);
 
     private void Reserve(int count)
     {
@@ -125,8 +127,13 @@ public sealed class ByteWriter(int capacityBytes = 256, bool isPooled = false) :
             return;
         var larger = Allocate(Math.Max(checked(Length + count), buffer.Length * 2), isPooled);
         Written.CopyTo(larger);
-        if (isPooled)
-            ArrayPool<byte>.Shared.Return(buffer);
+        ReturnBuffer();
         buffer = larger;
+    }
+
+    private void ReturnBuffer()
+    {
+        if (isPooled && buffer.Length is > 0 and <= PooledBytesMax)
+            ArrayPool<byte>.Shared.Return(buffer);
     }
 }

@@ -149,6 +149,8 @@ public sealed class WatchLoadTests
         var readAgain = TakeAll(late);
         Assert.NotSame(parts[0], readAgain[0]);
         Assert.Equal(40, readAgain.Sum(part => part.Events.Length));
+        Assert.All([first, twin, withPrevious, narrow], watcher => TakeAll(watcher));
+        Assert.True(hub.RecentParts.IsEmpty);
 
         static WatchBatch Next(Watcher watcher) => Enumerable.Range(0, 100).Select(_ => watcher.TryTake()).First(batch => batch is not null)!;
     }
