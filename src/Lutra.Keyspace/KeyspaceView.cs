@@ -74,19 +74,21 @@ public sealed class KeyspaceView : IDisposable
     public ChangeReader ChangesFrom(Revision from) => ChangesFrom(new ChangePosition(from.Value));
 
     /// <inheritdoc cref="ChangesFrom(Revision)"/>
-    internal ChangeReader ChangesFrom(ChangePosition from, HistoryHold? hold = null)
+    /// <param name="from">The first change.</param>
+    /// <param name="floor">From <see cref="FloorWith"/>; null for the compacted revision.</param>
+    internal ChangeReader ChangesFrom(ChangePosition from, long? floor = null)
     {
-        CheckWatchable(from.Revision, hold);
-        return new ChangeReader(tables, from, State.Revision, FloorWith(hold));
+        CheckWatchable(from.Revision, floor);
+        return new ChangeReader(tables, from, State.Revision, floor ?? State.Floor);
     }
 
-    /// <summary>The oldest revision whose changes can be read by the owner of a hold.</summary>
+    /// <summary>The oldest revision whose changes the owner of a hold can read. It stays so for this view, even if the hold ends.</summary>
     internal long FloorWith(HistoryHold? hold) => Math.Min(State.Floor, hold?.Floor ?? long.MaxValue);
 
     /// <summary>Throws <see cref="LutraException"/> if the changes of a revision were compacted and are not held.</summary>
-    internal void CheckWatchable(long revision, HistoryHold? hold = null)
+    internal void CheckWatchable(long revision, long? floor = null)
     {
-        if (revision < FloorWith(hold))
+        if (revision < (floor ?? State.Floor))
             throw new LutraException(LutraError.Compacted, $"Revision {revision} has been compacted; the oldest revision that can be watched is {State.Floor}.");
     }
 

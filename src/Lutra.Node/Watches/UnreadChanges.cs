@@ -72,7 +72,7 @@ internal sealed class UnreadChanges(WatchHub hub, Watcher watcher, ChangePositio
     private Part? Read()
     {
         using var view = hub.Pin();
-        using var changes = view.ChangesFrom(position, watcher.History);
+        using var changes = view.ChangesFrom(position, view.FloorWith(watcher.History));
         for (var (scanned, readBytes) = (0, 0); (position = changes.Position).IsBefore(end); changes.Next(), scanned++)
         {
             if (scanned == hub.Tuning.StepChanges || readBytes > ReadBytesMax)

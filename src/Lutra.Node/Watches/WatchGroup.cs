@@ -76,7 +76,8 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
     /// <param name="leaveBehind">Takes over watches that slow the scan down, and their position. Null to keep all.</param>
     public void Step(KeyspaceView view, ChangePosition end, Action<Watcher, ChangePosition>? leaveBehind = null)
     {
-        if (Position.Revision < view.FloorWith(history))
+        var floor = view.FloorWith(history);
+        if (Position.Revision < floor)
         {
             Dissolve();
             return;
@@ -85,7 +86,7 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
         var isLarge = Position.Sub > 0 || Position.Revision == end.Revision;
         if (!isLarge)
         {
-            isLarge = Collect(view, end.Revision);
+            isLarge = Collect(view, floor, end.Revision);
             ShareWithTwins();
             Deliver();
             if (leaveBehind is not null && Position.IsBefore(end))
@@ -95,7 +96,7 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
         }
 
         if (isLarge)
-            Locate(view);
+            Locate(view, floor);
     }
 
     private void KeepOlder(HistoryHold? other)
@@ -112,9 +113,9 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
     }
 
     /// <summary>Collects the events of whole revisions. True if it stopped at a large one.</summary>
-    private bool Collect(KeyspaceView view, long endRevision)
+    private bool Collect(KeyspaceView view, long floor, long endRevision)
     {
-        using var changes = view.ChangesFrom(Position, history);
+        using var changes = view.ChangesFrom(Position, floor);
         var work = new Work();
         while (changes.Position.Revision is var revision && revision < endRevision
             && work.Changes < tuning.StepChanges && work.Bytes < tuning.StepBytes && work.Matches < tuning.StepMatches)
@@ -216,10 +217,10 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
     }
 
     /// <summary>Finds out where in a large revision each watch has its changes. At its end these watches read them at their own pace.</summary>
-    private void Locate(KeyspaceView view)
+    private void Locate(KeyspaceView view, long floor)
     {
         var (revision, endSub) = (Position.Revision, (long)Position.Sub + tuning.StepChanges);
-        using var changes = view.ChangesFrom(Position, history);
+        using var changes = view.ChangesFrom(Position, floor);
         List<ReadOnlyMemory<byte>> keys = [];
         while (HasMore())
         {

@@ -124,7 +124,7 @@ internal sealed class WatchHub : IStage
     public long CheckAvailable(long revision, HistoryHold? history = null)
     {
         using var view = Pin();
-        view.CheckWatchable(revision, history);
+        view.CheckWatchable(revision, view.FloorWith(history));
         return view.Revision.Value;
     }
 

@@ -126,7 +126,7 @@ public sealed class RangeCursorTests
         {
             using var hold = follower.Store.Hold();
             using var view = follower.Store.Pin();
-            Assert.Equal(LutraError.Compacted, Assert.Throws<LutraException>(() => view.CheckWatchable(first.Value, hold)).Error);
+            Assert.Equal(LutraError.Compacted, Assert.Throws<LutraException>(() => view.CheckWatchable(first.Value, view.FloorWith(hold))).Error);
         });
     }
 

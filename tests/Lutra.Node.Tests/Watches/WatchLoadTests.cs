@@ -224,6 +224,19 @@ public sealed class WatchLoadTests
     }
 
     [Fact]
+    public void A_scan_that_loses_its_last_watch_and_its_hold_in_a_step_finishes_the_step()
+    {
+        Fill("k", 10);
+        var watcher = Open(KeyRange.Prefix(Bytes("x")), from: 0, new Account(0));
+        RunHub();
+        Fill("x", 1);
+        cluster.Nodes[0].Requests.Write(new WriteCommand(new DeleteOperation(KeyRange.All)), null, _ => { });
+        Fill("y", 1);
+        CompactAndMerge();
+        Assert.Equal([false, true], TakeAll(watcher).SelectMany(batch => batch.Events).Select(change => change.IsDelete));
+    }
+
+    [Fact]
     public void A_watch_whose_reader_is_slow_holds_no_history()
     {
         var slow = Open(KeyRange.All, from: 0);
