@@ -7,7 +7,8 @@ namespace Lutra.Simulation.Disk;
 internal sealed class DiskImage
 {
     private readonly List<DirectoryChange> unsynced = [];
-    private DirectoryTree durable = new();
+
+    public DirectoryTree Durable { get; private set; } = new();
 
     public DirectoryTree Current { get; private set; } = new();
 
@@ -24,7 +25,7 @@ internal sealed class DiskImage
     {
         foreach (var change in unsynced.Where(change => change.Directory == path).ToArray())
         {
-            change.Apply(durable);
+            change.Apply(Durable);
             unsynced.Remove(change);
             // A file that is durable under its new name does not return under its old one.
             if (change is FileRenamed moved)
@@ -39,7 +40,7 @@ internal sealed class DiskImage
     public void DropUnsyncedNames(string path)
     {
         unsynced.RemoveAll(change => change.Directory == path);
-        Current = durable.Copy(file => file);
+        Current = Durable.Copy(file => file);
         foreach (var change in unsynced)
             change.Apply(Current);
     }
@@ -51,13 +52,13 @@ internal sealed class DiskImage
         for (var at = 0; at < unsynced.Count; at++)
         {
             if (namesInOrder ? at < kept : random.Next(2) == 0)
-                unsynced[at].Apply(durable);
+                unsynced[at].Apply(Durable);
         }
         unsynced.Clear();
-        durable.DropUnreachable();
-        foreach (var file in durable.Files.Values)
+        Durable.DropUnreachable();
+        foreach (var file in Durable.Files.Values)
             file.PowerCut(random);
-        Current = durable.Copy(file => file);
+        Current = Durable.Copy(file => file);
     }
 
     public DiskImage Copy()
@@ -65,7 +66,7 @@ internal sealed class DiskImage
         Dictionary<FileImage, FileImage> copies = new(ReferenceEqualityComparer.Instance);
         FileImage CopyOnce(FileImage file) => copies.TryGetValue(file, out var copy) ? copy : copies[file] = file.Copy();
 
-        var image = new DiskImage { Current = Current.Copy(CopyOnce), durable = durable.Copy(CopyOnce) };
+        var image = new DiskImage { Current = Current.Copy(CopyOnce), Durable = Durable.Copy(CopyOnce) };
         foreach (var change in unsynced)
         {
             image.unsynced.Add(change switch

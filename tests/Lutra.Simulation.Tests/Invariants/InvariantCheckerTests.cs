@@ -102,6 +102,20 @@ public sealed class ClusterWatchTests
         Assert.StartsWith("I10", watch.Violation, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void I17_a_log_that_is_truncated_beyond_the_tables_is_seen()
+    {
+        Write();
+        Leader.Loop!.Replica!.Tables.RequestFlush();
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
+        watch.LogTruncated(Leader, Raft.Commit);
+        Assert.Null(watch.Violation);
+
+        Write();
+        watch.LogTruncated(Leader, Raft.Commit);
+        Assert.StartsWith("I17", watch.Violation, StringComparison.Ordinal);
+    }
+
     private void Write()
     {
         Assert.True(cluster.ElectLeader(TimeSpan.FromSeconds(30)));

@@ -16,19 +16,21 @@ internal sealed class DurableLog(string label, DurableEntries written)
     private readonly SortedDictionary<string, Cursor> segments = new(StringComparer.Ordinal);
     // The terms of the entries after the first position.
     private readonly List<Term> terms = [];
-    private LogIndex start;
 
     /// <summary>The durable term and vote.</summary>
     public HardState HardState { get; private set; }
 
+    /// <summary>The entries up to here were truncated.</summary>
+    public LogIndex Start { get; private set; }
+
     /// <summary>The index of the last durable entry.</summary>
-    public LogIndex Last => new(start.Value + (ulong)terms.Count);
+    public LogIndex Last => new(Start.Value + (ulong)terms.Count);
 
     /// <summary>An entry on it contradicts what some disk held at the same position (I3); null if none does.</summary>
     public string? Contradiction { get; private set; }
 
     /// <summary>Whether this entry is durable here, by itself or as part of a state.</summary>
-    public bool Holds(LogIndex index, Term term) => index <= start || (index <= Last && terms[(int)(index.Value - start.Value) - 1] == term);
+    public bool Holds(LogIndex index, Term term) => index <= Start || (index <= Last && terms[(int)(index.Value - Start.Value) - 1] == term);
 
     public void Synced(string path, FileImage file)
     {
@@ -42,7 +44,7 @@ internal sealed class DurableLog(string label, DurableEntries written)
         {
             Span<byte> value = stackalloc byte[LogStart.ValueBytes];
             if (SlotReader.TryRead(file, value))
-                Start(LogStart.Read(value).Position);
+                Truncate(LogStart.Read(value).Position);
         }
         else if (path.EndsWith(".log", StringComparison.Ordinal))
         {
@@ -85,18 +87,18 @@ internal sealed class DurableLog(string label, DurableEntries written)
     private void Add(in RecordHeader record)
     {
         var position = record.Position;
-        if (position.Index > Last.Next || position.Index <= start)
+        if (position.Index > Last.Next || position.Index <= Start)
             Restart(position.Index.Previous);
-        terms.RemoveRange((int)(position.Index.Value - start.Value) - 1, (int)(Last.Value - position.Index.Value) + 1);
+        terms.RemoveRange((int)(position.Index.Value - Start.Value) - 1, (int)(Last.Value - position.Index.Value) + 1);
         var before = terms.Count > 0 ? terms[^1] : (Term?)null;
         terms.Add(position.Term);
         Contradiction ??= written.Check(label, record, before);
     }
 
     // A cut keeps the entries after it. A reset does not; it shows as a position that the log does not hold.
-    private void Start(LogPosition position)
+    private void Truncate(LogPosition position)
     {
-        if (position.Index <= start)
+        if (position.Index <= Start)
             return;
         if (position.Index > Last || !Holds(position.Index, position.Term))
         {
@@ -104,14 +106,14 @@ internal sealed class DurableLog(string label, DurableEntries written)
             return;
         }
 
-        terms.RemoveRange(0, (int)(position.Index.Value - start.Value));
-        start = position.Index;
+        terms.RemoveRange(0, (int)(position.Index.Value - Start.Value));
+        Start = position.Index;
     }
 
     private void Restart(LogIndex at)
     {
         terms.Clear();
-        start = at;
+        Start = at;
     }
 
     private sealed class Cursor(uint seed)

@@ -1,6 +1,9 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Raft;
 using Lutra.Simulation.Cluster;
+using Lutra.Storage.Files;
+using Lutra.Storage.Log.Slots;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Simulation.Runs.Invariants;
 
@@ -143,6 +146,13 @@ internal sealed class InvariantChecker
         revisions[applied.Index.Value] = revision;
     }
 
+    /// <summary>I17: a node's log durably begins after this index. A power cut would show a gap only if it came before the next flush.</summary>
+    public void LogTruncated(SimulatedNode node, LogIndex start)
+    {
+        if (DurableManifest(node)?.Applied.Index is { } applied && applied < start)
+            Fail("I17 the log is truncated only behind durable tables", $"the log of node {node.Label} begins after {start}, and its tables end at {applied}");
+    }
+
     public bool IsSound(SimulatedNode node) => supervisor.IsSound(node);
 
     private void Acknowledged(SimulatedNode node, ProposalId proposal)
@@ -160,7 +170,26 @@ internal sealed class InvariantChecker
             shadow.Synced(path, file);
             if (shadow.Contradiction is { } wrong && supervisor.IsSound(node))
                 Fail("I3 log matching", wrong);
+            if (path == LogStart.Path && supervisor.IsSound(node))
+                LogTruncated(node, shadow.Start);
         };
+    }
+
+    // Null if there is none, or a fault has corrupted it.
+    private static Manifest? DurableManifest(SimulatedNode node)
+    {
+        if (node.Disk.Image.Durable.Files.GetValueOrDefault(ManifestFile.Path) is not { } file)
+            return null;
+        var bytes = new byte[file.Length];
+        file.Read(bytes, 0);
+        try
+        {
+            return Manifest.Parse(bytes, ManifestFile.Path);
+        }
+        catch (DamagedFileException)
+        {
+            return null;
+        }
     }
 
     private static bool IsQuorum(Configuration voters, Func<NodeId, bool> counts) =>
