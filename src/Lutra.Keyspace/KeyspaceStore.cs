@@ -173,7 +173,7 @@ public sealed class KeyspaceStore : IDisposable
             return false;
         counter.Publishing(applied);
         tables.Publish(applied);
-        if (held.Published(state, tables.InstallationSteps & ~1))
+        if (held.Published(state, tables.FinishedInstallationSteps))
             tables.Reclaim();
         Volatile.Write(ref published, new PublishedState(applied, state, configuration, applier.Auth.State, applier.Alarms.State));
         counter.Published(pinNewest, state.Revision);
@@ -260,7 +260,7 @@ public sealed class KeyspaceStore : IDisposable
         state = stateInTables = view.State;
         configuration = view.ConfigurationAt(applied.Index);
         applier.Begin(view);
-        held.Published(state, tables.InstallationSteps & ~1);
+        held.Published(state, tables.FinishedInstallationSteps);
         return new PublishedState(applied, state, configuration, applier.Auth.State, applier.Alarms.State);
     }
 

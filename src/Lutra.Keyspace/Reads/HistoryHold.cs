@@ -11,9 +11,8 @@ internal sealed class HistoryHold : IDisposable
     private readonly int installations;
     private bool isDisposed;
 
-    // An installation that is under way counts as one that comes later.
     public HistoryHold(TableStore tables, HeldHistory history)
-        : this(tables, history, history.Hold(), tables.InstallationSteps & ~1)
+        : this(tables, history, history.Hold(), tables.FinishedInstallationSteps)
     {
     }
 

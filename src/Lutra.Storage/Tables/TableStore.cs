@@ -106,6 +106,9 @@ public sealed class TableStore : IDisposable
     /// <inheritdoc cref="CurrentTableVersion.InstallationSteps"/>
     public int InstallationSteps => current.InstallationSteps;
 
+    /// <summary><see cref="InstallationSteps"/> without an installation that is under way, which therefore counts as one that comes later.</summary>
+    public int FinishedInstallationSteps => InstallationSteps & ~1;
+
     /// <summary>Thread-safe.</summary>
     public TableSizes Sizes
     {
