@@ -90,6 +90,9 @@ public sealed record PeerReport(
     /// <summary>Frames dropped because the peer was not connected.</summary>
     internal long FramesUndeliverable { get; init; }
 
+    /// <summary>Leader only: the peer has lacked a committed entry for at least this long.</summary>
+    internal TimeSpan BehindFor { get; init; }
+
     /// <summary>Leader only: the snapshot that is being sent to the connected peer, or null.</summary>
     internal TransferReport? Transfer { get; init; }
 }

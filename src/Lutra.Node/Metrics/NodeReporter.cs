@@ -50,6 +50,7 @@ internal static class NodeReporter
             {
                 Member = member.Id.Value,
                 FramesUndeliverable = traffic.UndeliverableFrames,
+                BehindFor = replica.Replication.LagOf(node),
                 Transfer = traffic.IsConnected ? replica.Replication.TransferTo(node) : null,
             });
         }

@@ -21,6 +21,7 @@ internal sealed class LogReplication : IDisposable
     private readonly StuckDiskDetector stuckDisk;
     private readonly Transfers transfers;
     private readonly CommitTimer commitTimer;
+    private readonly FollowerLags lags;
     private readonly LogRetention retention;
 
     public LogReplication(ReplicaContext context, ReplicaStorage storage, ReplicationEvents events)
@@ -31,7 +32,8 @@ internal sealed class LogReplication : IDisposable
         logReader = new LogReader(log, node.Scheduler, (follower, first, entries) => context.OnLoop(() => Raft.EntriesFetched(follower, first, entries)));
         stuckDisk = new StuckDiskDetector(Raft, options, node.Files.Location, () => log.IsFull, node.Failed);
         transfers = new Transfers(context, Raft, storage, events.StateReceived);
-        retention = new LogRetention(context, Raft, storage, transfers);
+        lags = new FollowerLags(context, Raft, transfers);
+        retention = new LogRetention(context, storage, lags);
         commitTimer = new CommitTimer(context.Metrics);
     }
 
@@ -39,6 +41,9 @@ internal sealed class LogReplication : IDisposable
 
     /// <inheritdoc cref="Transfers.ReportOf"/>
     public TransferReport? TransferTo(NodeId follower) => transfers.ReportOf(follower);
+
+    /// <inheritdoc cref="FollowerLags.Of"/>
+    public TimeSpan LagOf(NodeId follower) => lags.Of(follower);
 
     public void HelloReceived(NodeId peer) => transfers.HelloReceived(peer);
 
@@ -49,7 +54,7 @@ internal sealed class LogReplication : IDisposable
     {
         Raft.Tick();
         transfers.Tick(nowMillis);
-        retention.Truncate(isDiskShort);
+        retention.Tick(nowMillis, isDiskShort);
         stuckDisk.Tick();
     }
 

@@ -1,5 +1,4 @@
 using Lutra.Node.Loop;
-using Lutra.Node.Transfer;
 using Lutra.Raft;
 
 namespace Lutra.Node.Replication;
@@ -9,10 +8,8 @@ namespace Lutra.Node.Replication;
 /// sent, and those that a follower has not acknowledged. On a link faster than the writes, less is written during a transfer than the tables
 /// hold, so a bound of twice their size lets it finish. Every node also retains what the backup lacks, within the same bound. Loop only.
 /// </summary>
-internal sealed class LogRetention(ReplicaContext context, RaftNode raft, ReplicaStorage storage, Transfers transfers)
+internal sealed class LogRetention(ReplicaContext context, ReplicaStorage storage, FollowerLags lags)
 {
-    // When each follower that began to receive a state was last heard. It keeps its claim across a broken connection until it has caught up.
-    private readonly Dictionary<NodeId, long> catchingUp = [];
     private LogPosition flushed;
     private LogIndex truncated;
     private bool isSuspended;
@@ -32,11 +29,17 @@ internal sealed class LogRetention(ReplicaContext context, RaftNode raft, Replic
         Truncate(isDiskShort: false);
     }
 
-    public void Truncate(bool isDiskShort)
+    public void Tick(long nowMillis, bool isDiskShort)
+    {
+        lags.Tick(nowMillis, flushed.Index);
+        Truncate(isDiskShort);
+    }
+
+    private void Truncate(bool isDiskShort)
     {
         if (isSuspended || truncated >= flushed.Index)
             return;
-        var (upTo, backup) = (OldestNeeded(), new LogIndex(Volatile.Read(ref backupNeedsAfter)));
+        var (upTo, backup) = (lags.OldestNeeded(storage.Log.Start.Index, flushed.Index), new LogIndex(Volatile.Read(ref backupNeedsAfter)));
         var isFull = (upTo < flushed.Index || backup < flushed.Index) && (isDiskShort || IsOverLimit());
         if (isFull && backup < upTo && truncated < upTo)
         {
@@ -55,32 +58,11 @@ internal sealed class LogRetention(ReplicaContext context, RaftNode raft, Replic
         }
 
         CoveragePoints.LogRetainedForFollower.HitIf(upTo < flushed.Index);
-        if (upTo == flushed.Index)
-            catchingUp.Clear();
         upTo = backup < upTo ? backup : upTo;
         if (upTo <= truncated)
             return;
         truncated = upTo;
         storage.Log.CutThrough(upTo);
-    }
-
-    private LogIndex OldestNeeded()
-    {
-        var (oldest, start, nowMillis) = (flushed.Index, storage.Log.Start.Index, context.Node.Clock.NowMillis);
-        foreach (var follower in raft.Status.Followers)
-        {
-            var transfer = transfers.To(follower.Node);
-            // On a slow link the offer of a state waits behind earlier data. If the log moved on meanwhile, every offer would arrive too late.
-            var isLive = (follower.RecentlyActive || transfer is not null) && context.Peers.HelloOf(follower.Node) is not null;
-            if (transfer is { Window.HasStarted: true } || (isLive && catchingUp.ContainsKey(follower.Node)))
-                catchingUp[follower.Node] = isLive ? nowMillis : transfer!.Window.ProgressMillis;
-            var mayResume = catchingUp.TryGetValue(follower.Node, out var heardMillis) && nowMillis - heardMillis <= context.Options.Tuning.CatchUpIdleMillisMax;
-            var has = transfer?.Tables.Applied.Index ?? follower.Matched;
-            if ((isLive || mayResume) && has >= start && has < oldest)
-                oldest = has;
-        }
-
-        return oldest;
     }
 
     private bool IsOverLimit()

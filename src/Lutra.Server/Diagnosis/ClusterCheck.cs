@@ -12,7 +12,6 @@ internal sealed class ClusterCheck
     private const double SlowSyncMillis = 100;
     private const int SlowSamples = 6;
     private const int RecentSamples = 12;
-    private const long LagMax = 10_000;
 
     private static readonly TimeSpan ClockDifferenceMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(30);
@@ -54,7 +53,6 @@ internal sealed class ClusterCheck
         // The quota of the leader decides. Followers may still have on disk what was compacted.
         if (own.LeaderAmong(members) is { } leader && leader.Number("quota") > 0)
             check.CheckQuota(leader);
-        check.CheckLag();
         check.CheckData();
         check.CheckAlarms();
         check.CheckDifferences();
@@ -220,20 +218,6 @@ internal sealed class ClusterCheck
         Add(
             left < CertificateAlarm ? FindingLevel.Problem : FindingLevel.Warning, $"The certificate of node {member.Name} {(left < TimeSpan.Zero ? "expired" : "expires")} on {date}.",
             "Replace the certificate file. The node reloads it without a restart.", over: $"The certificate of node {member.Name} was renewed.");
-    }
-
-    private void CheckLag()
-    {
-        foreach (var peer in own.LeaderAmong(members)?.List("peers") ?? [])
-        {
-            if (peer.TryGetProperty("lag", out var lag) && lag.TryGetInt64(out var entries) && entries > LagMax && peer.GetProperty("connected").GetBoolean())
-            {
-                var name = peer.GetProperty("name").GetString();
-                Add(
-                    FindingLevel.Warning, $"Node {name} is {entries} entries behind.", "It catches up automatically. If the lag grows, its disk or network is too slow.",
-                    over: $"Node {name} has caught up.");
-            }
-        }
     }
 
     private void CheckData()

@@ -119,7 +119,11 @@ internal static class NodeReportWriter
             json.WriteString("name", peer.Label);
             json.WriteBoolean("connected", peer.IsConnected);
             if (peer.LagEntries is { } lag)
+            {
                 json.WriteNumber("lag", lag);
+                json.WriteNumber("behind", (long)peer.BehindFor.TotalMilliseconds);
+            }
+
             if (peer.Transfer is { } transfer)
             {
                 json.WriteNumber("transfer_received", transfer.ReceivedBytes);

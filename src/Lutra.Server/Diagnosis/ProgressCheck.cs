@@ -2,12 +2,14 @@ using System.Text.Json;
 
 namespace Lutra.Server.Diagnosis;
 
-/// <summary>Finds a member's applier, lease expiries or snapshot transfers that are slow or make no progress.</summary>
+/// <summary>Finds a member's applier, lease expiries, followers or snapshot transfers that are slow or make no progress.</summary>
 internal static class ProgressCheck
 {
     private const long StalledMillis = 5000;
     private const long SlowMillis = 2000;
     private const int AttemptsMax = 2;
+    private const long LagEntriesMax = 10_000;
+    private const long LagMillisMax = 10_000;
 
     public static IEnumerable<Finding> Of(ReportedMember member)
     {
@@ -34,8 +36,25 @@ internal static class ProgressCheck
                 "Large leases are revoked in turn, so that other writes continue. Their keys remain until then.");
         }
 
-        foreach (var peer in member.List("peers").Where(peer => Number(peer, "transfer_total") > 0))
-            yield return OfTransfer(peer);
+        foreach (var peer in member.List("peers"))
+        {
+            if (Number(peer, "transfer_total") > 0)
+                yield return OfTransfer(peer);
+            else if ((Number(peer, "lag") > LagEntriesMax || Number(peer, "behind") > LagMillisMax) && peer.GetProperty("connected").GetBoolean())
+                yield return OfLag(peer);
+        }
+    }
+
+    private static Finding OfLag(JsonElement peer)
+    {
+        var (name, millis) = (peer.GetProperty("name").GetString(), Number(peer, "behind"));
+        var time = millis > LagMillisMax ? $" and at least {Duration(millis)}" : "";
+        return new Finding(
+            FindingLevel.Warning, $"Node {name} is {Number(peer, "lag")} entries{time} behind.",
+            "It catches up automatically. If the lag grows, its disk or network is too slow.")
+        {
+            Over = $"Node {name} has caught up.",
+        };
     }
 
     private static Finding OfTransfer(JsonElement peer)

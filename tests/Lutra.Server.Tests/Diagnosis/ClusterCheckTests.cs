@@ -37,6 +37,9 @@ public sealed class ClusterCheckTests
     [InlineData("""
         "peers":[{"name":"3","transfer_received":1024,"transfer_total":4096,"transfer_stalled":100,"transfer_attempts":3}]
         """, "Node 3 has started 3 snapshot transfers without catching up.")]
+    [InlineData("""
+        "peers":[{"name":"3","connected":true,"lag":600,"behind":25000}]
+        """, "Node 3 is 600 entries and at least 25 s behind.")]
     public void Each_fault_is_named_with_advice(string fault, string text)
     {
         // Of two properties with the same name the last one counts.
