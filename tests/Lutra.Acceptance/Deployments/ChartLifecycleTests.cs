@@ -43,7 +43,7 @@ public sealed class ChartLifecycleTests : KubernetesTest
 
         await Cluster.ShellAsync(Manual.Commands("kubernetes.md", "delete pvc data-lutra-1"));
         await load.CheckAsync(5);
-        await Cluster.ShellAsync("kubectl delete pvc data-lutra-0 data-lutra-3 --wait=false; kubectl delete pod lutra-0 lutra-3 --force");
+        await Cluster.ShellAsync("kubectl delete pvc data-lutra-0 data-lutra-3 --wait=false; kubectl delete pod lutra-0 lutra-3 --force --wait=false");
         await load.CheckAsync(5);
         foreach (var pod in new[] { 0, 1, 3 })
             Assert.Contains($"Removing member lutra-{pod}: a node with an empty data directory", Cluster.Runner.Logs, StringComparison.Ordinal);
@@ -103,7 +103,7 @@ public sealed class ChartLifecycleTests : KubernetesTest
         await Cluster.FirstPod.ExecAsync("lutra", "put", "name", "otter");
         await Cluster.FirstPod.Redirect($"> {Cluster.Home}/backup.lutra").ExecAsync("lutra", "snapshot", "save", "-");
 
-        await Cluster.ShellAsync("kubectl delete pvc --all --wait=false; kubectl delete pod --all");
+        await Cluster.ShellAsync("kubectl delete pvc --all --wait=false; kubectl delete pod --all --wait=false");
         await Cluster.UntilAsync(() => Cluster.Runner.Pods.Count(pod => pod is { HasStarted: true, IsReady: false } && pod.Log.Contains("--join forbids", StringComparison.Ordinal)) == 3);
         foreach (var pod in Cluster.Runner.Pods)
         {
@@ -140,7 +140,7 @@ public sealed class ChartLifecycleTests : KubernetesTest
         await Cluster.FirstPod.ExecAsync("lutra", "put", "name", "otter");
         await Cluster.UntilAsync(async () => (await Cluster.FirstPod.TryExecAsync("lutra", "backup", "export", "/backup")) is (0, var keys) && keys.Contains("otter", StringComparison.Ordinal));
 
-        await Cluster.ShellAsync("kubectl delete pvc data-lutra-{0,1,2} --wait=false; kubectl delete pod --all");
+        await Cluster.ShellAsync("kubectl delete pvc data-lutra-{0,1,2} --wait=false; kubectl delete pod --all --wait=false");
         await Cluster.UntilAsync(() => Cluster.Runner.Pods.Count(pod => pod is { HasStarted: true, IsReady: false } && pod.Log.Contains("--join forbids", StringComparison.Ordinal)) == 3);
         var timeline = JsonNode.Parse((await Cluster.FirstPod.TryExecAsync("lutra", "backup", "list", "/backup", "-o", "json")).Output)!["timelines"]![0]!;
         Assert.NotNull(timeline["key"]);
