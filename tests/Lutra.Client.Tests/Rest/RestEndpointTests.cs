@@ -40,7 +40,7 @@ public sealed class RestEndpointTests
         await Assert.ThrowsAsync<LutraException>(() => client.StatusAsync().AsTask());
         await Assert.ThrowsAsync<LutraException>(() => client.MembersAsync().AsTask());
         await Assert.ThrowsAsync<LutraException>(() => client.RangeAsync(Get, new ReadOptions(Consistency.Local)).AsTask());
-        await Assert.ThrowsAsync<LutraException>(() => client.SnapshotAsync(new ReadOptions(Consistency.Local)).CountAsync().AsTask());
+        await Assert.ThrowsAsync<LutraException>(() => client.SnapshotAsync(new ReadOptions(Consistency.Local)).GetAsyncEnumerator().MoveNextAsync().AsTask());
         Assert.All(server.Requests, request => Assert.Contains("Authorization: Basic b3R0ZXI6c2VjcmV0", request, StringComparison.Ordinal));
         await Assert.ThrowsAsync<LutraException>(() => client.RangeAsync(Get).AsTask());
         Assert.StartsWith("POST /auth/login", server.Requests[4], StringComparison.Ordinal);
