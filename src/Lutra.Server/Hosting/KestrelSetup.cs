@@ -65,7 +65,8 @@ internal static class KestrelSetup
         var clients = kestrel.ApplicationServices.GetRequiredService<ServerDrain>().Connections;
         serveHttp2 = clients.UseHttp2(serveHttp2, options.NodeStarted);
         var splitter = new ProtocolSplitter(serveHttp2, tls is not null, options.ClassifyTimeout, options.UnclassifiedMax, options.Rest.Time, logger);
-        var limit = new ConnectionLimit(connectionsMax, ConnectionLimit.MemoryCheck(options.ProcessBytesMax), options.Rest.Time, logger);
+        var memory = options.ProcessBytesMax is { } limitBytes ? new ConnectionMemory(limitBytes, options.Rest.Time, GC.GetTotalPauseDuration) : null;
+        var limit = new ConnectionLimit(connectionsMax, memory, options.Rest.Time, logger);
         void Serve(ListenOptions listen)
         {
             listen.Protocols = tls is null ? HttpProtocols.Http1 : HttpProtocols.Http1AndHttp2;

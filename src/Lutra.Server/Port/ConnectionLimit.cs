@@ -8,23 +8,20 @@ namespace Lutra.Server.Port;
 
 /// <summary>
 /// Limits the number of connections. At the limit a new one replaces the newest of a host that has more than twice as many, so a program
-/// that leaks connections does not lock out other machines. Thread-safe.
+/// that leaks connections does not lock out other machines. Connections that were accepted while idle can outgrow the memory later; then the
+/// newest of the host with the most are closed. Thread-safe.
 /// </summary>
-/// <param name="lacksMemory">Whether this many connections leave no memory for another.</param>
-internal sealed class ConnectionLimit(int connectionsMax, Func<int, bool> lacksMemory, TimeProvider time, ILogger logger)
+/// <param name="memory">Null if the process has no memory limit.</param>
+internal sealed class ConnectionLimit(int connectionsMax, ConnectionMemory? memory, TimeProvider time, ILogger logger)
 {
-    // One connection for each of this many bytes of the limit is always accepted, because other things can exceed the limit too.
-    private const int LimitBytesPerConnection = 64 * 1024;
+    // Long enough that a single collection is no stall.
+    private static readonly TimeSpan SampleTime = TimeSpan.FromSeconds(2);
 
     private readonly Lock gate = new();
     private readonly Dictionary<string, LinkedList<Connection>> hosts = [];
     private readonly LogInterval warnings = new(time);
     private int count;
-
-    /// <summary>Memory is measured, because most of what a connection takes belongs to Kestrel and the TLS library.</summary>
-    /// <param name="limitBytes">Null if the process has no limit.</param>
-    public static Func<int, bool> MemoryCheck(long? limitBytes) =>
-        connections => connections >= limitBytes / LimitBytesPerConnection && Environment.WorkingSet > limitBytes;
+    private bool isWatchingMemory;
 
     /// <summary>Connection middleware. The connection must have an account.</summary>
     public ConnectionDelegate Use(ConnectionDelegate next) => async connection =>
@@ -33,10 +30,9 @@ internal sealed class ConnectionLimit(int connectionsMax, Func<int, bool> lacksM
         var place = new LinkedListNode<Connection>(new(connection, client));
         if (Add(place) is { } surplus)
         {
-            surplus.Client.CountDropped();
+            surplus.Drop();
             if (surplus.Client == client)
                 return;
-            surplus.Transport.Abort(new ConnectionAbortedException("The node has too many connections."));
         }
 
         try
@@ -54,14 +50,18 @@ internal sealed class ConnectionLimit(int connectionsMax, Func<int, bool> lacksM
     private Connection? Add(LinkedListNode<Connection> place)
     {
         var host = place.Value.Client.Host;
-        var isShort = lacksMemory(Volatile.Read(ref count));
         lock (gate)
         {
+            var isShort = memory?.IsShort(count) == true;
             if (!hosts.TryGetValue(host, out var own))
                 hosts[host] = own = [];
             own.AddLast(place);
             if (++count <= connectionsMax && !isShort)
+            {
+                WatchMemory();
                 return null;
+            }
+
             var heaviest = hosts.MaxBy(static each => each.Value.Count);
             if (heaviest.Value.Count > 2 * own.Count)
                 place = heaviest.Value.Last!;
@@ -70,6 +70,42 @@ internal sealed class ConnectionLimit(int connectionsMax, Func<int, bool> lacksM
                 logger.TooManyConnections(count, isShort ? "memory limit" : "connection limit", heaviest.Value.Count, heaviest.Key);
             return place.Value;
         }
+    }
+
+    private void WatchMemory()
+    {
+        if (isWatchingMemory || !(count > memory?.AssuredConnections))
+            return;
+        isWatchingMemory = true;
+        memory.BeginSample();
+        _ = Task.Delay(SampleTime, time).ContinueWith(_ => CheckMemory(memory), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+    }
+
+    private void CheckMemory(ConnectionMemory watched)
+    {
+        List<Connection> surplus = [];
+        lock (gate)
+        {
+            if (count > watched.AssuredConnections && watched.HasStalled())
+            {
+                var heaviest = hosts.MaxBy(static each => each.Value.Count);
+                logger.ConnectionsStallProcess(count - watched.AssuredConnections, count, heaviest.Value.Count, heaviest.Key);
+                var byCount = new PriorityQueue<LinkedList<Connection>, int>(hosts.Values.Select(static own => (own, -own.Count)));
+                while (count > watched.AssuredConnections)
+                {
+                    var own = byCount.Dequeue();
+                    surplus.Add(own.Last!.Value);
+                    Remove(own.Last);
+                    byCount.Enqueue(own, -own.Count);
+                }
+            }
+
+            isWatchingMemory = false;
+            WatchMemory();
+        }
+
+        foreach (var connection in surplus)
+            connection.Drop();
     }
 
     private void Remove(LinkedListNode<Connection> place)
@@ -82,5 +118,12 @@ internal sealed class ConnectionLimit(int connectionsMax, Func<int, bool> lacksM
             hosts.Remove(place.Value.Client.Host);
     }
 
-    private sealed record Connection(ConnectionContext Transport, ClientAccount Client);
+    private sealed record Connection(ConnectionContext Transport, ClientAccount Client)
+    {
+        public void Drop()
+        {
+            Client.CountDropped();
+            Transport.Abort(new ConnectionAbortedException("The node has too many connections."));
+        }
+    }
 }

@@ -1,8 +1,8 @@
 using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Port;
-using Lutra.Server.Tests.Support;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Lutra.Server.Tests.Port;
 
@@ -10,13 +10,15 @@ public sealed class ConnectionLimitTests : ILogger
 {
     private readonly ClientAccounts accounts = new(new());
     private readonly List<string> log = [];
+    private readonly FakeTimeProvider time = new();
+    private TimeSpan totalPause;
 
     [Theory]
     [InlineData(10, null, "connection limit")]
     [InlineData(1000, 10 * 64 * 1024, "memory limit")]
     public void A_host_that_leaks_connections_does_not_lock_out_others(int connectionsMax, int? memoryBytes, string reason)
     {
-        var limit = new ConnectionLimit(connectionsMax, ConnectionLimit.MemoryCheck(memoryBytes), new ManualTime(), this);
+        var limit = new ConnectionLimit(connectionsMax, memoryBytes is { } bytes ? new ConnectionMemory(bytes, time, () => totalPause) : null, time, this);
         var leaked = Enumerable.Range(0, 50).Select(port => Connect(limit, $"leaking:{port}")).ToList();
         Assert.Equal(leaked.Take(10), leaked.Where(connection => connection.IsOpen));
 
@@ -28,12 +30,32 @@ public sealed class ConnectionLimitTests : ILogger
     [Fact]
     public async Task A_closed_connection_makes_room()
     {
-        var limit = new ConnectionLimit(1, ConnectionLimit.MemoryCheck(null), new ManualTime(), this);
+        var limit = new ConnectionLimit(1, memory: null, time, this);
         var first = Connect(limit, "a:1");
         Assert.False(Connect(limit, "b:1").IsOpen);
         first.Abort();
         await first.Served!;
         Assert.True(Connect(limit, "b:2").IsOpen);
+    }
+
+    [Fact]
+    public void Connections_that_stall_the_collector_are_closed_from_the_host_with_the_most_and_stay_out_for_a_minute()
+    {
+        var limit = new ConnectionLimit(1000, new ConnectionMemory(10 * 128 * 1024, time, () => totalPause), time, this);
+        var many = Enumerable.Range(0, 16).Select(port => Connect(limit, $"many:{port}")).ToList();
+        var few = Enumerable.Range(0, 3).Select(port => Connect(limit, $"few:{port}")).ToList();
+        PassSample(pauseMillis: 900);
+        PassSample(pauseMillis: 900);
+        Assert.All(many, connection => Assert.True(connection.IsOpen));
+
+        PassSample(pauseMillis: 1100);
+        Assert.Equal([.. many.Take(7), .. few], many.Concat(few).Where(connection => connection.IsOpen));
+        Assert.StartsWith("Closing 9 of 19 connections, 16 of them from many:", Assert.Single(log), StringComparison.Ordinal);
+        Assert.False(Connect(limit, "many:20").IsOpen);
+        Assert.True(Connect(limit, "other:1").IsOpen);
+
+        time.Advance(TimeSpan.FromMinutes(1));
+        Assert.True(Connect(limit, "many:21").IsOpen);
     }
 
     IDisposable? ILogger.BeginScope<TState>(TState state) => null;
@@ -42,6 +64,12 @@ public sealed class ConnectionLimitTests : ILogger
 
     void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
         log.Add(formatter(state, exception));
+
+    private void PassSample(int pauseMillis)
+    {
+        totalPause += TimeSpan.FromMilliseconds(pauseMillis);
+        time.Advance(TimeSpan.FromSeconds(2));
+    }
 
     private Connection Connect(ConnectionLimit limit, string address)
     {
