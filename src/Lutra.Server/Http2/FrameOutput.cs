@@ -15,9 +15,6 @@ internal sealed class FrameOutput(PipeWriter transport, Lock gate, ClientAccount
 {
     private const int UnflushedBytesMax = 64 * 1024;
 
-    // What the transport holds while a flush waits for the client.
-    private const int BlockedBytes = 2 * UnflushedBytesMax;
-
     // Enough to widen and to reset every stream.
     private const int DelayedBytesMax = 512 * 1024;
 
@@ -103,9 +100,9 @@ internal sealed class FrameOutput(PipeWriter transport, Lock gate, ClientAccount
 
     private async Task FlushAsync()
     {
-        while (TryBeginFlush())
+        while (BeginFlush() is > 0 and var bytes)
         {
-            var isOpen = await FlushTransportAsync();
+            var isOpen = await FlushTransportAsync(bytes);
             lock (gate)
             {
                 isFlushing = false;
@@ -129,27 +126,31 @@ internal sealed class FrameOutput(PipeWriter transport, Lock gate, ClientAccount
         delayed.Clear();
     }
 
-    private bool TryBeginFlush()
+    /// <returns>The bytes to flush, if any.</returns>
+    private int BeginFlush()
     {
         lock (gate)
         {
-            isFlushQueued = isFlushing = unflushedBytes > 0;
+            var bytes = unflushedBytes;
+            isFlushQueued = isFlushing = bytes > 0;
             unflushedBytes = 0;
             if (!isFlushing)
                 flushed?.TrySetResult();
-            return isFlushing;
+            return bytes;
         }
     }
 
-    private async ValueTask<bool> FlushTransportAsync()
+    private async ValueTask<bool> FlushTransportAsync(int bytes)
     {
+        // While a flush waits for the client, the transport also holds what earlier ones left unsent.
+        var blockedBytes = bytes + ClientAccount.SmallBytes;
         var isBlocked = false;
         try
         {
             var flushing = transport.FlushAsync();
             isBlocked = !flushing.IsCompleted;
             if (isBlocked)
-                client.Charge(BlockedBytes);
+                client.Charge(blockedBytes);
             return !(await flushing).IsCompleted;
         }
         catch (Exception broken) when (broken is IOException or InvalidOperationException or OperationCanceledException)
@@ -160,7 +161,7 @@ internal sealed class FrameOutput(PipeWriter transport, Lock gate, ClientAccount
         finally
         {
             if (isBlocked)
-                client.Release(BlockedBytes);
+                client.Release(blockedBytes);
         }
     }
 }

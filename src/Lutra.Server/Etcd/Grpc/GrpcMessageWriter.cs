@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Http2;
 using Lutra.Server.Http2.Hpack;
 
@@ -18,7 +19,9 @@ internal sealed class GrpcMessageWriter(GrpcStream stream, HeaderField[] headers
     public override IBufferWriter<byte> Begin(int sizeBytes)
     {
         counters?.Sent(sizeBytes);
-        var prefix = unsent.GetSpan((int)Math.Min(PrefixBytes + (long)sizeBytes, SegmentedBuffer.SegmentBytesMax));
+
+        // The caller may wait for memory or a turn before it writes a large message, so nothing is allocated for that yet.
+        var prefix = unsent.GetSpan(PrefixBytes + (sizeBytes <= ClientAccount.SmallBytes ? sizeBytes : 0));
         prefix[0] = 0;
         BinaryPrimitives.WriteInt32BigEndian(prefix[1..], sizeBytes);
         unsent.Advance(PrefixBytes);
