@@ -49,9 +49,9 @@ public abstract class EmulatedTests(string system, params string[] runnerOptions
             cluster.Start(node);
         await CheckAsync(cluster, written);
 
-        Assert.Equal("OK", await LutraProcess.SucceedAsync([.. lutra, "put", "name", "otter", "--endpoints", cluster.Address(0)]));
+        Assert.Equal("OK", await LutraProcess.SucceedAsync([.. lutra, "put", "name", "otter", "--endpoints", cluster.Address(0), "--timeout=60"]));
         var snapshot = Path.Combine(emulator.Folder, "backup");
-        await LutraProcess.SucceedAsync([.. lutra, "snapshot", "save", snapshot, "--endpoints", cluster.Address(1)]);
+        await LutraProcess.SucceedAsync([.. lutra, "snapshot", "save", snapshot, "--endpoints", cluster.Address(1), "--timeout=60"]);
         await LutraProcess.SucceedAsync([.. LutraProcess.Program, "snapshot", "inspect", snapshot]);
     }
 
