@@ -66,7 +66,11 @@ internal sealed class ReportClient : IDisposable
         catch (Exception silent) when (silent is HttpRequestException or SocketException or JsonException
             || (silent is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            throw new LutraException(LutraError.Unavailable, $"{endpoint.Authority} does not respond: {silent.GetBaseException().Message}", silent);
+            var cause = silent.GetBaseException();
+            var advice = cause is SocketException { SocketErrorCode: SocketError.ConnectionReset }
+                ? ". It may have too many connections: check its log, or ask another member."
+                : "";
+            throw new LutraException(LutraError.Unavailable, $"{endpoint.Authority} does not respond: {cause.Message.TrimEnd('.')}{advice}", silent);
         }
     }
 

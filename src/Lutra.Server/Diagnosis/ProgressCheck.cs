@@ -51,7 +51,7 @@ internal static class ProgressCheck
         var time = millis > LagMillisMax ? $" and at least {Duration(millis)}" : "";
         return new Finding(
             FindingLevel.Warning, $"Node {name} is {Number(peer, "lag")} entries{time} behind.",
-            "It catches up automatically. If the lag grows, its disk or network is too slow.")
+            "It usually catches up by itself. If the lag grows, its disk or network is too slow, or its connection keeps breaking.")
         {
             Over = $"Node {name} has caught up.",
         };

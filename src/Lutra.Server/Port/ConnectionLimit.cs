@@ -9,19 +9,24 @@ namespace Lutra.Server.Port;
 /// <summary>
 /// Limits the number of connections. At the limit a new one replaces the newest of a host that has more than twice as many, so a program
 /// that leaks connections does not lock out other machines. Connections that were accepted while idle can outgrow the memory later; then the
-/// newest of the host with the most are closed. Thread-safe.
+/// newest of those that are throttled are closed. Thread-safe.
 /// </summary>
 /// <param name="memory">Null if the process has no memory limit.</param>
 internal sealed class ConnectionLimit(int connectionsMax, ConnectionMemory? memory, TimeProvider time, ILogger logger)
 {
     // Long enough that a single collection is no stall.
     private static readonly TimeSpan SampleTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ThrottledWithin = TimeSpan.FromSeconds(10);
+
+    // Closed clients reconnect at once, and would stall the process again.
+    private static readonly TimeSpan FullAfterClosing = TimeSpan.FromSeconds(10);
 
     private readonly Lock gate = new();
     private readonly Dictionary<string, LinkedList<Connection>> hosts = [];
     private readonly LogInterval warnings = new(time);
     private int count;
     private bool isWatchingMemory;
+    private (long At, int Count)? afterClosing;
 
     /// <summary>Connection middleware. The connection must have an account.</summary>
     public ConnectionDelegate Use(ConnectionDelegate next) => async connection =>
@@ -52,7 +57,8 @@ internal sealed class ConnectionLimit(int connectionsMax, ConnectionMemory? memo
         var host = place.Value.Client.Host;
         lock (gate)
         {
-            var isShort = memory?.IsShort(count) == true;
+            var isShort = memory?.IsExhaustedBy(count) == true
+                || (afterClosing is { } left && count >= left.Count && time.GetElapsedTime(left.At) < FullAfterClosing);
             if (!hosts.TryGetValue(host, out var own))
                 hosts[host] = own = [];
             own.AddLast(place);
@@ -83,29 +89,36 @@ internal sealed class ConnectionLimit(int connectionsMax, ConnectionMemory? memo
 
     private void CheckMemory(ConnectionMemory watched)
     {
-        List<Connection> surplus = [];
+        List<Connection> surplus;
         lock (gate)
         {
-            if (count > watched.AssuredConnections && watched.HasStalled())
-            {
-                var heaviest = hosts.MaxBy(static each => each.Value.Count);
-                logger.ConnectionsStallProcess(count - watched.AssuredConnections, count, heaviest.Value.Count, heaviest.Key);
-                var byCount = new PriorityQueue<LinkedList<Connection>, int>(hosts.Values.Select(static own => (own, -own.Count)));
-                while (count > watched.AssuredConnections)
-                {
-                    var own = byCount.Dequeue();
-                    surplus.Add(own.Last!.Value);
-                    Remove(own.Last);
-                    byCount.Enqueue(own, -own.Count);
-                }
-            }
-
+            surplus = watched.HasStalled() ? RemoveThrottled(count - watched.AssuredConnections) : [];
             isWatchingMemory = false;
             WatchMemory();
         }
 
         foreach (var connection in surplus)
             connection.Drop();
+    }
+
+    /// <summary>Takes them from the hosts that have the most, newest first.</summary>
+    private List<Connection> RemoveThrottled(long countMax)
+    {
+        var places = hosts.Values
+            .SelectMany(own => PlacesOf(own).Where(place => place.Value.Client.WasThrottledWithin(ThrottledWithin)).Index())
+            .OrderByDescending(static each => each.Index).Take((int)Math.Max(0, countMax)).Select(static each => each.Item).ToList();
+        if (places.Count == 0)
+            return [];
+        logger.ConnectionsStallProcess(places.Count, count, places[0].Value.Client.Host);
+        places.ForEach(Remove);
+        afterClosing = (time.GetTimestamp(), count);
+        return [.. places.Select(static place => place.Value)];
+    }
+
+    private static IEnumerable<LinkedListNode<Connection>> PlacesOf(LinkedList<Connection> own)
+    {
+        for (var place = own.First; place is not null; place = place.Next)
+            yield return place;
     }
 
     private void Remove(LinkedListNode<Connection> place)

@@ -9,27 +9,16 @@ internal sealed class ConnectionMemory(long limitBytes, TimeProvider time, Func<
 {
     private const int LimitBytesPerConnection = 128 * 1024;
 
-    // Dropped clients reconnect at once, and would stall the process again.
-    private static readonly TimeSpan ShortAfterStall = TimeSpan.FromMinutes(1);
-
     private (long At, TimeSpan Pause) sample;
-    private long? stalledAt;
 
     /// <summary>So many connections are always served, because other things can exhaust the memory too.</summary>
     public long AssuredConnections => limitBytes / LimitBytesPerConnection;
 
     /// <summary>Whether this many connections leave no memory for another.</summary>
-    public bool IsShort(int connections) => connections >= AssuredConnections
-        && ((stalledAt is { } at && time.GetElapsedTime(at) < ShortAfterStall) || (connections >= 2 * AssuredConnections && Environment.WorkingSet > limitBytes));
+    public bool IsExhaustedBy(int connections) => connections >= 2 * AssuredConnections && Environment.WorkingSet > limitBytes;
 
     public void BeginSample() => sample = (time.GetTimestamp(), totalPause());
 
     /// <summary>Whether the process was stopped for most of the sample: it stays within its limit only by collecting garbage all the time.</summary>
-    public bool HasStalled()
-    {
-        if (2 * (totalPause() - sample.Pause) <= time.GetElapsedTime(sample.At))
-            return false;
-        stalledAt = time.GetTimestamp();
-        return true;
-    }
+    public bool HasStalled() => 2 * (totalPause() - sample.Pause) > time.GetElapsedTime(sample.At) && Environment.WorkingSet > limitBytes / 4 * 3;
 }

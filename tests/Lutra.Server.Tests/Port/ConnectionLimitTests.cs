@@ -1,6 +1,7 @@
 using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Port;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 
@@ -8,10 +9,12 @@ namespace Lutra.Server.Tests.Port;
 
 public sealed class ConnectionLimitTests : ILogger
 {
-    private readonly ClientAccounts accounts = new(new());
+    private readonly ClientAccounts accounts;
     private readonly List<string> log = [];
     private readonly FakeTimeProvider time = new();
     private TimeSpan totalPause;
+
+    public ConnectionLimitTests() => accounts = new(new(), time);
 
     [Theory]
     [InlineData(10, null, "connection limit")]
@@ -39,22 +42,26 @@ public sealed class ConnectionLimitTests : ILogger
     }
 
     [Fact]
-    public void Connections_that_stall_the_collector_are_closed_from_the_host_with_the_most_and_stay_out_for_a_minute()
+    public void When_collections_stall_the_process_only_throttled_connections_are_closed_and_they_stay_out_for_ten_seconds()
     {
         var limit = new ConnectionLimit(1000, new ConnectionMemory(10 * 128 * 1024, time, () => totalPause), time, this);
-        var many = Enumerable.Range(0, 16).Select(port => Connect(limit, $"many:{port}")).ToList();
+        var many = Enumerable.Range(0, 15).Select(port => Connect(limit, $"many:{port}")).ToList();
         var few = Enumerable.Range(0, 3).Select(port => Connect(limit, $"few:{port}")).ToList();
+        var quiet = Connect(limit, "many:15");
+        List<Connection> all = [.. many, .. few, quiet];
+        PassSample(pauseMillis: 1900);
+        foreach (var connection in many.Concat(few))
+            connection.Features.GetRequiredFeature<ClientAccount>().CountThrottled();
         PassSample(pauseMillis: 900);
         PassSample(pauseMillis: 900);
-        Assert.All(many, connection => Assert.True(connection.IsOpen));
+        Assert.All(all, connection => Assert.True(connection.IsOpen));
 
         PassSample(pauseMillis: 1100);
-        Assert.Equal([.. many.Take(7), .. few], many.Concat(few).Where(connection => connection.IsOpen));
-        Assert.StartsWith("Closing 9 of 19 connections, 16 of them from many:", Assert.Single(log), StringComparison.Ordinal);
+        Assert.Equal([.. many.Take(6), .. few, quiet], all.Where(connection => connection.IsOpen));
+        Assert.StartsWith("Closing 9 throttled connections of 19, above all from many:", Assert.Single(log), StringComparison.Ordinal);
         Assert.False(Connect(limit, "many:20").IsOpen);
-        Assert.True(Connect(limit, "other:1").IsOpen);
 
-        time.Advance(TimeSpan.FromMinutes(1));
+        time.Advance(TimeSpan.FromSeconds(10));
         Assert.True(Connect(limit, "many:21").IsOpen);
     }
 

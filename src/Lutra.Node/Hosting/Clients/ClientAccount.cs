@@ -26,6 +26,7 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
     private readonly Lock closing = new();
     private ClientLoad? load;
     private long chargedBytes;
+    private long throttledAt = long.MinValue;
     private int turns;
 
     public ClientAccount(ClientAccounts accounts, string address)
@@ -156,7 +157,14 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
 
     public void CountTurns(int more) => Interlocked.Add(ref turns, more);
 
-    public void CountThrottled() => Load.Add(LoadCount.Throttled);
+    public void CountThrottled()
+    {
+        Volatile.Write(ref throttledAt, Accounts.Time.GetTimestamp());
+        Load.Add(LoadCount.Throttled);
+    }
+
+    /// <summary>Whether a request had to wait for memory, or was refused, this recently.</summary>
+    public bool WasThrottledWithin(TimeSpan span) => Volatile.Read(ref throttledAt) is > long.MinValue and var at && Accounts.Time.GetElapsedTime(at) <= span;
 
     public void CountRefused()
     {
