@@ -28,6 +28,9 @@ internal sealed record NodeTuning
     /// <summary>How long the tables and the log are kept for an interrupted transfer, so that it can resume.</summary>
     public int CatchUpIdleMillisMax { get; init; } = 120_000;
 
+    /// <summary>The clock of a hosted node; null for that of the system.</summary>
+    internal TimeProvider? Time { get; init; }
+
     /// <summary>The log may grow to this size, or to twice the size of the tables, for a follower that is catching up or for the backup.</summary>
     public long RetainedLogBytes { get; init; } = 1L << 30;
 

@@ -35,7 +35,7 @@ internal sealed class NodeHost : IDisposable
         Options = options;
         this.tell = tell ?? (_ => { });
         var backupKey = BackupKey.Load(options.Backup?.KeyFile);
-        clock = new NodeClock(TimeProvider.System);
+        clock = new NodeClock(options.Tuning.Time ?? TimeProvider.System);
         var random = new SystemRandom();
         var origin = (ulong)random.NextInt64(long.MaxValue);
         scheduler = new ThreadScheduler((stage, exception) => Fail(new InvalidOperationException($"The {stage.Name} failed: {exception.Message}", exception)));

@@ -28,7 +28,7 @@ public sealed class OldDataTests : IDisposable
     public async Task History_roles_and_idempotency_keys_are_kept(string release)
     {
         await ExtractAsync(release);
-        await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = folder });
+        await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = folder, Tuning = new() { Time = new DayOfRecording() } });
         await node.WaitUntilReadyAsync();
 
         var repeated = await node.PutAsync(new PutOperation("once"u8.ToArray(), "first"u8.ToArray()), new WriteOptions { IdempotencyKey = "once" });
@@ -111,4 +111,10 @@ public sealed class OldDataTests : IDisposable
 
     private static async Task<string?> ValueAsync(LutraNode node, string key) =>
         await node.GetAsync(key) is { } found ? Encoding.UTF8.GetString(found.Value.Span) : null;
+
+    /// <summary>Idempotency keys expire a day after they were recorded.</summary>
+    private sealed class DayOfRecording : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => new(2026, 12, 25, 12, 0, 0, TimeSpan.Zero);
+    }
 }
