@@ -25,9 +25,9 @@ public sealed class WorkloadTests
         {
             var report = SimulationRun.Run(RandomScenario.Draw(seed, TimeSpan.FromSeconds(30)) with { Voters = 3, Clients = 3, Faults = [], Workloads = ["overload", "counting"], BareMajority = false });
             Assert.True(report.Violation is null, $"{report.Scenario.ReproLine}: {report.Violation}");
-            var texts = report.Timeline.Select(entry => entry.Text).TakeWhile(text => !text.StartsWith("healed", StringComparison.Ordinal)).ToArray();
-            var transfers = texts.Count(text => text.EndsWith("which has a higher leader priority.", StringComparison.Ordinal));
-            Assert.Equal(1 + transfers, texts.Count(text => text.StartsWith("leads", StringComparison.Ordinal)));
+            var healedAt = report.Timeline.First(entry => entry.Text.StartsWith("healed", StringComparison.Ordinal)).At;
+            var transfers = report.LogLines.Count(line => line.At < healedAt && line.Text.EndsWith("which has a higher leader priority.", StringComparison.Ordinal));
+            Assert.Equal(1 + transfers, report.Timeline.Count(entry => entry.At < healedAt && entry.Text.StartsWith("leads", StringComparison.Ordinal)));
         }
     }
 }
