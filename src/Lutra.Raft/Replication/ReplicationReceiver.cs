@@ -13,6 +13,7 @@ internal sealed class ReplicationReceiver(RaftState state, NodeId? leader)
     private LogIndex verified;
     private ulong round;
     private bool acceptancePending;
+    private (LogIndex Matched, ulong Round)? lastAcceptance;
 
     public NodeId? Leader { get; private set; } = leader;
 
@@ -97,8 +98,14 @@ internal sealed class ReplicationReceiver(RaftState state, NodeId? leader)
         var last = new LogIndex(request.Previous.Index.Value + (ulong)request.Entries.Length);
         if (verified < last)
             verified = last;
+        var commitBefore = state.Commit;
         CommitTo(request.Commit);
-        AcceptWhenDurable(last);
+
+        // A message that only brings a new commit index needs no second acceptance. If the first was lost, the leader probes again.
+        if (request.Entries.IsEmpty && state.Commit > commitBefore && lastAcceptance == (verified, round))
+            CoveragePoints.CommitNotAcknowledged.Hit();
+        else
+            AcceptWhenDurable(last);
     }
 
     private void OnHeartbeat(Heartbeat heartbeat)
@@ -190,6 +197,8 @@ internal sealed class ReplicationReceiver(RaftState state, NodeId? leader)
             return;
         var durable = state.Log.Durable;
         acceptancePending = verified > durable;
-        state.Send(new AppendAccepted(state.Id, known, state.Term, acceptancePending ? durable : verified, round));
+        var matched = acceptancePending ? durable : verified;
+        lastAcceptance = (matched, round);
+        state.Send(new AppendAccepted(state.Id, known, state.Term, matched, round));
     }
 }

@@ -63,6 +63,22 @@ public sealed class MessageRulesTests
         Assert.Equal(RoleName.Leader, leader.Role);
     }
 
+    [Fact]
+    public void A_new_commit_index_gets_no_reply_but_a_probe_does()
+    {
+        var node = Node();
+        node.Receive(Append(At(0, 0), Command(1, 1)));
+        node.HardStatePersisted(node.TakeOutput().HardState!.Value);
+        node.LogPersisted(At(1, 1));
+        Assert.IsType<AppendAccepted>(Assert.Single(node.TakeOutput().MessagesToSend));
+
+        var empty = Append(At(1, 1)) with { Commit = new LogIndex(1) };
+        node.Receive(empty);
+        Assert.Equal((1UL, 0), (node.Commit.Value, node.TakeOutput().MessagesToSend.Count));
+        node.Receive(empty);
+        Assert.IsType<AppendAccepted>(Assert.Single(node.TakeOutput().MessagesToSend));
+    }
+
     private static RaftNode Node()
     {
         var world = new FaultFreeCluster(3);
