@@ -1,3 +1,5 @@
+using Microsoft.Win32.SafeHandles;
+
 namespace Lutra.Storage.Files;
 
 /// <summary>An open file of the operating system. Thread-safe, because every read and write names its offset.</summary>
@@ -5,6 +7,9 @@ internal sealed class OsFile : IFile
 {
     // Unbuffered; it only holds the handle.
     private readonly FileStream stream;
+
+    // Asking the stream for it costs a system call.
+    private readonly SafeFileHandle handle;
 
     public OsFile(string path, FileMode mode, bool writable)
     {
@@ -21,6 +26,7 @@ internal sealed class OsFile : IFile
         try
         {
             stream = new FileStream(path, options);
+            handle = stream.SafeFileHandle;
         }
         catch (Exception exception) when (OsErrors.IsKnown(exception))
         {
@@ -36,7 +42,7 @@ internal sealed class OsFile : IFile
         {
             try
             {
-                return RandomAccess.GetLength(stream.SafeFileHandle);
+                return RandomAccess.GetLength(handle);
             }
             catch (Exception exception) when (OsErrors.IsKnown(exception))
             {
@@ -52,7 +58,7 @@ internal sealed class OsFile : IFile
             var done = 0;
             while (done < target.Length)
             {
-                var count = RandomAccess.Read(stream.SafeFileHandle, target[done..], offset + done);
+                var count = RandomAccess.Read(handle, target[done..], offset + done);
                 if (count == 0)
                     break;
                 done += count;
@@ -69,7 +75,7 @@ internal sealed class OsFile : IFile
     {
         try
         {
-            RandomAccess.Write(stream.SafeFileHandle, source, offset);
+            RandomAccess.Write(handle, source, offset);
         }
         catch (NotSupportedException exception)
         {
@@ -85,7 +91,7 @@ internal sealed class OsFile : IFile
     {
         try
         {
-            RandomAccess.SetLength(stream.SafeFileHandle, length);
+            RandomAccess.SetLength(handle, length);
         }
         catch (NotSupportedException exception)
         {
@@ -100,7 +106,7 @@ internal sealed class OsFile : IFile
     public void Sync()
     {
         var windows = OperatingSystem.IsWindows();
-        var error = windows ? WindowsCalls.SyncData(stream.SafeFileHandle) : UnixCalls.SyncData(stream.SafeFileHandle);
+        var error = windows ? WindowsCalls.SyncData(handle) : UnixCalls.SyncData(handle);
         if (error != 0)
             throw OsErrors.Of(Path, windows ? "FlushFileBuffers" : "fdatasync", error);
     }
