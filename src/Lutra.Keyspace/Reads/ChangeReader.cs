@@ -19,10 +19,18 @@ public sealed class ChangeReader : IDisposable
         this.tables = tables;
         this.last = last;
         this.floor = floor;
-        cursor = tables.OpenCursor();
         Span<byte> start = stackalloc byte[TableKeys.RevisionBytes];
         TableKeys.WriteRevision(start, from.Revision, from.Sub);
-        found = cursor.Seek(start, ulong.MaxValue);
+
+        // A watch that keeps up finds its changes without a search in every table.
+        cursor = tables.OpenLatest();
+        found = cursor.Seek(start, ulong.MaxValue) && cursor.Key.SequenceEqual(start);
+        if (!found)
+        {
+            cursor = tables.OpenCursor();
+            found = cursor.Seek(start, ulong.MaxValue);
+        }
+
         Settle();
     }
 

@@ -28,6 +28,8 @@ public sealed class TableView : IDisposable
 
     internal Table[] Tables => Held.Tables;
 
+    internal TableRun[] Runs => Held.Runs;
+
     private TableVersion Held => version ?? throw new ObjectDisposedException(nameof(TableView));
 
     /// <summary>
@@ -43,6 +45,9 @@ public sealed class TableView : IDisposable
 
     /// <summary>A cursor over every version of every key, without a position until it seeks.</summary>
     public TableCursor OpenCursor() => new(Held.OpenCursors(visible, scan: null));
+
+    /// <summary>Like <see cref="OpenCursor"/>, for the latest puts only: if it has an entry, it has all that were put after it.</summary>
+    public TableCursor OpenLatest() => new([new MemtableCursor(Held.Active, visible)]);
 
     /// <summary>A cursor over distinct keys, without a position until it seeks.</summary>
     public KeyCursor OpenKeys() => new(Held.OpenKeys(visible));
