@@ -30,6 +30,9 @@ public sealed class KeyspaceMergeRule : IMergeRule
         };
     }
 
+    public bool IsDeletion(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        key[0] == TableKeys.User ? KeyVersion.IsTombstoneRecord(value) : KeyspaceMergePass.IsEnded(key[0], value);
+
     private static bool IsNewest(TableView view, ReadOnlySpan<byte> key, ulong version, ulong versionMax) =>
         view.TryGetVersion(key, versionMax, out var newest) && newest == version;
 }

@@ -10,6 +10,9 @@ public interface IMergeRule
 
     /// <summary>Whether a merge of everything would keep this entry; <paramref name="view"/> shows the state.</summary>
     bool IsReadable(TableView view, ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value);
+
+    /// <summary>Whether the entry hides older ones, so that only a merge that includes the oldest table may drop it.</summary>
+    bool IsDeletion(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => true;
 }
 
 /// <summary>

@@ -4,7 +4,7 @@ namespace Lutra.Storage.Tables;
 /// <param name="MoreBytesWhenFull">While the disk is full, the last memtable may be larger by this much. Committed entries can then be
 /// applied and read, although they cannot be flushed (pitfall D09).</param>
 /// <param name="BlockBytes">The approximate size of a block, which is read and verified at once; at most 8 KiB.</param>
-/// <param name="TablesMax">The number of runs above which tables are merged. Every read must check each run.</param>
+/// <param name="TablesMax">The number of runs above which a small store merges some. Every read must check each run.</param>
 /// <param name="TableBytes">The minimum size of a table, after which a merge starts another one.</param>
 /// <param name="BlockCacheBytes">The size of the block cache, shared by all tables.</param>
 /// <param name="StepBytes">The approximate size of one read and write of a flush or merge. Between two, others have their turn.</param>

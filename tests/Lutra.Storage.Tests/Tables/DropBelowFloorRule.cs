@@ -17,6 +17,8 @@ internal sealed class DropBelowFloorRule : IMergeRule
     public bool IsReadable(TableView view, ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value) =>
         version > Floor || (view.TryGet(key, Floor, out var newest, out _) && newest == version && !value.IsEmpty);
 
+    public bool IsDeletion(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => value.IsEmpty;
+
     private sealed class Pass(DropBelowFloorRule rule, ulong floor, bool includesOldest) : IMergePass
     {
         private byte[]? keyBelowFloor;

@@ -14,25 +14,27 @@ public sealed class MergeTests
     public void A_merge_takes_the_newest_tables_of_like_size(long[] lengths, int tablesMax, int expected) =>
         Assert.Equal(expected, MergePolicy.Choose(lengths, tablesMax));
 
-    [Fact]
-    public void Rewriting_stays_logarithmic()
+    [Theory]
+    [InlineData(64, 10, 2)]
+    [InlineData(4_096, 16, 4)]
+    public void Rewriting_stays_logarithmic(int flushes, int runsMax, int rewritesMax)
     {
         List<long> tables = [];
         var rewritten = 0L;
-        const int Flushes = 4_096;
-        for (var flush = 0; flush < Flushes; flush++)
+        var options = new TableOptions(TableBytes: 1);
+        for (var flush = 1; flush <= flushes; flush++)
         {
             tables.Insert(0, 1);
-            for (var count = MergePolicy.Choose(tables, 6); count > 0; count = MergePolicy.Choose(tables, 6))
+            while (MergePolicy.Choose(tables, MergePolicy.RunsMax(flush, options)) is > 0 and var count)
             {
                 var merged = tables.Take(count).Sum();
                 rewritten += merged;
                 tables.RemoveRange(0, count);
                 tables.Insert(0, merged);
             }
-            Assert.True(tables.Count <= 6);
+            Assert.True(tables.Count <= runsMax);
         }
-        Assert.True(rewritten < 14L * Flushes, $"each byte was rewritten {rewritten / (double)Flushes:F1} times");
+        Assert.True(rewritten < rewritesMax * flushes, $"each byte was rewritten {rewritten / (double)flushes:F1} times");
     }
 
     [Fact]
@@ -206,13 +208,49 @@ public sealed class MergeTests
     }
 
     [Theory]
-    [InlineData(1000, 0.1, 0, false)]                        // 100 of 900
-    [InlineData(1000, 0.2, 0, true)]                         // 200 of 800
-    [InlineData(1000, 0.2, 1000, false)]                     // less than a quarter of a memtable
-    [InlineData(1000, 1, 1000, true)]
-    [InlineData(0, 0, 0, false)]
-    public void Everything_is_merged_where_much_of_it_is_dead(long length, double deadShare, long memtable, bool expected) =>
-        Assert.Equal(expected, MergePolicy.IsWorthMergingAll(length, deadShare, memtable));
+    [InlineData(new[] { 900, 100 }, 0, 0)]
+    [InlineData(new[] { 800, 200 }, 0, 1)]
+    [InlineData(new[] { 800, 200 }, 1000, 0)]                // less than a quarter of a memtable
+    [InlineData(new[] { 0, 1000 }, 1000, 1)]
+    [InlineData(new int[0], 0, 0)]
+    [InlineData(new[] { 10, 90, 900, 0 }, 0, 0)]             // little of the whole
+    [InlineData(new[] { 10, 0, 10, 290, 900, 90 }, 0, 2)]    // the oldest run has little to drop
+    [InlineData(new[] { 10, 290, 90, 0, 800, 200 }, 0, 3)]
+    public void Runs_are_merged_where_much_is_dead(int[] liveAndDead, long memtable, int expected) =>
+        Assert.Equal(expected, MergePolicy.ChooseForSpace([.. liveAndDead.Chunk(2).Select(run => new RunSpace(run[0], run[1]))], memtable));
+
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(0, false)]
+    public void Old_tables_are_rewritten_only_if_that_frees_space(int churnBytes, bool staysUntouched)
+    {
+        var rule = new DropBelowFloorRule();
+        using var fixture = new TableFixture(options: TableFixture.Small with { TablesMax = 100 }, rule: rule);
+        fixture.Open();
+        for (var key = 0; key < 500; key++)
+            Put(key, 100);
+        fixture.Store.MergeAll();
+        fixture.Settle();
+        var (oldest, clean) = (Assert.Single(fixture.TablePaths), fixture.Store.Sizes.TableBytes);
+
+        // Either a few keys change often, or many are deleted, whose tombstones only a merge of everything drops.
+        for (var write = 0; write < 1_000; write++)
+            Put(churnBytes > 0 ? write % 10 : 1_000 + write, churnBytes);
+        fixture.FlushAll();
+        rule.Floor = fixture.LastVersion;
+        fixture.Store.Reclaim();
+        fixture.Settle();
+
+        Assert.InRange(fixture.Store.Sizes.TableBytes, clean * 0.9, clean * 1.1);
+        Assert.Equal(staysUntouched, fixture.TablePaths.Contains(oldest));
+
+        void Put(int key, int valueBytes)
+        {
+            fixture.Put(BitConverter.GetBytes(key), new byte[valueBytes]);
+            fixture.Publish();
+            fixture.Settle();
+        }
+    }
 
     [Theory]
     [InlineData(100, 16)]

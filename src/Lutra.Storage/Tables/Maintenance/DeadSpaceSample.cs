@@ -1,7 +1,7 @@
 namespace Lutra.Storage.Tables;
 
 /// <summary>
-/// Estimates how much of the tables a merge of everything would drop, and how much are older versions that it would keep. It takes blocks
+/// Estimates how much of each run a merge would drop, and how much are older versions that it would keep. It takes blocks
 /// that lie evenly over all tables, and asks whether their entries can still be read.
 /// </summary>
 /// <param name="isMerging">A merge is running, so copies of what it has merged will soon be gone. They are left out.</param>
@@ -21,17 +21,20 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
 
     private readonly Table[] tables = view.Tables;
     private readonly long entryCount = view.Tables.Sum(table => table.Footer.EntryCount);
+    private readonly int[] runOfTable = [.. view.Runs.SelectMany((run, index) => run.Tables.Select(_ => index))];
+
+    // In blocks.
+    private readonly RunSpace[] runs = new RunSpace[view.Runs.Length];
     private int looks;
     private int blocks;
-    private double deadBlocks;
     private double oldBlocks;
 
     public long LengthBytes { get; } = view.Tables.Sum(table => table.Record.LengthBytes);
 
     private long LooksMax => Math.Clamp(Math.Min(LengthBytes / BlockBytes, entryCount / EntriesPerLook), BlocksMin, BlocksMax);
 
-    /// <summary>Valid after <see cref="Step"/> returned true.</summary>
-    public double DeadShare => blocks == 0 ? 0 : deadBlocks / blocks;
+    /// <summary>Newest first. Valid after <see cref="Step"/> returned true.</summary>
+    public RunSpace[] Runs => blocks == 0 ? [] : [.. runs.Select(run => new RunSpace(run.LiveBytes * LengthBytes / blocks, run.DeadBytes * LengthBytes / blocks))];
 
     /// <summary>The part that can be read, but has a newer version.</summary>
     public double OldShare => blocks == 0 ? 0 : oldBlocks / blocks;
@@ -50,7 +53,7 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
     {
         if (Table.FindBlockIn(tables, place) is not (var table, { } block))
             return;
-        var (bytes, deadBytes, oldBytes) = (0L, 0L, 0L);
+        var (bytes, deadBytes, deletionBytes, oldBytes) = (0L, 0L, 0L, 0L);
         for (var entry = 0; entry < block.Count; entry += 1 + (block.Count / EntriesPerBlock))
         {
             var key = block.Key(entry);
@@ -61,7 +64,10 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
             if (isCopied && isMerging)
                 continue;
             bytes += entryBytes;
-            if (isCopied || !rule.IsReadable(view, key, version, value))
+            var isDead = isCopied || !rule.IsReadable(view, key, version, value);
+            if (isDead && !isCopied && rule.IsDeletion(key, value))
+                deletionBytes += entryBytes;
+            else if (isDead)
                 deadBytes += entryBytes;
             else if (view.TryGetVersion(key, ulong.MaxValue, out var newest) && newest != version)
                 oldBytes += entryBytes;
@@ -70,7 +76,9 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
             return;
         blocks++;
         oldBlocks += oldBytes / (double)bytes;
-        deadBlocks += deadBytes / (double)bytes;
+        runs[runOfTable[table]].LiveBytes += (bytes - deadBytes - deletionBytes) / (double)bytes;
+        runs[runOfTable[table]].DeadBytes += deadBytes / (double)bytes;
+        runs[^1].DeadBytes += deletionBytes / (double)bytes;
     }
 
     /// <summary>An interrupted merge leaves entries that a newer table has as well.</summary>

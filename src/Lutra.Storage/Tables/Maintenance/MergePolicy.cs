@@ -8,6 +8,15 @@ internal static class MergePolicy
     // Skipping an entry takes about as long as merging 64 bytes. It counts four times, because a client waits for it.
     private const int SkippedEntryBytes = 256;
 
+    private const double DeadShareMax = 0.15;
+
+    /// <summary>
+    /// The number of runs above which some are merged: one more each time the store doubles beyond four tables. With a fixed number, the
+    /// rewriting of each entry would grow with a root of the store's size.
+    /// </summary>
+    public static int RunsMax(long lengthBytes, TableOptions options) =>
+        options.TablesMax + (int)long.Log2(lengthBytes / (4L * options.TableBytes));
+
     /// <summary>
     /// How many of the newest runs to merge into one; 0 for none. Enough that no more than the maximum remain, and then as long as the next
     /// run is not larger than the previous ones together. An entry is therefore rewritten only with at least as much other data, which
@@ -27,12 +36,21 @@ internal static class MergePolicy
     }
 
     /// <summary>
-    /// Whether to merge everything because too much of it is dead: more than 15 % of the rest, and a quarter of a memtable. Each dropped
-    /// byte then costs at most eight rewritten ones.
+    /// How many of the newest runs to merge because too much of the store is dead: more than 15 % of the rest, and a quarter of a memtable;
+    /// 0 for none. The oldest runs are left out if they are within that share, so each dropped byte costs at most eight rewritten ones.
     /// </summary>
-    /// <param name="deadShare">The share of <paramref name="lengthBytes"/> that a merge of everything would drop.</param>
-    public static bool IsWorthMergingAll(long lengthBytes, double deadShare, long memtableBytes) =>
-        lengthBytes * deadShare > (lengthBytes * (1 - deadShare) * 0.15) + (memtableBytes / 4);
+    /// <param name="runs">Newest first.</param>
+    public static int ChooseForSpace(IReadOnlyList<RunSpace> runs, long memtableBytes)
+    {
+        var (count, excessBytes, mostBytes) = (0, 0.0, 0.0);
+        for (var run = 0; run < runs.Count; run++)
+        {
+            excessBytes += runs[run].DeadBytes - (runs[run].LiveBytes * DeadShareMax);
+            if (excessBytes >= mostBytes)
+                (count, mostBytes) = (run + 1, excessBytes);
+        }
+        return excessBytes > memtableBytes / 4 ? count : 0;
+    }
 
     /// <summary>Whether to merge everything because skipping dead entries has cost readers as much as the merge would.</summary>
     public static bool IsWorthMergingForReaders(long lengthBytes, long skippedEntries, long memtableBytes) =>
@@ -54,3 +72,6 @@ internal static class MergePolicy
     /// </summary>
     public static long TableBytes(long lengthBytes, long leastBytes) => Math.Max(leastBytes, Math.Min(lengthBytes / 16, TableBytesMax));
 }
+
+/// <param name="DeadBytes">What a merge of this run and all newer ones would drop, beyond what a merge of the newer ones would.</param>
+internal record struct RunSpace(double LiveBytes, double DeadBytes);

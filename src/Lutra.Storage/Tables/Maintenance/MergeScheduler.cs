@@ -14,15 +14,16 @@ internal sealed class MergeScheduler(
     // It may outlast the main one; the next main one then waits for its end.
     private Merge? recent;
     private bool recentIsNext;
-    // The log index up to which everything must be merged; -1: no request.
-    private long mergeAllUpTo = -1;
-    private long runningMergeAllUpTo = -1;
+    private readonly Lock requesting = new();
+    private volatile MergeRequest? requested;
+    // The request that the main merge serves.
+    private MergeRequest? served;
 
     /// <summary>Nothing is merged or has to be.</summary>
-    public bool IsIdle => main is null && recent is null && Volatile.Read(ref mergeAllUpTo) < 0;
+    public bool IsIdle => main is null && recent is null && !IsRequested;
 
-    /// <summary>A merge of everything is running or requested.</summary>
-    public bool MergesAll => Volatile.Read(ref mergeAllUpTo) >= 0;
+    /// <summary>A merge that frees space is running or due.</summary>
+    public bool IsRequested => requested is not null;
 
     /// <summary>A disk request of a merge is in progress.</summary>
     public bool IsBusy => main is { Job.IsBusy: true } || recent is { Job.IsBusy: true };
@@ -43,20 +44,24 @@ internal sealed class MergeScheduler(
 
     private int RecentRunsMax => 2 * options.TablesMax;
 
-    /// <summary>Merges everything once the tables contain the log up to this index. Thread-safe.</summary>
-    public void MergeAll(ulong upTo) => Volatile.Write(ref mergeAllUpTo, (long)upTo);
+    /// <summary>Merges all runs but the oldest <paramref name="keptRuns"/> once the tables contain the log up to this index. Thread-safe.</summary>
+    public void Request(ulong upTo, int keptRuns)
+    {
+        lock (requesting)
+            requested = new MergeRequest(upTo, Math.Min(keptRuns, requested?.KeptRuns ?? keptRuns));
+    }
 
     /// <summary>Begins merges that are due, and the next table of those that run.</summary>
     /// <param name="applied">The log index that the tables contain.</param>
     public void Begin(ulong applied)
     {
-        var isAllDue = Volatile.Read(ref mergeAllUpTo) is >= 0 and var upTo && applied >= (ulong)upTo;
-        if (isAllDue && (main is null || runningMergeAllUpTo < 0))
+        var due = requested is { } request && applied >= request.UpTo ? request : null;
+        if (due is not null && (main is null || served is null))
             EndBetweenTables();
         else if (main is not null)
             recent ??= BeginRecent(main);
         if (main is null && recent is null)
-            main = BeginMain(applied);
+            main = BeginMain(due);
         BeginTable(main);
         BeginTable(recent);
     }
@@ -84,8 +89,8 @@ internal sealed class MergeScheduler(
             return;
         main = null;
         // A request made meanwhile still has to be done.
-        if (runningMergeAllUpTo >= 0)
-            Interlocked.CompareExchange(ref mergeAllUpTo, -1, runningMergeAllUpTo);
+        lock (requesting)
+            requested = requested == served ? null : requested;
     }
 
     /// <summary>Gives up all merges. What they have completed stays.</summary>
@@ -103,7 +108,7 @@ internal sealed class MergeScheduler(
     }
 
     /// <summary>
-    /// Ends merges that began before the compaction for which everything must be merged. They would still write what it made unreadable.
+    /// Ends merges that began before the compaction for which a merge was requested. They would still write what it made unreadable.
     /// </summary>
     private void EndBetweenTables()
     {
@@ -112,13 +117,17 @@ internal sealed class MergeScheduler(
         recent = recent is { Job: null } ? null : recent;
     }
 
-    private Merge? BeginMain(ulong applied)
+    private Merge? BeginMain(MergeRequest? due)
     {
         var runs = current.Latest.TableVersion.Runs;
-        var asked = Volatile.Read(ref mergeAllUpTo);
-        runningMergeAllUpTo = asked >= 0 && applied >= (ulong)asked ? asked : -1;
-        CoveragePoints.AllTablesMerged.HitIf(runningMergeAllUpTo >= 0);
-        return Begin(runs, runningMergeAllUpTo >= 0 ? runs.Length : MergePolicy.Choose(LengthsOf(runs), options.TablesMax), hasOlder: false);
+        var lengths = LengthsOf(runs);
+        served = due;
+        if (due is null)
+            return Begin(runs, MergePolicy.Choose(lengths, MergePolicy.RunsMax(lengths.Sum(), options)), hasOlder: false);
+        // A merge since the request may have joined the runs that were to be kept.
+        var keptRuns = due.KeptRuns < runs.Length ? due.KeptRuns : 0;
+        CoveragePoints.AllTablesMerged.HitIf(keptRuns == 0);
+        return Begin(runs, runs.Length - keptRuns, hasOlder: false);
     }
 
     private Merge? BeginRecent(Merge running)
@@ -177,4 +186,6 @@ internal sealed class MergeScheduler(
             run.OpenCursors(cursors, scan);
         return new TableCursor([.. cursors]);
     }
+
+    private sealed record MergeRequest(ulong UpTo, int KeptRuns);
 }

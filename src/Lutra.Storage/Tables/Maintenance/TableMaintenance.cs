@@ -90,9 +90,7 @@ internal sealed class TableMaintenance : IStage
     public void MergeAll()
     {
         Volatile.Write(ref skippedEntries, 0);
-        merges.MergeAll(current.Latest.Applied.Index.Value);
-        current.RequestFlush();
-        Wake();
+        RequestMerge(keptRuns: 0);
     }
 
     /// <inheritdoc cref="TableStore.Reclaim"/>
@@ -105,7 +103,7 @@ internal sealed class TableMaintenance : IStage
     /// <inheritdoc cref="TableView.ReportSkipped"/>
     public void ReportSkipped(int entries)
     {
-        if (merges.MergesAll)
+        if (merges.IsRequested)
             return;
         var skipped = Interlocked.Add(ref skippedEntries, entries);
         if (MergePolicy.IsWorthMergingForReaders(current.Latest.TableVersion.EstimatedBytes, skipped, options.MemtableBytes))
@@ -279,6 +277,14 @@ internal sealed class TableMaintenance : IStage
         }
     }
 
+    /// <summary>Flushes first, because a merge judges by the state that its tables contain.</summary>
+    private void RequestMerge(int keptRuns)
+    {
+        merges.Request(current.Latest.Applied.Index.Value, keptRuns);
+        current.RequestFlush();
+        Wake();
+    }
+
     private ulong TakeNumber() => nextNumber++;
 
     private TableJob? BeginFlush()
@@ -298,14 +304,14 @@ internal sealed class TableMaintenance : IStage
         return new TableBuild(files, Wake, TakeNumber(), source, null, new TableWriter(options.BlockBytes, memtable.Count), options.StepBytes);
     }
 
-    /// <summary>Estimates the dead space, and merges everything if that is worthwhile. False if there is nothing to check.</summary>
+    /// <summary>Estimates the dead space, and requests a merge if that is worthwhile. False if there is nothing to check.</summary>
     private bool StepSample()
     {
         if (sample is null)
         {
             // After a compaction it does not wait for a merge that began before and may take minutes.
             var isWanted = sampleIsWanted
-                ? !merges.MergesAll : merges.IsIdle && flushedSinceSample > manifest.Tables.Sum(table => table.LengthBytes) / 8;
+                ? !merges.IsRequested : merges.IsIdle && flushedSinceSample > manifest.Tables.Sum(table => table.LengthBytes) / 8;
             if (!isWanted || Volatile.Read(ref installRequest) is not null)
                 return false;
             (sampleIsWanted, flushedSinceSample) = (false, 0);
@@ -316,10 +322,14 @@ internal sealed class TableMaintenance : IStage
             if (!sample.Step())
                 return true;
             Volatile.Write(ref oldBytes, (long)(sample.LengthBytes * sample.OldShare));
-            if (MergePolicy.IsWorthMergingAll(sample.LengthBytes, sample.DeadShare, options.MemtableBytes))
+            var runs = sample.Runs;
+            if (MergePolicy.ChooseForSpace(runs, options.MemtableBytes) is > 0 and var count)
             {
                 CoveragePoints.DeadSpaceFound.Hit();
-                MergeAll();
+                if (count == runs.Length)
+                    MergeAll();
+                else
+                    RequestMerge(keptRuns: runs.Length - count);
             }
         }
         catch (DiskException)
