@@ -41,7 +41,7 @@ internal static partial class Log
     public static partial void TooManyConnections(this ILogger logger, int count, string limit, int hostCount, string host);
 
     [LoggerMessage(125, LogLevel.Warning,
-        "Closing {Surplus} throttled connections of {Count}, above all from {Host}: they leave so little memory that garbage collection stalls the node. Raise --memory-limit, or use fewer connections.")]
+        "Closing {Surplus} throttled connections of {Count}, mostly from {Host}: they leave so little memory that garbage collection stalls the node. Raise --memory-limit, or use fewer connections.")]
     public static partial void ConnectionsStallProcess(this ILogger logger, int surplus, int count, string host);
 
     [LoggerMessage(EventId = 140, Message = "{Line}")]

@@ -58,7 +58,7 @@ public sealed class ConnectionLimitTests : ILogger
 
         PassSample(pauseMillis: 1100);
         Assert.Equal([.. many.Take(6), .. few, quiet], all.Where(connection => connection.IsOpen));
-        Assert.StartsWith("Closing 9 throttled connections of 19, above all from many:", Assert.Single(log), StringComparison.Ordinal);
+        Assert.StartsWith("Closing 9 throttled connections of 19, mostly from many:", Assert.Single(log), StringComparison.Ordinal);
         Assert.False(Connect(limit, "many:20").IsOpen);
 
         time.Advance(TimeSpan.FromSeconds(10));
