@@ -14,6 +14,7 @@ internal static class CoveragePoints
     public static readonly Mark RecentKeyFound = new(MarkClass.Common);
 
     public static readonly Mark BoundLeaseEnded = new(MarkClass.Rare);
+    public static readonly Mark CompressedValueStored = new(MarkClass.Rare);
     public static readonly Mark EntryContinued = new(MarkClass.Rare);
     public static readonly Mark IdempotencyKeyKnown = new(MarkClass.Rare);
     public static readonly Mark TokenOfOldPassword = new(MarkClass.Rare);

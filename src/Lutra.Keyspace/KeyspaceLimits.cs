@@ -26,6 +26,9 @@ public static class KeyspaceLimits
     /// <summary>From this level on the time, user and cause of each revision are stored.</summary>
     internal const uint StampsFeatureLevel = 4;
 
+    /// <summary>From this level on values may be compressed.</summary>
+    internal const uint CompressionFeatureLevel = 4;
+
     /// <summary>The limit for keys and for the ends of ranges.</summary>
     public const int KeyBytesMax = LutraLimits.KeySizeBytesMax;
 

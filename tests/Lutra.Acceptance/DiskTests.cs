@@ -92,7 +92,7 @@ public sealed class DiskTests
     public async Task A_flipped_byte_in_any_file_is_found_and_named_or_makes_no_difference()
     {
         await using var cluster = await RealCluster.StartAsync(1, "--memtable-size=65536", "--segment-size=4194304");
-        var value = new string('v', 1000);
+        var value = Incompressible.Text(1000);
         for (var number = 0; number < 400; number++)
             await cluster.Client.PutAsync($"key {number}", $"{number} {value}");
         cluster.Process(0).Kill();

@@ -76,7 +76,7 @@ internal sealed class CommandApplier
             return new Outcome(null, denied);
         revisionBefore = state.Revision;
         var outcome = envelope.IdempotencyKey is null
-            ? Execute(command.Command, ref state, position, buildResult, isKept: false)
+            ? Execute(command, ref state, position, buildResult, isKept: false)
             : ApplyWithKey(command, ref state, position);
         if (outcome is not null)
             stamps.Applied(command, revisionBefore, state);
@@ -112,15 +112,15 @@ internal sealed class CommandApplier
                     $"The idempotency key '{key}' was already used for a different request.");
         }
 
-        var outcome = Execute(command.Command, ref state, position, buildResult: true, isKept: true);
+        var outcome = Execute(command, ref state, position, buildResult: true, isKept: true);
         if (outcome is { } done)
             idempotency.Put(key, hash, done, ref state, position.Index.Value);
         return outcome;
     }
 
-    private Outcome? Execute(Command command, ref StateRecord state, LogPosition position, bool buildResult, bool isKept)
+    private Outcome? Execute(in DecodedCommand decoded, ref StateRecord state, LogPosition position, bool buildResult, bool isKept)
     {
-        var index = position.Index.Value;
+        var (command, index) = (decoded.Command, position.Index.Value);
         if (Alarms.State.Check(command) is { } alarmed)
         {
             CoveragePoints.AlarmRefused.Hit();
@@ -132,7 +132,7 @@ internal sealed class CommandApplier
         switch (command)
         {
             case WriteCommand write:
-                return Written(execution.Execute(write.Operation, state, index, buildResult, isKept), ref state, index);
+                return Written(execution.Execute(write.Operation, decoded.Values, state, index, buildResult, isKept), ref state, index);
             case CompactCommand compact:
                 return Compact(compact.Revision.Value, ref state);
             case SetFeatureLevelCommand set:

@@ -7,10 +7,13 @@ internal static class CompareEvaluator
     {
         var key = compare.Range.From.Span;
         if (compare.Target == CompareTarget.Value)
-            return keys.TryFind(key, keys.Revision, out var found) && HoldsFor(compare, found.Live, found.Value.Span);
+            return keys.TryFind(key, keys.Revision, out var found) && HoldsFor(compare, found);
         var live = keys.FindNewest(key);
         return live.Exists ? HoldsFor(compare, live, default) : HoldsForAbsent(compare);
     }
+
+    public static bool HoldsFor(Compare compare, in KeyVersion version) =>
+        HoldsFor(compare, version.Live, compare.Target == CompareTarget.Value ? version.Value.Decode().Span : []);
 
     public static bool HoldsFor(Compare compare, in LiveKey live, ReadOnlySpan<byte> value) => Stands(compare.Result, compare.Target switch
     {

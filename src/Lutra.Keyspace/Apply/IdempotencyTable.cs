@@ -41,7 +41,7 @@ internal sealed class IdempotencyTable(TableStore tables)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         hash.AppendData([command.Kind]);
-        hash.AppendData(command.Body.Span);
+        hash.AppendData(CommandCodec.UncompressedBody(command));
         Span<byte> digest = stackalloc byte[SHA256.HashSizeInBytes];
         hash.GetHashAndReset(digest);
         return BinaryPrimitives.ReadUInt128LittleEndian(digest);

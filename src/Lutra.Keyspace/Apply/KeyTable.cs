@@ -78,7 +78,7 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
     public TableView Pin() => tables.PinUnpublished();
 
     /// <param name="previous">The live version before, if any.</param>
-    public void Put(ReadOnlySpan<byte> key, in LiveKey previous, long lease, ReadOnlySpan<byte> value)
+    public void Put(ReadOnlySpan<byte> key, in LiveKey previous, long lease, in EncodedValue value)
     {
         var revision = revisionBefore + 1;
         var live = new LiveKey(revision, previous.Exists ? previous.CreateRevision : revision, previous.Version + 1, lease);

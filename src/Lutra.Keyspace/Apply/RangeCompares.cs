@@ -57,11 +57,12 @@ internal sealed class RangeCompares
 
     private void Walk(LiveKeyCursor walk, Check[] open)
     {
+        var comparesValues = Array.Exists(open, static check => check.Compare.Target == CompareTarget.Value);
         while (open.Length > 0 && walk.MoveNext())
         {
             keys.ReportProgress();
             var (live, failedBefore) = (walk.Version.Live, failed.Count);
-            var value = walk.Version.Value.Span;
+            var value = comparesValues ? walk.Version.Value.Decode().Span : [];
             foreach (var check in open)
             {
                 check.HasKeys = true;

@@ -17,7 +17,12 @@ public static class CommandCodec
     /// Throws <see cref="ArgumentException"/> for transactions nested deeper than <see cref="KeyspaceLimits.TransactionDepthMax"/> and for
     /// invalid idempotency keys. Check the command with <see cref="CommandRules"/> first.
     /// </summary>
-    public static byte[] Encode(in CommandEnvelope envelope, Command command)
+    public static byte[] Encode(in CommandEnvelope envelope, Command command) => Encode(envelope, command, compresses: false, out _);
+
+    /// <inheritdoc cref="Encode(in CommandEnvelope, Command)"/>
+    /// <param name="compresses">Only from <see cref="KeyspaceLimits.CompressionFeatureLevel"/> on.</param>
+    /// <param name="uncompressedBytes">The length without compression, to which the limits apply.</param>
+    internal static byte[] Encode(in CommandEnvelope envelope, Command command, bool compresses, out int uncompressedBytes)
     {
         var parts = EnvelopeParts.None;
         if (envelope.IdempotencyKey is not null)
@@ -35,7 +40,11 @@ public static class CommandCodec
             target.Varint(envelope.Caller.AuthRevision);
         }
 
-        WriteBody(target, command);
+        var values = new CommandValues(compresses);
+        WriteBody(target, command, ref values);
+        if (values.HasCompressed)
+            CommandHeader.StampFeatureLevel(target.WrittenMutable, (ushort)KeyspaceLimits.CompressionFeatureLevel);
+        uncompressedBytes = target.Length + values.SavedBytes;
         return target.Detach();
     }
 
@@ -53,8 +62,8 @@ public static class CommandCodec
     public static void StampTime(Span<byte> payload, long timeMillis) => CommandHeader.StampTime(payload, timeMillis);
 
     /// <summary>
-    /// Throws <see cref="FormatException"/> for invalid bytes (<see cref="FeatureLevelException"/> if a later build may read them). Never
-    /// allocates more than the bytes can hold. Keys and values are slices of <paramref name="payload"/>.
+    /// Throws <see cref="FormatException"/> for invalid bytes (<see cref="FeatureLevelException"/> if a later build may read them). Keys
+    /// and uncompressed values are slices of <paramref name="payload"/>.
     /// </summary>
     public static (CommandEnvelope Envelope, Command Command) Decode(ReadOnlyMemory<byte> payload)
     {
@@ -62,7 +71,7 @@ public static class CommandCodec
         return (decoded.Envelope, decoded.Command);
     }
 
-    /// <summary>Like <see cref="Decode"/>, and also returns the bytes of the command itself, which identify equal requests.</summary>
+    /// <summary>Like <see cref="Decode"/>, and also returns how the command is encoded.</summary>
     internal static DecodedCommand DecodeWithBody(ReadOnlyMemory<byte> payload)
     {
         var source = new ByteReader(payload);
@@ -83,20 +92,31 @@ public static class CommandCodec
         }
 
         var body = payload[^source.Remaining..];
-        var command = ReadBody(header.Kind, ref source);
+        var values = default(CommandValues);
+        var command = ReadBody(header.Kind, ref source, ref values);
         source.ExpectEnd();
-        if (header.FeatureLevel < FeatureLevelOf(header.Parts, command))
+        if (header.FeatureLevel < (values.HasCompressed ? KeyspaceLimits.CompressionFeatureLevel : FeatureLevelOf(header.Parts, command)))
             throw new FormatException($"the command is not supported at feature level {header.FeatureLevel}");
         return new DecodedCommand(
-            new CommandEnvelope(header.Proposal, header.TimeMillis, idempotencyKey, caller), command, (byte)header.Kind, body);
+            new CommandEnvelope(header.Proposal, header.TimeMillis, idempotencyKey, caller), command, (byte)header.Kind, body, values);
     }
 
-    private static void WriteBody(ByteWriter target, Command command)
+    /// <summary>The bytes that identify equal requests, whichever node has encoded them.</summary>
+    internal static ReadOnlySpan<byte> UncompressedBody(in DecodedCommand decoded)
+    {
+        if (!decoded.Values.HasCompressed)
+            return decoded.Body.Span;
+        var (target, values) = (new ByteWriter(decoded.Body.Length + decoded.Values.SavedBytes + 256), new CommandValues(compresses: false));
+        WriteBody(target, decoded.Command, ref values);
+        return target.Written;
+    }
+
+    private static void WriteBody(ByteWriter target, Command command, ref CommandValues values)
     {
         switch (command)
         {
             case WriteCommand write:
-                OperationCodec.Write(target, write.Operation, depth: 0);
+                OperationCodec.Write(target, write.Operation, ref values, depth: 0);
                 break;
             case CompactCommand compact:
                 target.Varint(compact.Revision.Value);
@@ -118,12 +138,12 @@ public static class CommandCodec
         }
     }
 
-    private static Command ReadBody(CommandKind kind, ref ByteReader source)
+    private static Command ReadBody(CommandKind kind, ref ByteReader source, ref CommandValues values)
     {
         switch (kind)
         {
             case CommandKind.Write:
-                return new WriteCommand(OperationCodec.Read(ref source, depth: 0));
+                return new WriteCommand(OperationCodec.Read(ref source, ref values, depth: 0));
             case CommandKind.Compact:
                 return new CompactCommand(new Revision(source.VarintSigned()));
             case CommandKind.SetFeatureLevel:
@@ -170,6 +190,7 @@ public static class CommandCodec
         WriteCommand { Operation: PutOperation put } when envelope is { IdempotencyKey: null, Caller.Kind: not CallerKind.User } =>
             CommandHeader.SizeBytes + OperationCodec.PutSizeBytes(put),
         WriteCommand { Operation: PutOperation put } => 256 + put.Key.Length + put.Value.Length,
+        WriteCommand { Operation: TransactionOperation { Then: [PutOperation put] } } => 256 + (3 * put.Key.Length) + put.Value.Length,
         _ => 256,
     };
 
@@ -198,4 +219,4 @@ public static class CommandCodec
 }
 
 /// <param name="Body">The command's own bytes, without header and envelope.</param>
-internal readonly record struct DecodedCommand(CommandEnvelope Envelope, Command Command, byte Kind, ReadOnlyMemory<byte> Body);
+internal readonly record struct DecodedCommand(CommandEnvelope Envelope, Command Command, byte Kind, ReadOnlyMemory<byte> Body, CommandValues Values);

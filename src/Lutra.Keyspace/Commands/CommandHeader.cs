@@ -47,6 +47,7 @@ internal readonly record struct CommandHeader(
 
     private const byte Format = 1;
     private const int KindOffset = 1;
+    private const int FeatureLevelOffset = 2;
     private const int TimeOffset = 4;
     private const int ProposalOffset = 12;
 
@@ -97,6 +98,8 @@ internal readonly record struct CommandHeader(
         Expect(payload.Length);
         BinaryPrimitives.WriteInt64LittleEndian(payload[TimeOffset..], timeMillis);
     }
+
+    public static void StampFeatureLevel(Span<byte> payload, ushort level) => BinaryPrimitives.WriteUInt16LittleEndian(payload[FeatureLevelOffset..], level);
 
     private static void Expect(int lengthBytes)
     {

@@ -25,7 +25,8 @@ internal static class OperationCodec
         ReturnPrevious = 2,
         IgnoreValue = 4,
         IgnoreLease = 8,
-        All = 15,
+        Compressed = 16,
+        All = 31,
     }
 
     [Flags]
@@ -37,15 +38,17 @@ internal static class OperationCodec
     }
 
     public static int PutSizeBytes(PutOperation put) =>
-        2 + VarintBytes((ulong)put.Key.Length) + put.Key.Length + VarintBytes((ulong)put.Value.Length) + put.Value.Length
-        + (put.Lease == 0 ? 0 : VarintBytes((ulong)put.Lease));
+        2 + BytesSizeBytes(put.Key.Length) + BytesSizeBytes(put.Value.Length) + (put.Lease == 0 ? 0 : VarintBytes((ulong)put.Lease));
 
-    public static void Write(ByteWriter target, Operation operation, int depth)
+    /// <summary>The size of a byte string with its length.</summary>
+    public static int BytesSizeBytes(int length) => VarintBytes((ulong)length) + length;
+
+    public static void Write(ByteWriter target, Operation operation, ref CommandValues values, int depth)
     {
         switch (operation)
         {
             case PutOperation put:
-                WritePut(target, put);
+                WritePut(target, put, ref values);
                 break;
             case DeleteOperation delete:
                 target.Byte(Delete);
@@ -58,19 +61,19 @@ internal static class OperationCodec
                 RangeCodec.Write(target, range);
                 break;
             case TransactionOperation transaction:
-                WriteTransaction(target, transaction, depth);
+                WriteTransaction(target, transaction, ref values, depth);
                 break;
             default:
                 throw new ArgumentException($"No encoding for {operation?.GetType().Name ?? "null"}.", nameof(operation));
         }
     }
 
-    public static Operation Read(ref ByteReader source, int depth) => source.Byte() switch
+    public static Operation Read(ref ByteReader source, ref CommandValues values, int depth) => source.Byte() switch
     {
-        Put => ReadPut(ref source),
+        Put => ReadPut(ref source, ref values),
         Delete => ReadDelete(ref source),
         Range => RangeCodec.Read(ref source),
-        Transaction => ReadTransaction(ref source, depth),
+        Transaction => ReadTransaction(ref source, ref values, depth),
         var kind => throw new FormatException($"operation kind {kind} is unknown"),
     };
 
@@ -88,22 +91,26 @@ internal static class OperationCodec
         return hasEnd ? new KeyRange(from, source.Bytes()) : KeyRange.Single(from);
     }
 
-    private static void WritePut(ByteWriter target, PutOperation put)
+    private static void WritePut(ByteWriter target, PutOperation put, ref CommandValues values)
     {
         target.Byte(Put);
+        var flagsAt = target.Length;
         target.Byte((byte)((put.Lease == 0 ? 0 : PutFlags.Lease) | (put.ReturnPrevious ? PutFlags.ReturnPrevious : 0)
             | (put.IgnoreValue ? PutFlags.IgnoreValue : 0) | (put.IgnoreLease ? PutFlags.IgnoreLease : 0)));
         target.Bytes(put.Key.Span);
-        target.Bytes(put.Value.Span);
+        if (values.TryWriteCompressed(target, put.Value.Span))
+            target.WrittenMutable[flagsAt] |= (byte)PutFlags.Compressed;
+        else
+            target.Bytes(put.Value.Span);
         if (put.Lease != 0)
             target.Varint(put.Lease);
     }
 
-    private static PutOperation ReadPut(ref ByteReader source)
+    private static PutOperation ReadPut(ref ByteReader source, ref CommandValues values)
     {
         var flags = (PutFlags)Known(source.Byte(), (byte)PutFlags.All);
         var key = source.Bytes();
-        var value = source.Bytes();
+        var value = flags.HasFlag(PutFlags.Compressed) ? values.ReadCompressed(ref source) : source.Bytes();
         long lease = 0;
         if (flags.HasFlag(PutFlags.Lease) && (lease = source.VarintSigned()) == 0)
             throw new FormatException("the lease flag is set, but the lease ID is missing");
@@ -122,7 +129,7 @@ internal static class OperationCodec
         return new DeleteOperation(ReadRange(ref source, flags.HasFlag(DeleteFlags.End)), flags.HasFlag(DeleteFlags.ReturnPrevious));
     }
 
-    private static void WriteTransaction(ByteWriter target, TransactionOperation transaction, int depth)
+    private static void WriteTransaction(ByteWriter target, TransactionOperation transaction, ref CommandValues values, int depth)
     {
         if (depth >= KeyspaceLimits.TransactionDepthMax)
             throw new ArgumentException($"Transactions nest deeper than {KeyspaceLimits.TransactionDepthMax}.", nameof(transaction));
@@ -130,18 +137,18 @@ internal static class OperationCodec
         target.Varint((ulong)transaction.Compares.Length);
         foreach (var compare in transaction.Compares)
             CompareCodec.Write(target, compare);
-        WriteBranch(target, transaction.Then, depth + 1);
-        WriteBranch(target, transaction.Else, depth + 1);
+        WriteBranch(target, transaction.Then, ref values, depth + 1);
+        WriteBranch(target, transaction.Else, ref values, depth + 1);
     }
 
-    private static void WriteBranch(ByteWriter target, ImmutableArray<Operation> operations, int depth)
+    private static void WriteBranch(ByteWriter target, ImmutableArray<Operation> operations, ref CommandValues values, int depth)
     {
         target.Varint((ulong)operations.Length);
         foreach (var operation in operations)
-            Write(target, operation, depth);
+            Write(target, operation, ref values, depth);
     }
 
-    private static TransactionOperation ReadTransaction(ref ByteReader source, int depth)
+    private static TransactionOperation ReadTransaction(ref ByteReader source, ref CommandValues values, int depth)
     {
         if (depth >= KeyspaceLimits.TransactionDepthMax)
             throw new FormatException($"transactions nest deeper than {KeyspaceLimits.TransactionDepthMax}");
@@ -149,16 +156,16 @@ internal static class OperationCodec
         var compares = ImmutableArray.CreateBuilder<Compare>(Math.Min(count, ListCapacity));
         for (; count > 0; count--)
             compares.Add(CompareCodec.Read(ref source));
-        var then = ReadBranch(ref source, depth + 1);
-        return new TransactionOperation(compares.DrainToImmutable(), then, ReadBranch(ref source, depth + 1));
+        var then = ReadBranch(ref source, ref values, depth + 1);
+        return new TransactionOperation(compares.DrainToImmutable(), then, ReadBranch(ref source, ref values, depth + 1));
     }
 
-    private static ImmutableArray<Operation> ReadBranch(ref ByteReader source, int depth)
+    private static ImmutableArray<Operation> ReadBranch(ref ByteReader source, ref CommandValues values, int depth)
     {
         var count = source.Count(OperationBytesMin);
         var operations = ImmutableArray.CreateBuilder<Operation>(Math.Min(count, ListCapacity));
         for (; count > 0; count--)
-            operations.Add(Read(ref source, depth));
+            operations.Add(Read(ref source, ref values, depth));
         return operations.DrainToImmutable();
     }
 

@@ -41,7 +41,7 @@ internal sealed class DiffCursor : PageCursor<KeyDifference>
     private bool TryCompare(KeyCursor cursor, ref long budget)
     {
         var (old, now) = (Find(cursor, before, ref budget), Find(cursor, Start.Last, ref budget));
-        if (old?.ModRevision == now?.ModRevision || (old is { } left && now is { } right && left.Value.Span.SequenceEqual(right.Value.Span)))
+        if (old?.ModRevision == now?.ModRevision || (old is { } left && now is { } right && left.Value.Decode().Span.SequenceEqual(right.Value.Decode().Span)))
             return true;
         budget -= LookupCost;
         var key = cursor.Key[1..];

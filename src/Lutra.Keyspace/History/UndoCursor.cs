@@ -40,7 +40,7 @@ internal sealed class UndoCursor(UndoRequest request, long current, long floor, 
             return now.IsTombstone ? UndoAction.AlreadyUndone : isUntouched ? UndoAction.Delete : UndoAction.ChangedSince;
 
         var hasLeaseEnded = previous.Lease != 0 && LeaseReader.Find(view, previous.Lease) is null;
-        if (!now.IsTombstone && now.Lease == (hasLeaseEnded ? 0 : previous.Lease) && now.Value.Span.SequenceEqual(previous.Value.Span))
+        if (!now.IsTombstone && now.Lease == (hasLeaseEnded ? 0 : previous.Lease) && now.Value.Decode().Span.SequenceEqual(previous.Value.Span))
             return UndoAction.AlreadyUndone;
         if (!isUntouched)
             return UndoAction.ChangedSince;

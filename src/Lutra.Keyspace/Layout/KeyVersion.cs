@@ -4,27 +4,27 @@ namespace Lutra.Keyspace;
 
 /// <summary>
 /// One version of a client's key, encoded as the value of its table entry. A put: u8 1, varints sub-revision, create revision, version and
-/// lease, then the value. A tombstone: u8 2, varint sub-revision. The revision is the version of the entry.
+/// lease, then the value; u8 3 if the value is compressed. A tombstone: u8 2, varint sub-revision. The revision is the version of the entry.
 /// </summary>
 /// <param name="Sub">The position among the changes of its revision, from 0.</param>
 internal readonly record struct KeyVersion(
-    long ModRevision, bool IsTombstone, uint Sub, long CreateRevision, long Version, long Lease, ReadOnlyMemory<byte> Value)
+    long ModRevision, bool IsTombstone, uint Sub, long CreateRevision, long Version, long Lease, EncodedValue Value)
 {
     public const int TombstoneBytesMax = 6;
 
-    private const byte Put = 1, Tombstone = 2;
+    private const byte Put = 1, Tombstone = 2, CompressedPut = 3;
 
     /// <summary>The metadata; only if this is no tombstone.</summary>
     public LiveKey Live => new(ModRevision, CreateRevision, Version, Lease);
 
-    public static void WritePut(ByteWriter target, uint sub, long createRevision, long version, long lease, ReadOnlySpan<byte> value)
+    public static void WritePut(ByteWriter target, uint sub, long createRevision, long version, long lease, in EncodedValue value)
     {
-        target.Byte(Put);
+        target.Byte(value.IsCompressed ? CompressedPut : Put);
         target.Varint((ulong)sub);
         target.Varint(createRevision);
         target.Varint(version);
         target.Varint(lease);
-        target.Raw(value);
+        target.Raw(value.Bytes.Span);
     }
 
     public static void WriteTombstone(ByteWriter target, uint sub)
@@ -40,8 +40,9 @@ internal readonly record struct KeyVersion(
         var sub = source.VarintUInt32();
         return kind switch
         {
-            Put => new KeyVersion(
-                (long)revision, false, sub, source.VarintSigned(), source.VarintSigned(), source.VarintSigned(), source.Rest()),
+            Put or CompressedPut => new KeyVersion(
+                (long)revision, false, sub, source.VarintSigned(), source.VarintSigned(), source.VarintSigned(),
+                kind == Put ? EncodedValue.Plain(source.Rest()) : EncodedValue.Compressed(source.Rest())),
             Tombstone => new KeyVersion((long)revision, true, sub, 0, 0, 0, default),
             _ => throw new FormatException($"A key version has the unknown record type {kind}."),
         };
@@ -58,11 +59,21 @@ internal readonly record struct KeyVersion(
         Version,
         Lease);
 
-    /// <summary>The same without a copy; valid as long as the view.</summary>
-    public FoundKey ToFoundKey(ReadOnlySpan<byte> key, bool withValue) => new()
+    /// <summary>Passes key and value to a sink without allocating. False if the sink refuses them.</summary>
+    public bool TryAddTo(IKeySink sink, ReadOnlySpan<byte> key, bool withValue) =>
+        withValue && Value.IsCompressed ? TryAddDecompressed(sink, key) : sink.TryAdd(ToFoundKey(key, withValue ? Value.Bytes.Span : []));
+
+    private bool TryAddDecompressed(IKeySink sink, ReadOnlySpan<byte> key)
+    {
+        Span<byte> value = stackalloc byte[Value.Length];
+        Value.Decompress(value);
+        return sink.TryAdd(ToFoundKey(key, value));
+    }
+
+    private FoundKey ToFoundKey(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => new()
     {
         Key = key,
-        Value = withValue ? Value.Span : [],
+        Value = value,
         CreateRevision = CreateRevision,
         ModRevision = ModRevision,
         Version = Version,

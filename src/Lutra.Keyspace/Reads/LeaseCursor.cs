@@ -46,6 +46,6 @@ internal sealed class LeaseCursor : ResultCursor
             return true;
         var key = cursor.Key[TableKeys.LeaseBytes..];
         check?.Invoke(KeyRange.Single(key.ToArray()));
-        return sink.TryAdd(new KeyVersion { Lease = TableKeys.ReadLease(cursor.Key) }.ToFoundKey(key, withValue: false));
+        return new KeyVersion { Lease = TableKeys.ReadLease(cursor.Key) }.TryAddTo(sink, key, withValue: false);
     }
 }

@@ -85,7 +85,7 @@ internal sealed class LiveKeyCursor
         if (!cursor.TryGet((ulong)revision, out var version, out var value))
             return false;
         Version = KeyVersion.Read(version, value);
-        Budget -= value.Length / BytesPerCost;
+        Budget -= Version.Value.Length / BytesPerCost;
         if (Version.IsTombstone && ++Tombstones % TombstoneSample == 0 && Version.ModRevision < KeyspaceView.StateOf(view).Floor)
             view.ReportSkipped(TombstoneSample);
         return true;

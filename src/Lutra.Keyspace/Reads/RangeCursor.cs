@@ -74,7 +74,7 @@ internal sealed class RangeCursor : ResultCursor
         var found = Find(view, from, ref budget);
         count = found is null ? 0 : 1;
         IsDone = found is not { } version || range.CountOnly || !RevisionFilter.Passes(range, version)
-            || sink.TryAdd(version.ToFoundKey(next.Span, withValue: !range.KeysOnly));
+            || version.TryAddTo(sink, next.Span, withValue: !range.KeysOnly);
     }
 
     /// <returns>False if it paused before the end of the range.</returns>
@@ -131,7 +131,7 @@ internal sealed class RangeCursor : ResultCursor
             sorted.Add(walk.Key, version, range.Limit > 0 ? range.Limit - returned : long.MaxValue, memoryBytesMax);
         else if (IsFull)
             More = true;
-        else if (sink.TryAdd(version.ToFoundKey(walk.Key, withValue: !range.KeysOnly)))
+        else if (version.TryAddTo(sink, walk.Key, withValue: !range.KeysOnly))
             returned++;
         else
             return false;
@@ -146,8 +146,10 @@ internal sealed class RangeCursor : ResultCursor
         {
             if (budget-- <= 0)
                 return;
-            var value = range.KeysOnly ? default : Find(view, [TableKeys.User, .. key.Key.Span], ref budget)!.Value.Value;
-            if (!sink.TryAdd(FoundKey.Of(key) with { Value = value.Span }))
+            var isAdded = range.KeysOnly
+                ? sink.TryAdd(FoundKey.Of(key) with { Value = [] })
+                : Find(view, [TableKeys.User, .. key.Key.Span], ref budget)!.Value.TryAddTo(sink, key.Key.Span, withValue: true);
+            if (!isAdded)
                 return;
         }
 

@@ -32,8 +32,9 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
         var envelope = new CommandEnvelope(new ProposalId(origin, number), clock.WallMillis, idempotencyKey, EncodableCaller(caller, command));
         if (CommandRules.Check(envelope, command) is { } refused)
             throw new LutraException(refused.Error, refused.Message);
-        var encoded = CommandCodec.Encode(envelope, command);
-        if (CommandRules.CheckSize(encoded.Length) is { } tooLarge)
+        var compresses = loop.Replica is { Keyspace.FeatureLevel: >= KeyspaceLimits.CompressionFeatureLevel };
+        var encoded = CommandCodec.Encode(envelope, command, compresses, out var uncompressedBytes);
+        if (CommandRules.CheckSize(uncompressedBytes) is { } tooLarge)
             throw new LutraException(tooLarge.Error, tooLarge.Message);
         measures.Made.Add();
         if (admission.TryEnter(encoded.Length))

@@ -33,7 +33,7 @@ internal sealed class SteadyWrites : IDisposable
         if (isStopped)
             return;
         SentBytes += ValueBytes;
-        var put = new PutOperation(Encoding.UTF8.GetBytes($"steady/{SentBytes:d10}"), new byte[ValueBytes]);
+        var put = new PutOperation(Encoding.UTF8.GetBytes($"steady/{SentBytes:d10}"), Workloads.Filler.Incompressible(ValueBytes));
         node.Requests.Write(new WriteCommand(put), idempotencyKey: null, _ => scheduler.After(TimeSpan.FromMilliseconds(ValueBytes / BytesPerMillisecond), Write));
     }
 }

@@ -15,6 +15,8 @@ internal sealed class CountingClient : IWorkloadClient
 {
     public const string Title = "counting";
 
+    private const int NumberDigits = 8;
+
     private static readonly TimeSpan LostAfter = TimeSpan.FromSeconds(20);
 
     private readonly SimulatedScheduler scheduler;
@@ -89,6 +91,17 @@ internal sealed class CountingClient : IWorkloadClient
 
     private void Continue() => scheduler.After(TimeSpan.FromMilliseconds(random.Next(30)), Next);
 
+    private static byte[] ValueOf(long number, int length)
+    {
+        var value = Filler.Mixed(length);
+        Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture).PadRight(NumberDigits), value);
+        return value;
+    }
+
+    /// <summary>-1 if it is not a value that was written.</summary>
+    private static long NumberOf(ReadOnlySpan<byte> value) =>
+        long.TryParse(value[..NumberDigits], CultureInfo.InvariantCulture, out var number) && value.SequenceEqual(ValueOf(number, value.Length)) ? number : -1;
+
     private void Write(SimulatedNode node)
     {
         var number = ++lastWritten;
@@ -97,7 +110,7 @@ internal sealed class CountingClient : IWorkloadClient
             NoteUnknown(number);
             Continue();
         });
-        var value = Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture).PadRight(random.Next(8, valueBytesMax)));
+        var value = ValueOf(number, random.Next(NumberDigits, valueBytesMax));
         node.Requests.Write(new WriteCommand(new PutOperation(key, value)), null, response =>
         {
             if (!Answered(mine))
@@ -136,7 +149,7 @@ internal sealed class CountingClient : IWorkloadClient
 
     private void Check(RangeResult found, long oldest, SimulatedNode node)
     {
-        var read = found.KeyValues.IsEmpty ? 0 : long.Parse(Encoding.UTF8.GetString(found.KeyValues[0].Value.Span), CultureInfo.InvariantCulture);
+        var read = found.KeyValues.IsEmpty ? 0 : NumberOf(found.KeyValues[0].Value.Span);
         if (read > lastWritten)
             violated($"{Name} holds {read}, which was never written (read on {node.Label} at {scheduler.Now})");
         else if (read < oldest && !unknown.Contains(read))

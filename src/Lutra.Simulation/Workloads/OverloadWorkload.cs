@@ -99,7 +99,7 @@ internal sealed class OverloadWorkload : IWorkload
     {
         var write = new BurstWrite(writes.Count, partCount, process);
         writes.Add(write);
-        var value = new byte[context.Random.Next(1, (largestBytes / partCount) + 2)];
+        var value = Filler.Mixed(context.Random.Next(1, (largestBytes / partCount) + 2));
         bytes += (long)value.Length * partCount;
         parts += partCount;
         Operation[] puts = [.. Enumerable.Range(0, partCount).Select(part => new PutOperation(KeyOf(write.Number, part), value))];

@@ -122,7 +122,7 @@ public sealed class DamageTests
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         await work.ProgressAsync(200);
         await work.JudgeAsync();
-        await Task.WhenAll(Enumerable.Range(0, 120).Select(async key => await cluster.Any.PutAsync($"k{key}", $"{key} {new string('x', 1000)}")));
+        await Task.WhenAll(Enumerable.Range(0, 120).Select(async key => await cluster.Any.PutAsync($"k{key}", $"{key} {Incompressible.Text(1000)}")));
     }
 
     // False if the node stops instead, because it found the damage.

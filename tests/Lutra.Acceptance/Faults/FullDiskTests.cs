@@ -71,7 +71,7 @@ public sealed class FullDiskTests
         {
             try
             {
-                await client.PutAsync(new PutOperation(Encoding.UTF8.GetBytes($"key {number}"), new byte[20_000]));
+                await client.PutAsync(new PutOperation(Encoding.UTF8.GetBytes($"key {number}"), Incompressible.Bytes(20_000)));
                 acknowledged = number;
             }
             catch (LutraException refusal)
@@ -107,7 +107,7 @@ public sealed class FullDiskTests
     {
         try
         {
-            await client.PutAsync(new PutOperation(Encoding.UTF8.GetBytes(key), new byte[40_000]));
+            await client.PutAsync(new PutOperation(Encoding.UTF8.GetBytes(key), Incompressible.Bytes(40_000)));
             return "done";
         }
         catch (LutraException refused)

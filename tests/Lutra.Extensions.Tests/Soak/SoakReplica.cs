@@ -12,7 +12,7 @@ internal sealed class SoakReplica : IAsyncDisposable
 {
     public const int CacheKeys = 200;
 
-    private static readonly byte[] Value = new byte[1024];
+    private static readonly byte[] Value = Incompressible.Bytes(1024);
 
     private readonly IHost host;
 

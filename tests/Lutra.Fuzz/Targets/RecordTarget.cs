@@ -20,7 +20,7 @@ internal sealed class RecordTarget : FuzzTarget
                 KeyVersion.WriteTombstone(target, (uint)random.Next(9));
                 break;
             case 0:
-                KeyVersion.WritePut(target, (uint)random.Next(9), random.Next(1, 9), random.Next(1, 9), random.Next(9), Bytes(random));
+                KeyVersion.WritePut(target, (uint)random.Next(9), random.Next(1, 9), random.Next(1, 9), random.Next(9), ValueOf(random));
                 break;
             case 1 when random.Next(4) == 0:
                 target.Raw(LeaseRecord.EndedRecord);
@@ -91,7 +91,17 @@ internal sealed class RecordTarget : FuzzTarget
         if (version.IsTombstone)
             KeyVersion.WriteTombstone(target, version.Sub);
         else
-            KeyVersion.WritePut(target, version.Sub, version.CreateRevision, version.Version, version.Lease, version.Value.Span);
+            KeyVersion.WritePut(target, version.Sub, version.CreateRevision, version.Version, version.Lease, version.Value);
+        Require(version.Value.Decode().Length == version.Value.Length, "a value does not have the announced length");
+    }
+
+    private static EncodedValue ValueOf(Random random)
+    {
+        byte[] value = [.. Bytes(random), .. new byte[random.Next(2) * EncodedValue.CompressedLengthMin]];
+        var buffer = new byte[EncodedValue.CompressedBytesMax(value.Length)];
+        return buffer.Length > 0 && EncodedValue.TryCompress(value, buffer, out var length)
+            ? EncodedValue.Compressed(buffer.AsMemory(0, length))
+            : EncodedValue.Plain(value);
     }
 
     private static byte[] OutcomeBytes(Random random)

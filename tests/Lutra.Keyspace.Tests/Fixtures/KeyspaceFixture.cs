@@ -56,6 +56,9 @@ internal sealed class KeyspaceFixture : IDisposable
     /// <summary>The timestamp of the next commands.</summary>
     public long TimeMillis { get; set; } = 1_000_000;
 
+    /// <summary>Whether the values of the next commands are compressed.</summary>
+    public bool Compresses { get; set; }
+
     public AppliedEntry Do(Command command, string? key = null) =>
         Append(Encode(command, key));
 
@@ -64,7 +67,7 @@ internal sealed class KeyspaceFixture : IDisposable
         new CommandEnvelope(new ProposalId(7, (ulong)Log.Count), TimeMillis, IdempotencyKey: key, Caller: caller), command));
 
     public byte[] Encode(Command command, string? key = null) => CommandCodec.Encode(
-        new CommandEnvelope(new ProposalId(7, (ulong)Log.Count), TimeMillis, key), command);
+        new CommandEnvelope(new ProposalId(7, (ulong)Log.Count), TimeMillis, key), command, Compresses, out _);
 
     /// <summary>Appends, applies and publishes the next entry.</summary>
     public AppliedEntry Append(ReadOnlyMemory<byte> payload, EntryKind kind = EntryKind.Command, bool wantResult = true, bool publish = true)

@@ -39,7 +39,7 @@ public sealed class ModelTests
 internal sealed class ModelComparison(TableOptions options) : IDisposable
 {
     private readonly ModelKeyspace model = new();
-    private readonly KeyspaceFixture fixture = new(options);
+    private readonly KeyspaceFixture fixture = new(options) { Compresses = true };
     private KeyspaceFixture follower = new(seed: 2);
 
     public void Step(Random random)

@@ -79,5 +79,6 @@ internal sealed class RandomCommands(Random random)
 
     private string Key() => Keys[random.Next(Keys.Length)];
 
-    private string Value() => $"v{random.Next(6)}";
+    // The last two are long enough to be compressed.
+    private string Value() => random.Next(6) is var number && number < 4 ? $"v{number}" : $"v{number}".PadRight(EncodedValue.CompressedLengthMin, '.');
 }

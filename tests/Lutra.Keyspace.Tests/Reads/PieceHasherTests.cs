@@ -51,7 +51,7 @@ public sealed class PieceHasherTests : IDisposable
             fixture.Put($"k{change % Keys}", $"value {change}");
         other.Follow(fixture, () => true);
         var value = new ByteWriter();
-        KeyVersion.WritePut(value, 0, createRevision: 7, version: 6, lease: 0, "another value"u8);
+        KeyVersion.WritePut(value, 0, createRevision: 7, version: 6, lease: 0, EncodedValue.Plain("another value"u8.ToArray()));
         using (var view = other.Tables.Pin())
         {
             Assert.True(view.TryGet("\x10k5"u8, ulong.MaxValue, out var newest, out _));

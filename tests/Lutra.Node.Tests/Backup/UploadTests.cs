@@ -89,7 +89,7 @@ public sealed class UploadTests
     public void A_base_copy_that_stalls_releases_its_tables_and_its_parts_are_deleted()
     {
         var backup = new BackedUpCluster(adjust: BackedUpCluster.FrequentBases);
-        backup.Put("large", new string('x', 1000));
+        backup.Put("large", Incompressible.Text(1000));
         backup.Destination.Fails = name => name.EndsWith("/00000001", StringComparison.Ordinal);
         backup.Count(1, 10);
         Assert.True(backup.Status.IsWritingBase);
@@ -107,7 +107,7 @@ public sealed class UploadTests
     {
         var backup = new BackedUpCluster(adjust: BackedUpCluster.FrequentBases);
         for (var key = 0; key < 200; key++)
-            backup.Put($"k{key}", new string('x', 3000));
+            backup.Put($"k{key}", Incompressible.Text(3000));
         var parts = 0;
         backup.Destination.Fails = name =>
         {
@@ -168,7 +168,7 @@ public sealed class UploadTests
     {
         for (var write = 0; write < 50; write++)
         {
-            var revision = backup.Put("large", new string('x', 20_000));
+            var revision = backup.Put("large", Incompressible.Text(20_000));
             backup.Write(new Keyspace.Commands.CompactCommand(new Revision(revision)));
         }
     }

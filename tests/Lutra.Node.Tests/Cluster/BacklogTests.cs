@@ -23,7 +23,7 @@ public sealed class BacklogTests
         var (done, largest) = (0, 0L);
         for (var number = 0; number < 600; number++)
         {
-            leader.Requests.Write(new WriteCommand(new PutOperation(Bytes(number.ToString(CultureInfo.InvariantCulture)), new byte[ValueBytes])), null, response => done += response.IsDone ? 1 : 0);
+            leader.Requests.Write(new WriteCommand(new PutOperation(Bytes(number.ToString(CultureInfo.InvariantCulture)), Incompressible.Bytes(ValueBytes))), null, response => done += response.IsDone ? 1 : 0);
             cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(10));
             largest = Math.Max(largest, slow.Loop!.Replica!.State.BacklogBytes);
         }

@@ -24,7 +24,7 @@ internal sealed class Ledger(SimulatedCluster cluster)
     public bool Write(SimulatedNode through, int valueBytes = 300)
     {
         var number = ++written;
-        var (key, value) = ($"key {number % Keys}", $"{number} ".PadRight(valueBytes, 'x'));
+        var (key, value) = ($"key {number % Keys}", $"{number} {Incompressible.Text(valueBytes)}"[..valueBytes]);
         if (!allowed.TryGetValue(key, out var values))
             allowed.Add(key, values = [null]);
         var response = cluster.Put(through, key, value);

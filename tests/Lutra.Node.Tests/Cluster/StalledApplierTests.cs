@@ -66,7 +66,7 @@ public sealed class StalledApplierTests
     {
         var cluster = Started(seed: 3, nodes: 1, options => options with { ApplyBacklogBytesMax = 10_000, RequestBytesMax = 20_000 });
         cluster.Leader!.Process!.Slow(SlowStageFault.IsApplier, Hour, Hour);
-        var errors = Enumerable.Range(0, 4).Select(_ => cluster.Put(cluster.Leader, "name", new string('x', 16_000))?.Error);
+        var errors = Enumerable.Range(0, 4).Select(_ => cluster.Put(cluster.Leader, "name", Incompressible.Text(16_000))?.Error);
         Assert.Equal([LutraError.OutcomeUnknown, LutraError.OutcomeUnknown, LutraError.Overloaded, LutraError.Overloaded], errors.ToArray());
     }
 }

@@ -84,7 +84,7 @@ public sealed class TableRepairTests
         {
             Assert.True(puts < 1000, "No closed segment is needed.");
             log = Segments()[^1];
-            cluster.MustPut(cluster.Leader!, "filler", new string('x', 400));
+            cluster.MustPut(cluster.Leader!, "filler", Incompressible.Text(400));
             Assert.True(cluster.Converge(Long));
             cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(200));
         }
@@ -92,7 +92,7 @@ public sealed class TableRepairTests
         node.Disk.Corrupt(log, UsedBytes(node, log) - 300, 1);
         Assert.True(cluster.Scheduler.RunUntil(() => node.LogLines.Any(line => line.Text.Contains("Do not restart this node", StringComparison.Ordinal)), Long));
         for (var filler = 0; filler < 60; filler++)
-            cluster.MustPut(cluster.Leader!, "filler", new string('y', 1000));
+            cluster.MustPut(cluster.Leader!, "filler", Incompressible.Text(1000));
         Assert.True(cluster.Converge(Long));
         node.Kill();
         node.Start();
@@ -172,7 +172,7 @@ public sealed class TableRepairTests
         var node = cluster.Nodes.First(each => each != cluster.Leader);
         node.Disk.Faults.MisreadIn = read;
         for (var filler = 0; filler < 60; filler++)
-            cluster.MustPut(cluster.Leader!, "filler", new string('y', 1000));
+            cluster.MustPut(cluster.Leader!, "filler", Incompressible.Text(1000));
         Assert.True(cluster.Converge(Long));
         Assert.True(node.IsUp, $"{node.Failure}");
         Assert.Contains(node.LogLines, line => line.Text.Contains("Reopening this node's tables", StringComparison.Ordinal));
@@ -189,7 +189,7 @@ public sealed class TableRepairTests
         for (var key = 0; key < Keys; key++)
             cluster.MustPut(cluster.Leader!, $"key {key}", $"value {key}");
         for (var filler = 0; filler < 60; filler++)
-            cluster.MustPut(cluster.Leader!, "filler", new string('x', 1000));
+            cluster.MustPut(cluster.Leader!, "filler", Incompressible.Text(1000));
         Assert.True(cluster.Converge(Long));
         return cluster;
     }

@@ -74,7 +74,7 @@ public sealed class DamagedTableTests : IDisposable
     {
         await using var node = await StartAsync(segmentBytes);
         for (var key = 0; key < Keys; key++)
-            await node.PutAsync($"key {key:000}", new string('v', 1000));
+            await node.PutAsync($"key {key:000}", Incompressible.Text(1000));
         while (untilLogIsCut && (await node.ReportAsync(TimeSpan.FromMinutes(1))).State is not { LogStartIndex: > 0 })
             await Task.Yield();
     }

@@ -154,7 +154,7 @@ internal sealed class StatefulSet
         for (var step = 0; !condition(); step++)
         {
             if (step % 10 == 0 && Cluster.Leader is { } leader)
-                leader.Requests.Write(new WriteCommand(new PutOperation("load"u8.ToArray(), new byte[500])), null, _ => { });
+                leader.Requests.Write(new WriteCommand(new PutOperation("load"u8.ToArray(), Incompressible.Bytes(500))), null, _ => { });
             Cluster.Scheduler.RunFor(Step);
             var violation = invariants.Violation ?? supervisor.Violation
                 ?? (Cluster.Nodes.Any(pod => pod.Loop?.Replica?.Cluster is { } id && id != (clusterId ??= id)) ? "a second cluster exists"

@@ -116,7 +116,7 @@ public sealed class RestoreTests
         var late = cluster.Nodes.First(each => each != cluster.Leader);
         late.Kill();
         for (var write = 0; write < 400; write++)
-            cluster.MustPut(cluster.Leader!, $"w{write % 50}", new string('x', 2000));
+            cluster.MustPut(cluster.Leader!, $"w{write % 50}", Incompressible.Text(2000));
         Assert.True(cluster.Leader!.Loop!.Replica!.Log.Start.Index > old.Leader!.Loop!.Replica!.Keyspace.Applied.Index, "The log was not cut.");
         late.Start();
         Assert.True(cluster.Converge(Long));

@@ -29,7 +29,7 @@ public sealed class PinnedTablesTests
         void Put(int count)
         {
             for (var last = number + count; number < last; number++)
-                cluster.MustPut(leader, (number % 20).ToString(CultureInfo.InvariantCulture), new string('x', 600));
+                cluster.MustPut(leader, (number % 20).ToString(CultureInfo.InvariantCulture), Incompressible.Text(600));
         }
     }
 }

@@ -184,7 +184,7 @@ public sealed class WatchLoadTests
         var watch = new WatchOperation(new KeyRange(Bytes("k13"), Bytes("k37")), ReturnPrevious: true) { AllowPartialRevisions = allowsPartial };
         var watcher = hub.Open(watch, default, () => { }, account);
         Fill("k", 50);
-        cluster.MustPut(cluster.Nodes[0], "k20", new string('x', 2000));
+        cluster.MustPut(cluster.Nodes[0], "k20", Incompressible.Text(2000));
         cluster.Nodes[0].Requests.Write(new WriteCommand(new DeleteOperation(KeyRange.All)), null, _ => { });
         cluster.MustPut(cluster.Nodes[0], "k30", "x");
 
@@ -205,7 +205,7 @@ public sealed class WatchLoadTests
     public void A_compaction_takes_nothing_from_watches_that_only_wait_for_the_node()
     {
         var tables = cluster.Nodes[0].Loop!.Replica!.Tables;
-        Fill("k", 40, new string('x', 10_000));
+        Fill("k", 40, Incompressible.Text(10_000));
         var quiet = Open(KeyRange.Prefix(Bytes("quiet")), from: 0);
         var all = hub.Open(new WatchOperation(KeyRange.All, ReturnPrevious: true) { AllowPartialRevisions = true }, default, () => { });
         Assert.Empty(TakeAll(all));

@@ -138,7 +138,7 @@ public sealed class BrokenStateTests
         var before = Raft.Commit;
         for (var number = 0; number < 10; number++)
         {
-            Leader.Requests.Write(new WriteCommand(new PutOperation(Encoding.UTF8.GetBytes($"key{number}"), new byte[UncommittedBytesMax / 2])), null, _ => { });
+            Leader.Requests.Write(new WriteCommand(new PutOperation(Encoding.UTF8.GetBytes($"key{number}"), Incompressible.Bytes(UncommittedBytesMax / 2))), null, _ => { });
             cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
         }
 

@@ -25,7 +25,7 @@ public sealed class LeftoversTests
     public void I14_a_node_that_was_written_to_for_long_keeps_nothing()
     {
         for (var number = 0; number < 200; number++)
-            Write(new WriteCommand(new PutOperation(Encoding.UTF8.GetBytes($"key {number % 20}"), new byte[500])));
+            Write(new WriteCommand(new PutOperation(Encoding.UTF8.GetBytes($"key {number % 20}"), Incompressible.Bytes(500))));
         Assert.True(cluster.Scheduler.RunUntil(() => LeftoverCheck.Of(Leader) is null, timeout), LeftoverCheck.Of(Leader));
         Assert.True(Leader.Loop!.Replica!.Log.Start.Index > Raft.LogIndex.Zero, "The log was never cut.");
     }

@@ -103,7 +103,7 @@ public sealed class EtcdReplay : IDisposable
         if (version.IsTombstone)
             KeyVersion.WriteTombstone(value, sub);
         else
-            KeyVersion.WritePut(value, sub, version.CreateRevision, version.Version, version.Lease, version.Value.Span);
+            KeyVersion.WritePut(value, sub, version.CreateRevision, version.Version, version.Lease, version.Value);
 
         var (leaseBefore, wasThere) = before is { IsTombstone: false } alive ? (alive.Lease, true) : (0, false);
         Attach(key, leaseBefore, version.IsTombstone ? 0 : version.Lease);

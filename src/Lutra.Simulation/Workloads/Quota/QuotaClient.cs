@@ -129,7 +129,7 @@ internal sealed class QuotaClient(WorkloadContext context, int number, QuotaStat
     private void Put(SimulatedNode node)
     {
         var key = outcomes.Start();
-        var value = new byte[Random.Next(1, quota.ValueBytesMax + 1)];
+        var value = Filler.Incompressible(Random.Next(1, quota.ValueBytesMax + 1));
         var under = Random.Next(4) == 0 && !mayEnd ? lease : 0;
         Operation put = new PutOperation(KeyOf(key), value, under);
         if (Random.Next(4) == 0)

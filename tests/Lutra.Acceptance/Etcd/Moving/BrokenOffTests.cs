@@ -24,7 +24,7 @@ public sealed class BrokenOffTests : IAsyncLifetime
         var keys = Amount.Of("LUTRA_MOVED_KEYS", 20_000);
         for (var at = 0; at < keys; at += 100)
         {
-            var batch = Enumerable.Range(at, 100).Select(number => (Operation)new PutOperation(System.Text.Encoding.UTF8.GetBytes($"many/{number:d9}"), new byte[1000]));
+            var batch = Enumerable.Range(at, 100).Select(number => (Operation)new PutOperation(System.Text.Encoding.UTF8.GetBytes($"many/{number:d9}"), Incompressible.Bytes(1000)));
             await cluster.Client.TransactAsync(new TransactionOperation([], [.. batch], []));
         }
     }

@@ -103,7 +103,7 @@ public sealed class ImportTests : IAsyncLifetime
         await using var writer = new Lutra.Client.LutraClient(new Lutra.Client.LutraClientOptions { Endpoints = [new Uri($"http://{etcd!.Address}")] });
         for (var at = 0; at < keys; at += 100)
         {
-            var batch = Enumerable.Range(at, 100).Select(number => (Operation)new PutOperation(System.Text.Encoding.UTF8.GetBytes($"many/{number:d9}"), new byte[1000]));
+            var batch = Enumerable.Range(at, 100).Select(number => (Operation)new PutOperation(System.Text.Encoding.UTF8.GetBytes($"many/{number:d9}"), Incompressible.Bytes(1000)));
             await writer.TransactAsync(new TransactionOperation([], [.. batch], []));
         }
 

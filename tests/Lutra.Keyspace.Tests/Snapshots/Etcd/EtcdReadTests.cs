@@ -171,7 +171,7 @@ public sealed class EtcdReadTests
 
     private static KeyspaceFixture Drawn(int seed, int commands)
     {
-        var fixture = new KeyspaceFixture(KeyspaceFixture.Small, (ulong)(uint)seed);
+        var fixture = new KeyspaceFixture(KeyspaceFixture.Small, (ulong)(uint)seed) { Compresses = true };
         var draw = new RandomCommands(new System.Random(seed));
         for (var number = 0; number < commands; number++)
         {

@@ -1,0 +1,58 @@
+using Lutra.Storage.Bytes;
+
+namespace Lutra.Keyspace.Commands;
+
+/// <summary>
+/// Compresses the values of one command while it is encoded, or decompresses them while it is decoded. Operations always have the clients'
+/// values. The compressed forms are kept here, so that the applier stores them as they are.
+/// </summary>
+/// <param name="compresses">Whether <see cref="TryWriteCompressed"/> may compress.</param>
+internal struct CommandValues(bool compresses)
+{
+    private List<(ReadOnlyMemory<byte> Value, EncodedValue Encoded)>? decompressed;
+
+    /// <summary>How much longer the values are than their compressed forms.</summary>
+    public int SavedBytes { get; private set; }
+
+    public readonly bool HasCompressed => SavedBytes > 0;
+
+    /// <summary>False if nothing was written, because the value stays as it is.</summary>
+    public bool TryWriteCompressed(ByteWriter target, ReadOnlySpan<byte> value)
+    {
+        if (!compresses || EncodedValue.CompressedBytesMax(value.Length) is not (> 0 and var bytesMax))
+            return false;
+        Span<byte> buffer = stackalloc byte[bytesMax];
+        if (!EncodedValue.TryCompress(value, buffer, out var compressedBytes))
+            return false;
+        var before = target.Length;
+        target.Bytes(buffer[..compressedBytes]);
+        SavedBytes += OperationCodec.BytesSizeBytes(value.Length) - (target.Length - before);
+        return true;
+    }
+
+    /// <summary>Returns the client's value. A command cannot expand by more than the limit for commands.</summary>
+    public ReadOnlyMemory<byte> ReadCompressed(ref ByteReader source)
+    {
+        var encoded = EncodedValue.Compressed(source.Bytes());
+        SavedBytes += encoded.Length - encoded.Bytes.Length;
+        if (SavedBytes > KeyspaceLimits.CommandBytesMax)
+            throw new FormatException($"the compressed values exceed {KeyspaceLimits.CommandBytesMax} bytes");
+        var value = encoded.Decode();
+        (decompressed ??= new(1)).Add((value, encoded));
+        return value;
+    }
+
+    /// <param name="value">The value of a decoded put.</param>
+    public readonly EncodedValue EncodingOf(ReadOnlyMemory<byte> value)
+    {
+        for (var at = 0; at < decompressed?.Count; at++)
+        {
+            if (!decompressed[at].Value.Equals(value))
+                continue;
+            CoveragePoints.CompressedValueStored.Hit();
+            return decompressed[at].Encoded;
+        }
+
+        return EncodedValue.Plain(value);
+    }
+}
