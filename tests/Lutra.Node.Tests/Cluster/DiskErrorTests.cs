@@ -40,6 +40,7 @@ public sealed class DiskErrorTests
         ledger.MustWrite();
         var leader = cluster.Leader!;
         var failing = cluster.Nodes.Where(node => node != leader).ElementAt(place);
+        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Nodes.All(node => node.Loop!.Replica!.Raft.Durable == leader.Loop!.Replica!.Raft.Last.Index), Long));
         failing.Disk.Faults.FailSyncIn = 1;
         leader.Kill();
 

@@ -9,7 +9,7 @@ public sealed class QuotaTests
 {
     private const long QuotaBytes = 600_000;
 
-    private static readonly string Value = new('x', 10_000);
+    private static readonly string Value = Incompressible.Text(10_000);
 
     [Theory]
     [InlineData(1)]
