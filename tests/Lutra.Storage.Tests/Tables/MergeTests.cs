@@ -208,14 +208,14 @@ public sealed class MergeTests
     }
 
     [Theory]
-    [InlineData(new[] { 900, 100 }, 0, 0)]
-    [InlineData(new[] { 800, 200 }, 0, 1)]
-    [InlineData(new[] { 800, 200 }, 1000, 0)]                // less than a quarter of a memtable
+    [InlineData(new[] { 820, 180 }, 0, 0)]
+    [InlineData(new[] { 750, 250 }, 0, 1)]
+    [InlineData(new[] { 750, 250 }, 1000, 0)]                // less than a quarter of a memtable
     [InlineData(new[] { 0, 1000 }, 1000, 1)]
     [InlineData(new int[0], 0, 0)]
     [InlineData(new[] { 10, 90, 900, 0 }, 0, 0)]             // little of the whole
-    [InlineData(new[] { 10, 0, 10, 290, 900, 90 }, 0, 2)]    // the oldest run has little to drop
-    [InlineData(new[] { 10, 290, 90, 0, 800, 200 }, 0, 3)]
+    [InlineData(new[] { 10, 0, 10, 390, 900, 90 }, 0, 2)]    // the oldest run has little to drop
+    [InlineData(new[] { 10, 290, 90, 0, 750, 250 }, 0, 3)]
     public void Runs_are_merged_where_much_is_dead(int[] liveAndDead, long memtable, int expected) =>
         Assert.Equal(expected, MergePolicy.ChooseForSpace([.. liveAndDead.Chunk(2).Select(run => new RunSpace(run[0], run[1]))], memtable));
 

@@ -8,7 +8,7 @@ internal static class MergePolicy
     // Skipping an entry takes about as long as merging 64 bytes. It counts four times, because a client waits for it.
     private const int SkippedEntryBytes = 256;
 
-    private const double DeadShareMax = 0.15;
+    private const double DeadShareMax = 0.25;
 
     /// <summary>
     /// The number of runs above which some are merged: one more each time the store doubles beyond four tables. With a fixed number, the
@@ -36,8 +36,8 @@ internal static class MergePolicy
     }
 
     /// <summary>
-    /// How many of the newest runs to merge because too much of the store is dead: more than 15 % of the rest, and a quarter of a memtable;
-    /// 0 for none. The oldest runs are left out if they are within that share, so each dropped byte costs at most eight rewritten ones.
+    /// How many of the newest runs to merge because too much of the store is dead: more than 25 % of the rest, and a quarter of a memtable;
+    /// 0 for none. The oldest runs are left out if they are within that share, so each dropped byte costs at most four rewritten ones.
     /// </summary>
     /// <param name="runs">Newest first.</param>
     public static int ChooseForSpace(IReadOnlyList<RunSpace> runs, long memtableBytes)
