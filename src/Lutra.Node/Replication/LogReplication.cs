@@ -21,7 +21,7 @@ internal sealed class LogReplication : IDisposable
     private readonly StuckDiskDetector stuckDisk;
     private readonly Transfers transfers;
     private readonly CommitTimer commitTimer;
-    private readonly FollowerLags lags;
+    private readonly ReplicationLags lags;
     private readonly LogRetention retention;
 
     public LogReplication(ReplicaContext context, ReplicaStorage storage, ReplicationEvents events)
@@ -32,7 +32,7 @@ internal sealed class LogReplication : IDisposable
         logReader = new LogReader(log, node.Scheduler, (follower, first, entries) => context.OnLoop(() => Raft.EntriesFetched(follower, first, entries)));
         stuckDisk = new StuckDiskDetector(Raft, options, node.Files.Location, () => log.IsFull, node.Failed);
         transfers = new Transfers(context, Raft, storage, events.StateReceived);
-        lags = new FollowerLags(context, Raft, transfers);
+        lags = new ReplicationLags(context, Raft, transfers);
         retention = new LogRetention(context, storage, lags);
         commitTimer = new CommitTimer(context.Metrics);
     }
@@ -42,7 +42,7 @@ internal sealed class LogReplication : IDisposable
     /// <inheritdoc cref="Transfers.ReportOf"/>
     public TransferReport? TransferTo(NodeId follower) => transfers.ReportOf(follower);
 
-    /// <inheritdoc cref="FollowerLags.Of"/>
+    /// <inheritdoc cref="ReplicationLags.Of"/>
     public TimeSpan LagOf(NodeId follower) => lags.Of(follower);
 
     public void HelloReceived(NodeId peer) => transfers.HelloReceived(peer);

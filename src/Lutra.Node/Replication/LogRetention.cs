@@ -8,7 +8,7 @@ namespace Lutra.Node.Replication;
 /// sent, and those that a follower has not acknowledged. On a link faster than the writes, less is written during a transfer than the tables
 /// hold, so a bound of twice their size lets it finish. Every node also retains what the backup lacks, within the same bound. Loop only.
 /// </summary>
-internal sealed class LogRetention(ReplicaContext context, ReplicaStorage storage, FollowerLags lags)
+internal sealed class LogRetention(ReplicaContext context, ReplicaStorage storage, ReplicationLags lags)
 {
     private LogPosition flushed;
     private LogIndex truncated;

@@ -5,7 +5,7 @@ using Lutra.Raft;
 namespace Lutra.Node.Replication;
 
 /// <summary>Tracks for how long a leader's followers have been behind, and which log entries they still need. Loop only.</summary>
-internal sealed class FollowerLags(ReplicaContext context, RaftNode raft, Transfers transfers)
+internal sealed class ReplicationLags(ReplicaContext context, RaftNode raft, Transfers transfers)
 {
     private readonly Dictionary<NodeId, Lag> lags = [];
 
