@@ -52,9 +52,9 @@ internal sealed class ChildProcess : IDisposable
     }
 
     /// <summary>Polls until the response is 200.</summary>
-    public static async Task WaitForAsync(string url, TimeSpan atMost, Version? version = null)
+    public static async Task WaitForAsync(string url, TimeSpan atMost)
     {
-        using var http = new HttpClient { DefaultRequestVersion = version ?? HttpVersion.Version11, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
+        using var http = new HttpClient();
         var started = Stopwatch.GetTimestamp();
         while (true)
         {

@@ -14,17 +14,17 @@ return args switch
     ["leases", var lutra, .. var rest] => await LeasesLoad.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["users", var lutra, .. var rest] => await UsersBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["compare", var lutra, .. var rest] => await CompareBench.RunAsync(lutra, rest),
+    ["recovery", var lutra, .. var rest] => await RecoveryBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["curve", var lutra, .. var rest] => await LatencyCurve.RunAsync(lutra, rest),
     ["backup", var lutra, .. var rest] => await BackupBench.RunAsync(lutra, rest),
     ["noisy-neighbours", var lutra, .. var rest] => await NoisyNeighbours.RunAsync(lutra, NoiseOptions.Parse(rest)),
     ["noise", var endpoints, .. var rest] => await new Generator(endpoints.Split(','), NoiseOptions.Parse(rest)).RunAsync(),
     ["echo", var port] => await EchoServer.RunAsync(int.Parse(port, System.Globalization.CultureInfo.InvariantCulture)),
-    ["limit", var port, var folder] => await LimitServer.RunAsync(int.Parse(port, System.Globalization.CultureInfo.InvariantCulture), folder),
     _ => Usage(),
 };
 
 static int Usage()
 {
-    Console.Error.WriteLine("bench/run commit | rest | restart | idle | watchers | leases | users | compare | curve | backup | noisy-neighbours");
+    Console.Error.WriteLine("bench/run commit | rest | restart | idle | watchers | leases | users | compare | recovery | curve | backup | noisy-neighbours");
     return 2;
 }

@@ -18,12 +18,13 @@ internal static class BackupBench
     public static async Task<int> RunAsync(string lutra, string[] rest)
     {
         var (rounds, seconds) = (CompareBench.Number(rest, 0, 5), CompareBench.Number(rest, 1, 8));
+        var puts = ComparedWorkload.Puts(clients: 64, seconds);
         List<Measurement> ratios = [];
         for (var round = 0; round < rounds; round++)
         {
-            var without = await CompareBench.MeasureAsync(lutra, folder => ComparedCluster.LutraAsync(lutra, folder, Nodes), "put", seconds, Keys);
-            var backedUp = await CompareBench.MeasureAsync(lutra, folder => StartAsync(lutra, folder), "put", seconds, Keys);
-            ratios.Add(backedUp with { PerSecond = backedUp.PerSecond / without.PerSecond, CpuMicros = backedUp.CpuMicros / without.CpuMicros });
+            var without = await puts.MeasureAsync(folder => ComparedCluster.LutraAsync(lutra, folder, Nodes));
+            var backedUp = await puts.MeasureAsync(folder => StartAsync(lutra, folder));
+            ratios.Add(backedUp.DividedBy(without));
             Console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
                 $"{without.PerSecond:0} puts/s without a backup, {backedUp.PerSecond:0} with one; other programs used {without.OtherCores:0.0} and {backedUp.OtherCores:0.0} cores"));

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 
 namespace Lutra.Bench.Compare;
 
@@ -48,15 +47,6 @@ internal sealed class ComparedCluster(ChildProcess[] processes, int[] ports) : I
         foreach (var port in ports)
             await ChildProcess.WaitForAsync($"http://localhost:{port}/health", TimeSpan.FromSeconds(60));
         return new ComparedCluster(processes, ports);
-    }
-
-    /// <summary>Starts the <see cref="LimitServer"/>.</summary>
-    public static async Task<ComparedCluster> LimitAsync(string folder)
-    {
-        var port = ChildProcess.FreePort();
-        var process = new ChildProcess("dotnet", typeof(LimitServer).Assembly.Location, "limit", $"{port}", folder);
-        await ChildProcess.WaitForAsync($"http://localhost:{port}/", TimeSpan.FromSeconds(60), HttpVersion.Version20);
-        return new ComparedCluster([process], [port]);
     }
 
     public void Dispose()

@@ -37,7 +37,7 @@ internal static class LatencyCurve
                 CultureInfo.InvariantCulture,
                 $"| {clients} | {one.PerSecond:0} | {other.PerSecond:0} | {one.P50Micros / 1000:0.0}, {other.P50Micros / 1000:0.0} | {one.P99Micros / 1000:0.0}, {other.P99Micros / 1000:0.0} |"));
 
-            Task<Measurement> MeasureAsync(Func<string, Task<ComparedCluster>> start) => CompareBench.MeasureAsync(lutra, start, "put", seconds, keys: 10_000, clients);
+            Task<Measurement> MeasureAsync(Func<string, Task<ComparedCluster>> start) => ComparedWorkload.Puts(clients, seconds).MeasureAsync(start);
         }
 
         await File.WriteAllTextAsync(rest[0], $"{Draw(etcd, ours)}\n");

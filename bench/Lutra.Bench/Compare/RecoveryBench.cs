@@ -1,0 +1,55 @@
+using System.Diagnostics;
+using System.Globalization;
+using Lutra.Bench.Load;
+
+namespace Lutra.Bench.Compare;
+
+/// <summary>Measures how soon etcd and Lutra serve again after <c>kill -9</c>, in alternating pairs of runs.</summary>
+internal static class RecoveryBench
+{
+    private const int Keys = 250_000;
+
+    public static async Task<int> RunAsync(string lutra, LoadOptions options)
+    {
+        var pairs = Math.Max(1, options.Number("pairs", 5));
+        options.RefuseUnknown();
+        await CompareAsync("first write after the leader was killed", nodes: 3, FailOverAsync);
+        await CompareAsync($"first linearizable read after a restart with {Keys} keys", nodes: 1, RestartAsync);
+        return 0;
+
+        async Task CompareAsync(string what, int nodes, Func<ComparedCluster, Task<double>> millisOf)
+        {
+            List<(double Etcd, double Lutra)> runs = [];
+            for (var pair = 0; pair < pairs; pair++)
+                runs.Add((await MeasureAsync(path => ComparedCluster.EtcdAsync(path, nodes), millisOf), await MeasureAsync(path => ComparedCluster.LutraAsync(lutra, path, nodes), millisOf)));
+            var (etcd, ours) = (Measurement.MedianOf(runs.Select(run => run.Etcd)), Measurement.MedianOf(runs.Select(run => run.Lutra)));
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{what}: etcd {etcd:0} ms, Lutra {ours:0} ms, ratio {ours / etcd:0.00}"));
+        }
+    }
+
+    private static async Task<double> MeasureAsync(Func<string, Task<ComparedCluster>> start, Func<ComparedCluster, Task<double>> millisOf)
+    {
+        using var directory = new DataDirectory();
+        using var cluster = await start(directory.Path);
+        return await millisOf(cluster);
+    }
+
+    private static async Task<double> FailOverAsync(ComparedCluster cluster)
+    {
+        var leader = (int)(await LoadGenerator.RunAsync(cluster, "-op=leader")).Figure("leader");
+        var others = string.Join(',', cluster.Endpoints.Split(',').Where((_, node) => node != leader));
+        return (await LoadGenerator.RunAsync(others, $"-op=failover -kill-pid={cluster.Processes[leader].Process.Id}")).Figure("gap_ms");
+    }
+
+    private static async Task<double> RestartAsync(ComparedCluster cluster)
+    {
+        await LoadGenerator.RunAsync(cluster, $"-op=preload -conns=4 -clients=200 -batch=1 -total={Keys} -max-time=120s");
+        cluster.Processes[0].Process.Kill();
+        await cluster.Processes[0].Process.WaitForExitAsync();
+        var started = Stopwatch.GetTimestamp();
+        var again = cluster.Processes[0].Process.StartInfo;
+        using var node = new ChildProcess(again.FileName, [.. again.ArgumentList]);
+        await LoadGenerator.RunAsync(cluster, $"-op=first-read -keyspace={Keys}");
+        return Stopwatch.GetElapsedTime(started).TotalMilliseconds;
+    }
+}
