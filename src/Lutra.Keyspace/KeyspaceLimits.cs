@@ -26,7 +26,7 @@ public static class KeyspaceLimits
     /// <summary>From this level on the time, user and cause of each revision are stored.</summary>
     internal const uint StampsFeatureLevel = 4;
 
-    /// <summary>From this level on values may be compressed.</summary>
+    /// <summary>From this level on values may be compressed, and tables have format 3.</summary>
     internal const uint CompressionFeatureLevel = 4;
 
     /// <summary>The limit for keys and for the ends of ranges.</summary>

@@ -166,7 +166,7 @@ public sealed class KeyspaceStore : IDisposable
             stateBytes.Clear();
             state.Write(stateBytes);
             tables.Put(TableKeys.State, applied.Index.Value, stateBytes.Written);
-            stateInTables = state;
+            (stateInTables, tables.Format) = (state, state.TableFormat);
         }
 
         if (!tables.TryComplete(applied))
@@ -258,6 +258,7 @@ public sealed class KeyspaceStore : IDisposable
         using var view = Pin();
         applied = view.Applied;
         state = stateInTables = view.State;
+        tables.Format = state.TableFormat;
         configuration = view.ConfigurationAt(applied.Index);
         applier.Begin(view);
         held.Published(state, tables.FinishedInstallationSteps);

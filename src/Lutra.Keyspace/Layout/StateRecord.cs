@@ -1,4 +1,5 @@
 using Lutra.Storage.Bytes;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace;
 
@@ -17,6 +18,9 @@ internal readonly record struct StateRecord(
 {
     public static readonly StateRecord Initial =
         new(Revision: 1, Floor: -1, FeatureLevel: 0, TimeMillis: 0, IdempotencyNumber: 0, Leases: 0, Keys: 0);
+
+    /// <summary>The newest format that every member reads.</summary>
+    public TableFormat TableFormat => FeatureLevel >= KeyspaceLimits.CompressionFeatureLevel ? TableFormat.Version3 : TableFormat.Version2;
 
     private const byte Layout = 1;
 

@@ -50,6 +50,7 @@ public static class StateImport
             revision = state.Revision + revisionJump;
             var bytes = new ByteWriter();
             (state with { Revision = revision, Floor = revision }).Write(bytes);
+            tables.Format = state.TableFormat;
             tables.Add(TableKeys.State, position.Index.Value, bytes.Written);
         }
         tables.Finish(position);

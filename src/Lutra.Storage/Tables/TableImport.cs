@@ -13,15 +13,21 @@ public sealed class TableImport : IDisposable
     private const ulong Number = 1;
 
     private readonly IFiles files;
-    private readonly TableWriter writer;
+    private readonly long keyCountMax;
+    private TableWriter? writer;
     private IFile? file;
     private long writtenBytes;
 
     private TableImport(IFiles files, long keyCountMax)
     {
         this.files = files;
-        writer = new TableWriter(new TableOptions().BlockBytes, keyCountMax);
+        this.keyCountMax = keyCountMax;
     }
+
+    /// <summary>Takes effect only before the first entry.</summary>
+    public TableFormat Format { get; set; } = TableFormat.Version2;
+
+    private TableWriter Writer => writer ??= new TableWriter(new TableOptions().BlockBytes, keyCountMax, Format);
 
     /// <param name="keyCountMax">At least the number of distinct keys.</param>
     /// <exception cref="DiskException">The folder has tables already, or the disk failed.</exception>
@@ -40,8 +46,8 @@ public sealed class TableImport : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, TableStore.KeyBytesMax);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, TableStore.ValueBytesMax);
-        writer.Append(key, version, value);
-        if (writer.Pending.Length >= WriteBytes)
+        Writer.Append(key, version, value);
+        if (Writer.Pending.Length >= WriteBytes)
             Write();
     }
 
@@ -50,7 +56,7 @@ public sealed class TableImport : IDisposable
     /// </summary>
     public void Finish(LogPosition applied)
     {
-        var table = ManifestTable.From(Number, writer.Finish());
+        var table = ManifestTable.From(Number, Writer.Finish());
         Write();
         file!.Sync();
         files.SyncDirectory(ManifestFile.Folder);
@@ -61,9 +67,9 @@ public sealed class TableImport : IDisposable
 
     private void Write()
     {
-        var bytes = writer.Pending.Span;
+        var bytes = Writer.Pending.Span;
         file!.Write(bytes, writtenBytes);
         writtenBytes += bytes.Length;
-        writer.ClearPending();
+        Writer.ClearPending();
     }
 }

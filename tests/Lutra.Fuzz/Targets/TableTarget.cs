@@ -16,9 +16,9 @@ internal sealed class TableTarget : FuzzTarget
     public override byte[] Example(Random random)
     {
         var count = random.Next(1, 60);
-        var writer = new TableWriter(random.Next(64, 600), count);
+        var writer = new TableWriter(random.Next(64, 600), count, random.Next(2) == 0 ? TableFormat.Version2 : TableFormat.Version3);
         for (var number = 0; number < count; number++)
-            writer.Append([1, (byte)number, (byte)random.Next(3)], (ulong)random.Next(1, 1000), new byte[random.Next(40)]);
+            writer.Append([1, (byte)number, (byte)random.Next(3)], (ulong)random.Next(1, 1000), new byte[random.Next(30) == 0 ? TreeWriter.SharedValueBytesMax + 1 : random.Next(40)]);
         writer.Finish();
         return writer.Pending.ToArray();
     }

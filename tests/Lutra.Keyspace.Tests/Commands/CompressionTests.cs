@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Lutra.Keyspace.Commands;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Tests;
 
@@ -37,6 +38,20 @@ public sealed class CompressionTests
         Assert.Equal(plain.Length, uncompressedBytes);
         Assert.Equal((isCompressed, isCompressed ? 4 : 1), (payload.Length < plain.Length, BinaryPrimitives.ReadUInt16LittleEndian(payload.AsSpan(2))));
         Assert.Equal(plain, CommandCodec.Encode(default, CommandCodec.Decode(payload).Command));
+    }
+
+    [Fact]
+    public void Tables_have_format_3_only_from_feature_level_4_on()
+    {
+        using var fixture = new KeyspaceFixture();
+        Assert.Equal([2, 3], ((uint[])[3, 4]).Select(level =>
+        {
+            fixture.Do(new SetFeatureLevelCommand(level));
+            fixture.Flush();
+            return (int)fixture.Disk.ReadAll(fixture.Disk.Paths.Where(path => path.EndsWith(".table", StringComparison.Ordinal)).Max()!)[8];
+        }).ToArray());
+        fixture.ReopenTables();
+        Assert.Equal(TableFormat.Version3, fixture.Tables.Format);
     }
 
     [Fact]

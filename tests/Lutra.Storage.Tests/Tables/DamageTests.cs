@@ -42,26 +42,28 @@ public sealed class DamageTests
         }
     }
 
-    [Fact]
-    public void A_large_value_is_not_read_to_find_its_key()
+    [Theory]
+    [InlineData(TableFormat.Version2, Block.SharedBytesMax)]
+    [InlineData(TableFormat.Version3, TreeWriter.SharedValueBytesMax + 1)]
+    public void A_large_value_is_not_read_to_find_its_key(TableFormat format, int valueBytes)
     {
-        using var fixture = new TableFixture();
-        fixture.Open();
+        using var fixture = new TableFixture(options: new TableOptions());
+        fixture.Open().Format = format;
         foreach (var key in "abc"u8)
-            fixture.Put([key], new byte[Block.SharedBytesMax]);
+            fixture.Put([key], new byte[valueBytes]);
         fixture.Publish();
         fixture.FlushAll();
         fixture.Restart();
-        fixture.Disk.Corrupt(Assert.Single(fixture.TablePaths), Block.SharedBytesMax * 3 / 2, 1);
+        fixture.Disk.Corrupt(Assert.Single(fixture.TablePaths), valueBytes * 3 / 2, 1);
         using var view = fixture.Store.Pin();
         using var cursor = view.OpenCursor();
         Assert.True(cursor.Seek([], ulong.MaxValue));
-        Assert.Equal(Block.SharedBytesMax, cursor.Value.Length);
+        Assert.Equal(valueBytes, cursor.Value.Length);
         Assert.True(cursor.Next());
         Assert.Equal("b"u8, cursor.Key);
         Assert.Throws<DamagedFileException>(() => cursor.Value);
         Assert.True(cursor.Next());
-        Assert.Equal(Block.SharedBytesMax, cursor.Value.Length);
+        Assert.Equal(valueBytes, cursor.Value.Length);
         Assert.False(view.TryGet("aa"u8, ulong.MaxValue, out _, out _));
     }
 

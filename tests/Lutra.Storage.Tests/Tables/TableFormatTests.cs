@@ -25,6 +25,20 @@ public sealed class TableFormatTests
     }
 
     [Fact]
+    public void Format_3_marks_a_large_value_in_its_index_entry()
+    {
+        var writer = new TableWriter(Block.SharedBytesMax, keyCountMax: 2, TableFormat.Version3);
+        writer.Append("a"u8, 1, new byte[2048]);
+        writer.Append("b"u8, 1, new byte[2049]);
+        writer.Finish();
+        var table = Convert.ToHexString(writer.Pending.Span);
+        Assert.StartsWith("4C7574726154626C03000000", table, StringComparison.Ordinal);
+        Assert.Contains(
+            "010000000C000000010000000000000061" + "1000000000000000" + "1D080000" + "010000000C000000010000000000000062" + "2D08000000000000" + "1E080080",
+            table, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_bytes_of_a_manifest_are_fixed()
     {
         var table = new ManifestTable(3, 400, 0x01020304, "a"u8.ToArray(), "bc"u8.ToArray());

@@ -44,6 +44,7 @@ public sealed class TableModelTests
                             fixture.Scheduler.RunOne();
                         break;
                     default:
+                        fixture.Store.Format = seed % 2 == 0 && step > 20 ? TableFormat.Version3 : TableFormat.Version2;
                         fixture.Batch(random, puts: random.Next(12), valueBytesMax: random.Next(8) == 0 ? 3 * Block.SharedBytesMax : 60);
                         break;
                 }

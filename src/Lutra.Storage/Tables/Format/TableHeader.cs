@@ -7,14 +7,13 @@ namespace Lutra.Storage.Tables;
 internal static class TableHeader
 {
     public const int SizeBytes = 16;
-    public const uint FormatVersion = 2;
 
     private static ReadOnlySpan<byte> Magic => "LutraTbl"u8;
 
-    public static void Write(Span<byte> target)
+    public static void Write(Span<byte> target, TableFormat format = TableFormat.Version2)
     {
         Magic.CopyTo(target);
-        BinaryPrimitives.WriteUInt32LittleEndian(target[8..], FormatVersion);
+        BinaryPrimitives.WriteUInt32LittleEndian(target[8..], (uint)format);
         BlockChecksum.Seal(target[..SizeBytes], 0);
     }
 
@@ -26,8 +25,8 @@ internal static class TableHeader
         if (!BlockChecksum.IsSealed(source[..SizeBytes], 0))
             throw new DamagedFileException(path, 0, "header checksum mismatch");
         var version = BinaryPrimitives.ReadUInt32LittleEndian(source[8..]);
-        if (version != FormatVersion)
+        if (!Enum.IsDefined((TableFormat)version))
             throw new DiskException(
-                path, "read", $"the table has format version {version}, this build reads {FormatVersion}; upgrade Lutra");
+                path, "read", $"the table has format version {version}, this build reads 2 and 3; upgrade Lutra");
     }
 }

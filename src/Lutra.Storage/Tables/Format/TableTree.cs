@@ -25,7 +25,7 @@ internal sealed class TableTree(Table table, TreeRoot start)
     /// <summary>
     /// Whether an entry of the lowest index points at a large block. It has one entry, whose key and version are those in the index.
     /// </summary>
-    public bool IsLarge(Block parent, int entry) => Handle(parent, entry).LengthBytes > Block.SharedBytesMax;
+    public bool IsLarge(Block parent, int entry) => Handle(parent, entry).IsLarge;
 
     /// <summary>The length of the value in a large block.</summary>
     public int LargeValueBytes(Block parent, int entry) =>
@@ -51,7 +51,7 @@ internal sealed class TableTree(Table table, TreeRoot start)
                 return false;
             var handle = Handle(block, child);
             var lastKey = block.Key(child);
-            if (level == IndexLevels - 1 && handle.LengthBytes > Block.SharedBytesMax)
+            if (level == IndexLevels - 1 && handle.IsLarge)
             {
                 if (!lastKey.SequenceEqual(key))
                     return false;

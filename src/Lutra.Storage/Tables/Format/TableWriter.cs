@@ -12,6 +12,7 @@ internal sealed class TableWriter
     private readonly TreeWriter newest;
     private readonly TreeWriter older;
     private readonly TableFilter filter;
+    private readonly TableFormat format;
     private byte[] pending = new byte[64 * 1024];
     private int pendingBytes;
     private byte[] lastKey = [];
@@ -22,11 +23,12 @@ internal sealed class TableWriter
 
     /// <param name="blockBytes">The approximate size of a block; at most <see cref="Block.SharedBytesMax"/>.</param>
     /// <param name="keyCountMax">At least the number of distinct keys: it determines the size of the filter.</param>
-    public TableWriter(int blockBytes, long keyCountMax)
+    public TableWriter(int blockBytes, long keyCountMax, TableFormat format = TableFormat.Version2)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(blockBytes, Block.SharedBytesMax);
-        newest = new TreeWriter(blockBytes, Emit);
-        older = new TreeWriter(blockBytes, Emit);
+        newest = new TreeWriter(blockBytes, format, Emit);
+        older = new TreeWriter(blockBytes, format, Emit);
+        this.format = format;
         filter = TableFilter.For(keyCountMax);
     }
 
@@ -46,7 +48,7 @@ internal sealed class TableWriter
         if (EntryCount == 0)
         {
             Span<byte> header = stackalloc byte[TableHeader.SizeBytes];
-            TableHeader.Write(header);
+            TableHeader.Write(header, format);
             Emit(header);
             smallestKey = key.ToArray();
         }

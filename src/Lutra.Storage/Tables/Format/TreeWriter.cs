@@ -3,8 +3,11 @@ namespace Lutra.Storage.Tables;
 /// <summary>Builds the blocks of sorted entries and the index blocks above them.</summary>
 /// <param name="blockBytes">At most <see cref="Block.SharedBytesMax"/>.</param>
 /// <param name="emit">Appends a finished block to the file, clears the builder, and returns the block's location.</param>
-internal sealed class TreeWriter(int blockBytes, Func<BlockBuilder, BlockHandle> emit)
+internal sealed class TreeWriter(int blockBytes, TableFormat format, Func<BlockBuilder, BlockHandle> emit)
 {
+    /// <summary>A longer value has a block of its own, so that keys are counted without reading it.</summary>
+    public const int SharedValueBytesMax = 2 * 1024;
+
     private readonly BlockBuilder entries = new();
 
     // One builder per index level, the lowest first.
@@ -12,17 +15,21 @@ internal sealed class TreeWriter(int blockBytes, Func<BlockBuilder, BlockHandle>
 
     public void Append(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
     {
-        if (entries.Count > 0 && entries.SizeWith(key.Length, value.Length) > blockBytes)
+        var isLarge = format >= TableFormat.Version3 && value.Length > SharedValueBytesMax;
+        if (entries.Count > 0 && (isLarge || entries.SizeWith(key.Length, value.Length) > blockBytes))
             FinishBlock(entries, level: 0);
         entries.Add(key, version, value);
+        if (isLarge)
+            FinishBlock(entries, level: 0, isLarge);
     }
 
     /// <summary>Writes the remaining blocks, the root last. Returns no root if there were no entries.</summary>
     public TreeRoot Finish()
     {
-        if (entries.Count == 0)
+        if (entries.Count > 0)
+            FinishBlock(entries, level: 0);
+        if (index.Count == 0)
             return default;
-        FinishBlock(entries, level: 0);
         // Finishing a level adds an entry to the one above, which may create a new level. The top level is the root.
         for (var level = 0; level < index.Count - 1; level++)
             FinishBlock(index[level], level + 1);
@@ -30,11 +37,11 @@ internal sealed class TreeWriter(int blockBytes, Func<BlockBuilder, BlockHandle>
     }
 
     /// <summary>Writes a block and adds its last key to the index above.</summary>
-    private void FinishBlock(BlockBuilder block, int level)
+    private void FinishBlock(BlockBuilder block, int level, bool isLarge = false)
     {
         var key = block.LastKey.ToArray();
         var version = block.LastVersion;
-        var handle = emit(block);
+        var handle = emit(block) with { IsMarkedLarge = isLarge };
         Span<byte> value = stackalloc byte[BlockHandle.SizeBytes];
         handle.Write(value);
         if (level == index.Count)

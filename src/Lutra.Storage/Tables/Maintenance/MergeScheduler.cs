@@ -154,7 +154,7 @@ internal sealed class MergeScheduler(
 
     private TableBuild BeginBuild(Merge merge)
     {
-        var writer = new TableWriter(options.BlockBytes, merge.KeyCount);
+        var writer = new TableWriter(options.BlockBytes, merge.KeyCount, current.Format);
         var pass = rule.Begin(merge.IncludesOldest);
         if (!merge.NextKey.IsEmpty)
             ShowFirstEntry(pass);

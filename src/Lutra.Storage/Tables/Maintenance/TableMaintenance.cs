@@ -301,7 +301,8 @@ internal sealed class TableMaintenance : IStage
     private TableBuild BeginBuild(Memtable memtable)
     {
         var source = new TableCursor([new MemtableCursor(memtable, uint.MaxValue)]);
-        return new TableBuild(files, Wake, TakeNumber(), source, null, new TableWriter(options.BlockBytes, memtable.Count), options.StepBytes);
+        var writer = new TableWriter(options.BlockBytes, memtable.Count, current.Format);
+        return new TableBuild(files, Wake, TakeNumber(), source, null, writer, options.StepBytes);
     }
 
     /// <summary>Estimates the dead space, and requests a merge if that is worthwhile. False if there is nothing to check.</summary>

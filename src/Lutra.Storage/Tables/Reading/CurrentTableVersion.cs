@@ -31,6 +31,9 @@ internal sealed class CurrentTableVersion
 
     public Published Latest => Volatile.Read(ref published);
 
+    /// <inheritdoc cref="TableStore.Format"/>
+    public TableFormat Format { get; set; } = TableFormat.Version2;
+
     public bool HasRoom => spilled?.HasRoom ?? hasRoom;
 
     /// <summary>The open batch if it was spilled, otherwise null.</summary>

@@ -1,0 +1,11 @@
+namespace Lutra.Storage.Tables;
+
+/// <summary>The format versions of tables that this build reads and writes. Tables are sent to other members as they are.</summary>
+public enum TableFormat
+{
+    /// <summary>Read by every release.</summary>
+    Version2 = 2,
+
+    /// <summary>Since 0.3.0. Keys are read without their values from 2 KiB on, instead of 8 KiB.</summary>
+    Version3 = 3,
+}
