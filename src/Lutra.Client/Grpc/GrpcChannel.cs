@@ -72,6 +72,26 @@ public sealed class GrpcChannel : IDisposable
         }
     }
 
+    /// <summary>Calls a unary method whose reply is too large to hold in memory.</summary>
+    /// <param name="read">Reads the body, including gRPC's frame prefix, to its end. The body of a failed call is empty.</param>
+    internal async ValueTask<TReply> CallAsync<TReply>(
+        string method, IMessage request, Func<Stream, CancellationToken, ValueTask<TReply?>> read, CancellationToken cancellationToken)
+        where TReply : class
+    {
+        using var content = new ByteArrayContent(GrpcFrames.Of(request));
+        using var response = await SendAsync(method, content, default, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var reply = await read(await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+            GrpcStatus.Check(response);
+            return reply ?? throw new GrpcException(GrpcException.Unavailable, "The response contains no message.");
+        }
+        catch (Exception broken) when (IsBroken(broken, cancellationToken))
+        {
+            throw Broken(broken);
+        }
+    }
+
     /// <summary>Starts a bidirectional streaming call.</summary>
     public GrpcStream<TReply> Open<TReply>(string method, MessageParser<TReply> parser, CancellationToken cancellationToken)
         where TReply : class, IMessage<TReply> => Open(method, parser, default, cancellationToken);

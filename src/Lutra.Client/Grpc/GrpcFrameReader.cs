@@ -22,7 +22,11 @@ internal sealed class GrpcFrameReader(Stream stream) : IDisposable
     private int end;
 
     /// <summary>The next message; null at the end of the stream. Throws <see cref="GrpcException"/> if the frame is invalid.</summary>
-    public async ValueTask<T?> ReadAsync<T>(MessageParser<T> parser, CancellationToken cancellationToken)
+    public ValueTask<T?> ReadAsync<T>(MessageParser<T> parser, CancellationToken cancellationToken)
+        where T : class, IMessage<T> => ReadAsync(parser, null, cancellationToken);
+
+    /// <param name="parse">If not null, replaces the parser. The bytes are valid until it returns.</param>
+    public async ValueTask<T?> ReadAsync<T>(MessageParser<T> parser, Func<ReadOnlyMemory<byte>, T>? parse, CancellationToken cancellationToken)
         where T : class, IMessage<T>
     {
         if (!await FillAsync(PrefixBytes, cancellationToken).ConfigureAwait(false))
@@ -35,7 +39,7 @@ internal sealed class GrpcFrameReader(Stream stream) : IDisposable
             throw Cut();
         try
         {
-            return parser.ParseFrom(buffer.AsSpan(start, length));
+            return parse is null ? parser.ParseFrom(buffer.AsSpan(start, length)) : parse(buffer.AsMemory(start, length));
         }
         catch (Exception broken) when (broken is InvalidProtocolBufferException or IndexOutOfRangeException)
         {

@@ -23,14 +23,17 @@ public sealed class GrpcStream<TReply> : IAsyncDisposable
         answered = StartAsync(send);
     }
 
-    /// <summary>After the call has ended, messages are discarded, and <see cref="ReadAsync"/> reports the reason.</summary>
+    /// <summary>After the call has ended, messages are discarded, and <see cref="ReadAsync(CancellationToken)"/> reports the reason.</summary>
     public ValueTask SendAsync(IMessage message, CancellationToken cancellationToken) => outgoing.SendAsync(message, cancellationToken);
 
     /// <summary>Closes the request stream. Replies continue.</summary>
     public void Complete() => outgoing.Complete();
 
     /// <summary>The next message; null if the call ended with OK. Throws <see cref="GrpcException"/> if it failed.</summary>
-    public async ValueTask<TReply?> ReadAsync(CancellationToken cancellationToken)
+    public ValueTask<TReply?> ReadAsync(CancellationToken cancellationToken) => ReadAsync(null, cancellationToken);
+
+    /// <param name="parse">If not null, replaces the parser, for a caller that avoids copies. The bytes are valid until it returns.</param>
+    internal async ValueTask<TReply?> ReadAsync(Func<ReadOnlyMemory<byte>, TReply>? parse, CancellationToken cancellationToken)
     {
         HttpResponseMessage response;
         isReading = true;
@@ -38,7 +41,7 @@ public sealed class GrpcStream<TReply> : IAsyncDisposable
         {
             response = await answered.WaitAsync(cancellationToken).ConfigureAwait(false);
             reader ??= new GrpcFrameReader(await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false));
-            if (await reader.ReadAsync(parser, cancellationToken).ConfigureAwait(false) is { } message)
+            if (await reader.ReadAsync(parser, parse, cancellationToken).ConfigureAwait(false) is { } message)
                 return message;
         }
         catch (Exception broken) when (GrpcChannel.IsBroken(broken, cancellationToken))
