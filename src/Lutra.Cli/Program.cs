@@ -1,4 +1,5 @@
 using Lutra.Cli;
+using Lutra.Cli.Bench.Kubernetes;
 using Lutra.Cli.Etcd;
 using Lutra.Cli.Output;
 
@@ -6,6 +7,7 @@ using Lutra.Cli.Output;
 if (!OperatingSystem.IsWindows() && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("HOME")))
     Environment.SetEnvironmentVariable("HOME", Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify));
 
+KubernetesCommand.PrepareProcess(args);
 try
 {
     StandardStreams.Install();

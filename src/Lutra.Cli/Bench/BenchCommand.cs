@@ -1,12 +1,13 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Bench.Kubernetes;
 using Lutra.Cli.Bench.Workloads;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Client;
 using Lutra.Client.Grpc;
 using Spectre.Console;
+using static Lutra.Cli.Bench.BenchNumbers;
 
 namespace Lutra.Cli.Bench;
 
@@ -47,6 +48,7 @@ internal sealed class BenchCommand : ClientCommand
         Add(workload);
         foreach (var option in (Option<int>[])[connections, workers, keys, versions, valueBytes, watchers, warmup, seconds])
             Add(option);
+        Add(new KubernetesCommand());
     }
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
@@ -57,8 +59,9 @@ internal sealed class BenchCommand : ClientCommand
         var (name, _, make) = Workloads.First(each => each.Name == parsed.GetRequiredValue(workload));
         var tls = TlsOf(parsed);
         var servers = EndpointsOf(parsed).Select(server => Endpoints.Parse(server, tls is null ? "http" : "https")).ToArray();
-        var token = await TokenAsync(client, UserOf(parsed), cancellationToken);
-        GrpcChannel[] channels = [.. Enumerable.Range(0, plan.Connections).Select(at => new GrpcChannel(servers[at % servers.Length], tls, () => token))];
+        var login = new BenchLogin(client, UserOf(parsed));
+        await login.RenewAsync(cancellationToken);
+        GrpcChannel[] channels = [.. Enumerable.Range(0, plan.Connections).Select(at => new GrpcChannel(servers[at % servers.Length], tls, () => login.Token))];
         try
         {
             await using var load = make(plan);
@@ -74,19 +77,6 @@ internal sealed class BenchCommand : ClientCommand
         {
             foreach (var channel in channels)
                 channel.Dispose();
-        }
-    }
-
-    /// <summary>Logs in once for all connections. Returns null if no user was given or authentication is off.</summary>
-    private static async Task<string?> TokenAsync(ILutraClient client, ClientCredentials? user, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return user is null ? null : await client.Users.LoginAsync(user.User, user.Password, cancellationToken);
-        }
-        catch (LutraException needless) when (needless.Error == LutraError.AuthNotEnabled)
-        {
-            return null;
         }
     }
 
@@ -141,14 +131,4 @@ internal sealed class BenchCommand : ClientCommand
         if (result.Error is { } error)
             ErrorOutput.Hint($"{Plural.Of(result.Errors, "error")}; the last: {error}");
     }
-
-    private static string Whole(long number) => number.ToString(CultureInfo.InvariantCulture);
-
-    private static string Millis(long micros) => string.Create(CultureInfo.InvariantCulture, $"{micros / 1000.0:0.00} ms");
-
-    private static Option<int> Number(string name, string help, int otherwise) => new(name) { Description = help, HelpName = "NUMBER", DefaultValueFactory = _ => otherwise };
-
-    private static int InRange(ParseResult parsed, Option<int> option, int min, int max) => parsed.GetValue(option) is var number && number >= min && number <= max
-        ? number
-        : throw new LutraException(LutraError.InvalidArgument, $"{option.Name} is {number}, but must be from {min} to {max}.");
 }

@@ -191,6 +191,14 @@ internal static class HelpTopics
             ["lutra bench put --seconds 10", "lutra bench list --server localhost:2379 --keys 100000 -o json", "lutra bench watch --watchers 1000 --workers 8"],
             "0 done; 1 some operations failed; 2 invalid command line; 5 no server available.",
             "For comparable results use an idle machine and a warm-up of at least 5 seconds."),
+        ["bench kubernetes"] = new(
+            [
+                "lutra bench kubernetes --nodes 5000",
+                "lutra bench kubernetes --nodes 1000 --profile busy --round 20 -o json",
+                "lutra bench kubernetes --nodes 100000 --seconds 0      only fill",
+            ],
+            "0 the objectives were met; 1 they were not, or the store holds other data; 2 invalid command line; 5 no server available.",
+            "Use a store of its own: the run writes gigabytes, and a compaction discards the history of all keys. The objects stay in the store, and the next run with as many or more nodes reuses them."),
         ["version"] = new(["lutra version"]),
     };
 
