@@ -264,6 +264,42 @@ public sealed class MergeTests
         Assert.Equal(16 + (2 * 20) + 16, MergePolicy.RoomBytes([(16, 16), (200, 20)], leastBytes: 16));
 
     [Fact]
+    public void Merging_keys_that_were_written_in_order_needs_no_second_copy()
+    {
+        var rule = new DropBelowFloorRule();
+        using var fixture = new TableFixture(options: TableFixture.Small with { TableBytes = 3_000, TablesMax = 1_000 }, rule: rule);
+        fixture.Open();
+        PutRun(firstKey: 0, keys: 500);
+        PutRun(firstKey: 500, keys: 1_500);
+
+        var (before, room, peak) = (fixture.Disk.UsedBytes, fixture.Store.MergeRoomBytes, 0L);
+        fixture.Store.MergeAll();
+        while (fixture.Scheduler.RunOne())
+            peak = Math.Max(peak, fixture.Disk.UsedBytes);
+        Assert.InRange(room, 1, before / 2);
+        Assert.InRange(peak - before, 1, room);
+
+        // Each key twice, so that reclaiming merges the flushed tables. Like the keyspace, with a record before and after the clients' keys.
+        void PutRun(int firstKey, int keys)
+        {
+            foreach (var chunk in Enumerable.Range(firstKey, keys).Concat(Enumerable.Range(firstKey, keys)).Chunk(20))
+            {
+                foreach (var key in chunk)
+                    fixture.Put([1, (byte)(key >> 8), (byte)key], new byte[100]);
+                fixture.Put([0], [1]);
+                fixture.Put([2], [1]);
+                fixture.Publish();
+                fixture.Settle();
+            }
+
+            fixture.FlushAll();
+            rule.Floor = fixture.LastVersion;
+            fixture.Store.Reclaim();
+            fixture.Settle();
+        }
+    }
+
+    [Fact]
     public void Dead_space_comes_back_without_a_write_and_needs_room_for_few_tables()
     {
         const int Keys = 1000;

@@ -53,7 +53,7 @@ internal sealed class Merge(IReadOnlyList<Table> sources, bool includesOldest, l
         {
             var table = Sources[i];
             var isPassed = table.Record.LargestKey.Span.SequenceCompareTo(nextKey) < 0
-                && !staying.Exists(older => Overlap(older.Record, table.Record));
+                && !staying.Exists(older => HasKeyWithin(older, table.Record));
             (isPassed ? passed : staying).Add(table);
         }
         return passed;
@@ -67,7 +67,16 @@ internal sealed class Merge(IReadOnlyList<Table> sources, bool includesOldest, l
         NextKey = nextKey;
     }
 
-    private static bool Overlap(ManifestTable left, ManifestTable right) =>
-        left.SmallestKey.Span.SequenceCompareTo(right.LargestKey.Span) <= 0
-        && right.SmallestKey.Span.SequenceCompareTo(left.LargestKey.Span) <= 0;
+    /// <summary>
+    /// Comparing the ranges is not enough. If keys were written in order, the last table of each run spans all newer keys without having any,
+    /// because the index by revision follows them.
+    /// </summary>
+    private static bool HasKeyWithin(Table table, ManifestTable range)
+    {
+        if (table.Record.SmallestKey.Span.SequenceCompareTo(range.LargestKey.Span) > 0)
+            return false;
+        var cursor = new TableFileCursor(table.Newest, new ScanMemory());
+        cursor.Seek(range.SmallestKey.Span, ulong.MaxValue);
+        return cursor.IsValid && cursor.Key.SequenceCompareTo(range.LargestKey.Span) <= 0;
+    }
 }

@@ -9,15 +9,20 @@ internal sealed class MergeJob(Merge merge, Func<TableBuild> begin, Func<Manifes
 
     public override bool IsBusy => build is { IsBusy: true };
 
-    public override bool Prepare() => (build ??= begin()).Step();
+    public override bool Prepare()
+    {
+        if (!(build ??= begin()).Step())
+            return false;
+        passed = merge.PassedAt(build.NextKey);
+        return true;
+    }
 
     public override Manifest Apply(Manifest manifest)
     {
-        passed = merge.PassedAt(build!.NextKey);
         var dropped = passed.Select(table => table.Record.Number).ToHashSet();
         // Flushes may have added newer tables meanwhile. The new one follows those that this merge wrote before.
         var from = manifest.Tables.Select(table => table.Number).ToList().IndexOf(merge.Sources[0].Record.Number);
-        var written = build.Result is { } table ? [table] : Array.Empty<ManifestTable>();
+        var written = build!.Result is { } table ? [table] : Array.Empty<ManifestTable>();
         var rest = manifest.Tables.Skip(from).Where(old => !dropped.Contains(old.Number));
         return manifest with { Tables = [.. manifest.Tables.Take(from), .. written, .. rest] };
     }
