@@ -28,6 +28,16 @@ public sealed class MemoryBudgetTests
         Assert.Equal(1000 * MiB, fitted.Tuning.Tables.BlockCacheBytes);
     }
 
+    [Theory]
+    [InlineData(256, 32_768, 1)]
+    [InlineData(2048, 262_144, 12)]
+    [InlineData(65_536, 1_048_576, 32)]
+    public void The_key_cache_and_the_queues_of_watches_grow_with_the_limit(long limitMiB, int keys, long queueMiB)
+    {
+        var tuning = new MemoryBudget(limitMiB * MiB).Fit(new LutraNodeOptions()).Tuning;
+        Assert.Equal((keys, queueMiB), (tuning.RecentKeys, tuning.Watches.QueueBytesMax / MiB));
+    }
+
     [Fact]
     public void The_default_is_half_of_a_container_and_never_less_than_a_node_needs()
     {
