@@ -42,6 +42,24 @@ public sealed class DamageTests
         }
     }
 
+    [Fact]
+    public void A_newer_table_is_not_read_to_find_an_old_version()
+    {
+        using var fixture = new TableFixture(options: new TableOptions(BlockCacheBytes: 0));
+        fixture.Open();
+        for (var version = 1; version <= 2; version++)
+        {
+            fixture.Put([1], new byte[100]);
+            fixture.Publish();
+            fixture.FlushAll();
+        }
+
+        fixture.Disk.Corrupt(fixture.TablePaths.Max()!, 50, 1);
+        using var view = fixture.Store.Pin();
+        Assert.True(view.TryGet([1], versionMax: 1, out _, out _));
+        Assert.Throws<DamagedFileException>(() => view.TryGet([1], versionMax: 2, out _, out _));
+    }
+
     [Theory]
     [InlineData(TableFormat.Version2, Block.SharedBytesMax)]
     [InlineData(TableFormat.Version3, TreeWriter.SharedValueBytesMax + 1)]

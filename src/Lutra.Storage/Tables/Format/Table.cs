@@ -109,6 +109,8 @@ internal sealed class Table
         (version, value) = (0, default);
         if (key.SequenceCompareTo(Record.SmallestKey.Span) < 0 || key.SequenceCompareTo(Record.LargestKey.Span) > 0)
             return false;
+        if (Record.Lowest?.AreAllAbove(key, versionMax) == true)
+            return false;
         if (!Filter().MayContain(hash) || !Newest.TryGet(key, ulong.MaxValue, skipsLarge, out version, out value))
             return false;
         return version <= versionMax || TryGetOlder(key, versionMax, skipsLarge, out version, out value);

@@ -13,6 +13,7 @@ internal sealed class TableWriter
     private readonly TreeWriter older;
     private readonly TableFilter filter;
     private readonly TableFormat format;
+    private readonly LowestVersions lowest = new();
     private byte[] pending = new byte[64 * 1024];
     private int pendingBytes;
     private byte[] lastKey = [];
@@ -67,6 +68,7 @@ internal sealed class TableWriter
         {
             older.Append(key, version, value);
         }
+        lowest.Add(key, version);
         lastVersion = version;
         EntryCount++;
     }
@@ -82,7 +84,7 @@ internal sealed class TableWriter
         Span<byte> footerBytes = stackalloc byte[TableFooter.SizeBytes];
         footer.Write(footerBytes, LengthBytes);
         Emit(footerBytes);
-        return new TableSummary(LengthBytes, Checksum, smallestKey, lastKey.AsSpan(0, lastKeyBytes).ToArray());
+        return new TableSummary(LengthBytes, Checksum, smallestKey, lastKey.AsSpan(0, lastKeyBytes).ToArray(), lowest);
     }
 
     /// <summary>The caller has written the pending bytes.</summary>
@@ -117,4 +119,5 @@ internal sealed class TableWriter
 }
 
 /// <param name="Checksum">CRC32C of the whole file.</param>
-internal sealed record TableSummary(long LengthBytes, uint Checksum, ReadOnlyMemory<byte> SmallestKey, ReadOnlyMemory<byte> LargestKey);
+internal sealed record TableSummary(
+    long LengthBytes, uint Checksum, ReadOnlyMemory<byte> SmallestKey, ReadOnlyMemory<byte> LargestKey, LowestVersions? Lowest = null);

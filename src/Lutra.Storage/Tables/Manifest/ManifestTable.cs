@@ -9,10 +9,13 @@ internal sealed record ManifestTable(
     private const string Suffix = ".table";
     private const int Digits = 16;
 
+    /// <summary>Null unless this process has written the table.</summary>
+    public LowestVersions? Lowest { get; private init; }
+
     public string Path => PathOf(Number);
 
     public static ManifestTable From(ulong number, TableSummary summary) =>
-        new(number, summary.LengthBytes, summary.Checksum, summary.SmallestKey, summary.LargestKey);
+        new(number, summary.LengthBytes, summary.Checksum, summary.SmallestKey, summary.LargestKey) { Lowest = summary.Lowest };
 
     /// <summary>For example "tables/0000000000000001.table".</summary>
     public static string PathOf(ulong number) => $"{ManifestFile.Folder}/{number.ToString("D16", CultureInfo.InvariantCulture)}{Suffix}";
