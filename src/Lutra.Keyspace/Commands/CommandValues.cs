@@ -19,7 +19,7 @@ internal struct CommandValues(bool compresses)
     /// <summary>False if nothing was written, because the value stays as it is.</summary>
     public bool TryWriteCompressed(ByteWriter target, ReadOnlySpan<byte> value)
     {
-        if (!compresses || EncodedValue.CompressedBytesMax(value.Length) is not (> 0 and var bytesMax))
+        if (!compresses || EncodedValue.CompressedBytesMax(value) is not (> 0 and var bytesMax))
             return false;
         Span<byte> buffer = stackalloc byte[bytesMax];
         if (!EncodedValue.TryCompress(value, buffer, out var compressedBytes))

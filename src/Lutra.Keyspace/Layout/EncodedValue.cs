@@ -40,8 +40,9 @@ internal readonly struct EncodedValue
             ? new(bytes, length, isCompressed: true)
             : throw new FormatException($"a compressed value of {bytes.Length} bytes has an invalid length");
 
-    /// <summary>The size of the buffer for <see cref="TryCompress"/>; 0 if values of this length are not compressed.</summary>
-    public static int CompressedBytesMax(int length) => length is >= CompressedLengthMin and <= CompressedLengthMax ? length - (length / 8) : 0;
+    /// <summary>The size of the buffer for <see cref="TryCompress"/>; 0 if the value is not worth the attempt.</summary>
+    public static int CompressedBytesMax(ReadOnlySpan<byte> value) =>
+        value.Length is >= CompressedLengthMin and <= CompressedLengthMax && !LooksRandom(value) ? value.Length - (value.Length / 8) : 0;
 
     /// <summary>False if the compressed form does not fit, so that it would save less than an eighth.</summary>
     public static bool TryCompress(ReadOnlySpan<byte> value, Span<byte> buffer, out int compressedBytes)
@@ -68,5 +69,18 @@ internal readonly struct EncodedValue
     {
         if (LZ4Codec.Decode(Bytes.Span[LengthBytes..], target) != Length)
             throw new FormatException($"a compressed value of {Bytes.Length} bytes is corrupt");
+    }
+
+    /// <summary>
+    /// Recognises encrypted and compressed values in a fraction of the time that LZ4 needs to give up. Among 256 random bytes about 162
+    /// differ, among those of text or protobuf fewer than 100.
+    /// </summary>
+    private static bool LooksRandom(ReadOnlySpan<byte> value)
+    {
+        const int Samples = 256, DistinctMax = 140;
+        Span<byte> isSeen = stackalloc byte[byte.MaxValue + 1];
+        for (var sample = 0; sample < Samples; sample++)
+            isSeen[value[sample * value.Length / Samples]] = 1;
+        return isSeen.Count((byte)1) > DistinctMax;
     }
 }

@@ -8,7 +8,8 @@ namespace Lutra.Keyspace;
 /// </summary>
 /// <param name="Sub">The position among the changes of its revision, from 0.</param>
 internal readonly record struct KeyVersion(
-    long ModRevision, bool IsTombstone, uint Sub, long CreateRevision, long Version, long Lease, EncodedValue Value)
+    long ModRevision, bool IsTombstone, uint Sub, long CreateRevision, long Version, long Lease, ReadOnlyMemory<byte> StoredValue,
+    bool IsCompressed = false)
 {
     public const int TombstoneBytesMax = 6;
 
@@ -16,6 +17,11 @@ internal readonly record struct KeyVersion(
 
     /// <summary>The metadata; only if this is no tombstone.</summary>
     public LiveKey Live => new(ModRevision, CreateRevision, Version, Lease);
+
+    public EncodedValue Value => IsCompressed ? EncodedValue.Compressed(StoredValue) : EncodedValue.Plain(StoredValue);
+
+    /// <summary>The length of the client's value.</summary>
+    public int ValueBytes => IsCompressed ? Value.Length : StoredValue.Length;
 
     public static void WritePut(ByteWriter target, uint sub, long createRevision, long version, long lease, in EncodedValue value)
     {
@@ -41,8 +47,7 @@ internal readonly record struct KeyVersion(
         return kind switch
         {
             Put or CompressedPut => new KeyVersion(
-                (long)revision, false, sub, source.VarintSigned(), source.VarintSigned(), source.VarintSigned(),
-                kind == Put ? EncodedValue.Plain(source.Rest()) : EncodedValue.Compressed(source.Rest())),
+                (long)revision, false, sub, source.VarintSigned(), source.VarintSigned(), source.VarintSigned(), source.Rest(), kind == CompressedPut),
             Tombstone => new KeyVersion((long)revision, true, sub, 0, 0, 0, default),
             _ => throw new FormatException($"A key version has the unknown record type {kind}."),
         };
@@ -61,11 +66,11 @@ internal readonly record struct KeyVersion(
 
     /// <summary>Passes key and value to a sink without allocating. False if the sink refuses them.</summary>
     public bool TryAddTo(IKeySink sink, ReadOnlySpan<byte> key, bool withValue) =>
-        withValue && Value.IsCompressed ? TryAddDecompressed(sink, key) : sink.TryAdd(ToFoundKey(key, withValue ? Value.Bytes.Span : []));
+        withValue && IsCompressed ? TryAddDecompressed(sink, key) : sink.TryAdd(ToFoundKey(key, withValue ? StoredValue.Span : []));
 
     private bool TryAddDecompressed(IKeySink sink, ReadOnlySpan<byte> key)
     {
-        Span<byte> value = stackalloc byte[Value.Length];
+        Span<byte> value = stackalloc byte[ValueBytes];
         Value.Decompress(value);
         return sink.TryAdd(ToFoundKey(key, value));
     }

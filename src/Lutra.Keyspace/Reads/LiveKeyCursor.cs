@@ -85,7 +85,7 @@ internal sealed class LiveKeyCursor
         if (!cursor.TryGet((ulong)revision, out var version, out var value))
             return false;
         Version = KeyVersion.Read(version, value);
-        Budget -= Version.Value.Length / BytesPerCost;
+        Budget -= Version.ValueBytes / BytesPerCost;
         if (Version.IsTombstone && ++Tombstones % TombstoneSample == 0 && Version.ModRevision < KeyspaceView.StateOf(view).Floor)
             view.ReportSkipped(TombstoneSample);
         return true;

@@ -165,7 +165,7 @@ internal sealed class RangeCursor : ResultCursor
         var found = FindAt(view, tableKey, at.Revision);
         if (found is { } later && at.Hides(later))
             found = FindAt(view, tableKey, at.Revision - 1);
-        budget -= LookupCost + ((found?.Value.Length ?? 0) / LiveKeyCursor.BytesPerCost);
+        budget -= LookupCost + ((found?.ValueBytes ?? 0) / LiveKeyCursor.BytesPerCost);
         return found is { IsTombstone: false } ? found : null;
     }
 

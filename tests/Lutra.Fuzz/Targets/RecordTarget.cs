@@ -98,7 +98,7 @@ internal sealed class RecordTarget : FuzzTarget
     private static EncodedValue ValueOf(Random random)
     {
         byte[] value = [.. Bytes(random), .. new byte[random.Next(2) * EncodedValue.CompressedLengthMin]];
-        var buffer = new byte[EncodedValue.CompressedBytesMax(value.Length)];
+        var buffer = new byte[EncodedValue.CompressedBytesMax(value)];
         return buffer.Length > 0 && EncodedValue.TryCompress(value, buffer, out var length)
             ? EncodedValue.Compressed(buffer.AsMemory(0, length))
             : EncodedValue.Plain(value);

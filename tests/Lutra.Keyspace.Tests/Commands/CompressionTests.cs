@@ -61,6 +61,18 @@ public sealed class CompressionTests
         Assert.Equal(CommandCodec.Encode(default, command), CommandCodec.Encode(default, command, compresses: true, out _));
     }
 
+    [Theory]
+    [InlineData(384)]
+    [InlineData(16_384)]
+    public void Random_bytes_are_recognised_without_an_attempt(int length)
+    {
+        var value = new byte[length];
+        new Random(length).NextBytes(value);
+        Assert.Equal(0, EncodedValue.CompressedBytesMax(value));
+        value.AsSpan(length / 2).Clear();
+        Assert.NotEqual(0, EncodedValue.CompressedBytesMax(value));
+    }
+
     [Fact]
     public void A_retry_is_recognised_whether_or_not_its_node_compresses()
     {

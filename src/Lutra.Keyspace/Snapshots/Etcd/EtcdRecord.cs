@@ -69,6 +69,6 @@ internal static class EtcdRecord
             return (key, new KeyVersion(revision.Main, IsTombstone: true, (uint)revision.Sub, 0, 0, 0, default));
         if (modRevision != revision.Main || createRevision < 1 || createRevision > modRevision || version < 1)
             throw new FormatException($"the key of revision {revision.Main} has inconsistent revisions");
-        return (key, new KeyVersion(modRevision, IsTombstone: false, (uint)revision.Sub, createRevision, version, lease, EncodedValue.Plain(bytes)));
+        return (key, new KeyVersion(modRevision, IsTombstone: false, (uint)revision.Sub, createRevision, version, lease, bytes));
     }
 }
