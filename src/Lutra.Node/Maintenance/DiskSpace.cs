@@ -52,6 +52,6 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
         roomBytes = freeBytes - tables.MergeRoomBytes - Math.Min(tables.FlushBytesMax + logBytes, totalBytes / FreeShareMax);
     }
 
-    /// <summary>A write of this size was accepted.</summary>
-    public void Take(long bytes) => roomBytes -= bytes;
+    /// <summary>A write of this size was accepted. It needs space in a table, and again while that table is merged.</summary>
+    public void Take(long bytes) => roomBytes -= 2 * bytes;
 }
