@@ -94,6 +94,9 @@ public sealed class LoadTests
         string[] words = [Path.Combine(folder, "Lutra.Bench.dll"), name, Path.Combine(folder, "lutra.dll"), .. options];
         var start = new ProcessStartInfo("dotnet", words) { RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["LUTRA_REQUEST_TIMEOUT"] = "60000";
+
+        // With more memory, the queues of the slow watches would hold all the large writes.
+        start.Environment["LUTRA_MEMORY_LIMIT"] = "512MiB";
         using var load = Process.Start(start)!;
         try
         {
