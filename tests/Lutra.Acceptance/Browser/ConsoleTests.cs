@@ -29,13 +29,18 @@ public sealed class ConsoleTests
 
         await console.Field("The value").FillAsync("mine again");
         await cluster.Client.PutAsync("app/config/url", "theirs");
-        await console.Button("Save").ClickAsync();
         await Expect(console.Page.GetByText("Someone changed this key")).ToBeVisibleAsync();
+        var saving = new TaskCompletionSource<Microsoft.Playwright.IRoute>();
+        await console.Page.RouteAsync("**/txn", saving.SetResult, new() { Times = 1 });
+        await console.Button("Save").ClickAsync();
+        var route = await saving.Task;
+        var refusal = await route.FetchAsync();
         Assert.Equal("theirs", await TextAsync(cluster, "app/config/url"));
 
-        // The notice and its button are updated.
+        // The refusal arrives after the event of a later change, and must not replace it.
         await cluster.Client.PutAsync("app/config/url", "theirs too");
-        await Expect(console.Text("theirs too")).ToBeAttachedAsync();
+        await Expect(console.Page.Locator(".notice pre")).ToHaveTextAsync("theirs too");
+        await console.Page.RunAndWaitForRequestFinishedAsync(() => route.FulfillAsync(new() { Response = refusal }));
         await console.Button("Overwrite theirs").ClickAsync();
         await Expect(console.Page.GetByText("Someone changed this key")).ToBeHiddenAsync();
         Assert.Equal("mine again", await TextAsync(cluster, "app/config/url"));

@@ -36,7 +36,7 @@ async function write(key, value, revision, { lease, keepsLease } = {}) {
 
 export class KeyPane {
   constructor(place, caller, key) {
-    Object.assign(this, { place, caller, key, ended: new AbortController() });
+    Object.assign(this, { place, caller, key, known: 0, ended: new AbortController() });
     this.notice = h('div', { class: 'notices', role: 'status' });
     this.versions = h('div', { class: 'versions' });
     update(place, h('p', { class: 'soft' }, 'Reading …'));
@@ -55,9 +55,23 @@ export class KeyPane {
     return this.editor && this.editor.isChanged();
   }
 
+  /** As after the user's own write, whose event may arrive before its response. */
+  get editorHasLatest() {
+    return this.latest && this.editor?.has(field(this.latest, 'value'));
+  }
+
   async read() {
-    const { keys } = await get('keys', { key_base64: toUrl(this.key) }, this.ended.signal);
-    this.take(keys[0]);
+    const { keys, revision } = await get('keys', { key_base64: toUrl(this.key) }, this.ended.signal);
+    this.learn(keys[0], revision);
+    this.take(this.latest);
+  }
+
+  /** Notes the key as it was at a revision of the store. Responses and events arrive in any order: returns false if this is no news. */
+  learn(body, revision) {
+    if (revision <= this.known)
+      return false;
+    [this.latest, this.known] = [body, revision];
+    return true;
   }
 
   take(body) {
@@ -71,22 +85,22 @@ export class KeyPane {
   /** Shows changes of others at once, unless the user is editing: then it says so. */
   async follow() {
     try {
-      for await (const { events = [], error } of watch({ key_base64: toUrl(this.key) }, this.ended.signal)) {
+      for await (const { events = [], error } of watch({ key_base64: toUrl(this.key), revision: this.known + 1 }, this.ended.signal)) {
         const last = events.at(-1);
-        if (error || !last || last.kv.revision === this.entry?.revision || last.kv.revision === this.written)
+        if (error || !last || !this.learn(last.type === 'delete' ? undefined : last.kv, last.kv.revision))
           continue;
-        const latest = last.type === 'delete' ? undefined : last.kv;
-        if (this.isChanged)
-          this.warn(latest);
+        if (this.isChanged && !this.editorHasLatest)
+          this.warn();
         else
-          this.take(latest);
+          this.take(this.latest);
       }
     } catch {
       // The page stays as it is; a write still compares revisions.
     }
   }
 
-  warn(latest) {
+  warn() {
+    const { latest } = this;
     update(this.notice, h('div', { class: 'notice warning' },
       h('p', {}, latest ? 'Someone changed this key while you were editing. Nothing was overwritten.' : 'Someone deleted this key while you were editing.'),
       latest && h('details', {}, h('summary', {}, 'Their value'), renderValue(field(latest, 'value'))),
@@ -151,10 +165,12 @@ export class KeyPane {
       const value = this.editor.value();
       const { succeeded, results, revision: now } = await write(this.key, value, revision, { keepsLease: this.entry?.lease !== '0' && revision !== 0 });
       if (!succeeded) {
-        this.warn(results[0].get.keys[0]);
-        return;
+        this.learn(results[0].get.keys[0], now);
+        if (!this.editorHasLatest) {
+          this.warn();
+          return;
+        }
       }
-      this.written = now;
       await this.read();
       tell('Saved.');
     });
@@ -168,9 +184,10 @@ export class KeyPane {
       button: 'Delete',
       isDangerous: true,
       action: async () => {
-        const { succeeded, results } = await change('POST', 'txn', { compare: [{ ...name, revision: this.entry.revision }], then: [{ delete: name }], else: [{ get: name }] });
+        const { succeeded, results, revision } = await change('POST', 'txn', { compare: [{ ...name, revision: this.entry.revision }], then: [{ delete: name }], else: [{ get: name }] });
         if (!succeeded) {
-          this.warn(results[0].get.keys[0]);
+          this.learn(results[0].get.keys[0], revision);
+          this.warn();
           throw new Error('Someone changed it in the meantime, so it was not deleted. Close this and look at the new value.');
         }
         tell('Deleted.');
@@ -236,13 +253,15 @@ class ValueEditor {
   }
 
   isChanged() {
-    if (this.isPartial)
-      return this.bytes !== this.original;
+    return !this.has(this.original);
+  }
+
+  has(bytes) {
     try {
       const now = this.value();
-      return now.length !== this.original.length || now.some((byte, at) => byte !== this.original[at]);
+      return now.length === bytes.length && now.every((byte, at) => byte === bytes[at]);
     } catch {
-      return true;
+      return false;
     }
   }
 
