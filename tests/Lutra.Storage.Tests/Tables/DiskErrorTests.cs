@@ -148,6 +148,37 @@ public sealed class DiskErrorTests
     }
 
     [Fact]
+    public void D09_a_merge_that_fills_the_disk_at_any_byte_gives_its_space_back()
+    {
+        for (var (room, isMerged) = (0, false); !isMerged; room += 23)
+        {
+            Assert.True(room < 10_000, "The merge never had enough space.");
+            var random = new Random(8);
+            using var fixture = new TableFixture();
+            fixture.Open();
+            for (var table = 0; table < 2; table++)
+            {
+                fixture.Batch(random);
+                fixture.FlushAll();
+            }
+            var used = fixture.Disk.UsedBytes;
+            fixture.Disk.Faults.QuotaBytes = used + room;
+            fixture.Store.MergeAll();
+            fixture.Settle();
+
+            isMerged = fixture.TablePaths.Count == 1;
+            Assert.True(isMerged || fixture.Disk.UsedBytes == used, $"With {room} free bytes the merge kept some.");
+            Assert.Empty(fixture.OutOfSpace);
+            fixture.Disk.Faults.QuotaBytes = null;
+            fixture.Store.RetryWrites();
+            fixture.Settle();
+            Assert.Single(fixture.TablePaths);
+            fixture.Restart(powerCut: random);
+            fixture.AssertShown(random);
+        }
+    }
+
+    [Fact]
     public void A_merge_without_disk_space_waits_while_flushes_continue()
     {
         var random = new Random(6);

@@ -180,7 +180,12 @@ internal sealed class TableMaintenance : IStage
         if (edit.IsBusy)
             return false;
         if (retries.MustWait)
-            return job != install && Volatile.Read(ref installRequest) is not null && GiveUp(job);
+        {
+            // An edit that waits for space must not block an installation, which replaces it anyway.
+            var isReplaced = job != install && Volatile.Read(ref installRequest) is not null;
+            CoveragePoints.ManifestEditAbandonedForInstall.HitIf(isReplaced);
+            return isReplaced && GiveUp(job);
+        }
         try
         {
             if (!edit.Step())
@@ -190,8 +195,15 @@ internal sealed class TableMaintenance : IStage
         {
             CoveragePoints.ManifestFoundNoRoom.Hit();
             edit.BeginAgain();
-            retries.Failed(full);
-            return false;
+            if (job is not MergeJob)
+            {
+                retries.Failed(full);
+                return false;
+            }
+
+            // Its own table may have taken the last space, and flushes would wait behind the edit for ever.
+            retries.MergeFailed(full);
+            return GiveUp(job);
         }
         manifest = edit.Manifest;
         editing = null;
@@ -213,10 +225,8 @@ internal sealed class TableMaintenance : IStage
         merges.RemoveEnded();
     }
 
-    /// <summary>An edit that waits for space must not block an installation, which replaces it anyway.</summary>
     private bool GiveUp(TableJob job)
     {
-        CoveragePoints.ManifestEditAbandonedForInstall.Hit();
         editing = null;
         Forget(job);
         job.Abandon();
