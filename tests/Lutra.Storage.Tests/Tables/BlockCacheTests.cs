@@ -54,6 +54,36 @@ public sealed class BlockCacheTests
     }
 
     [Fact]
+    public void A_walk_over_large_values_evicts_nothing()
+    {
+        using var fixture = new TableFixture(options: new TableOptions(BlockCacheBytes: 128 * 1024));
+        var store = fixture.Open();
+        fixture.Put([0], [1]);
+        for (byte key = 1; key < 100; key++)
+            fixture.Put([key], [.. Enumerable.Repeat(key, 9000)]);
+        fixture.Publish();
+        fixture.FlushAll();
+
+        var cached = SmallValue();
+        for (byte key = 1; key < 100; key++)
+        {
+            using var view = store.Pin();
+            var cursor = view.OpenKeys();
+            Assert.True(cursor.Seek([key]));
+            Assert.True(cursor.TryGet(ulong.MaxValue, out _, out var value));
+            Assert.Equal(9000, value.Span.Count(key));
+        }
+        Assert.True(cached.Equals(SmallValue()), "The block was read again.");
+
+        ReadOnlyMemory<byte> SmallValue()
+        {
+            using var view = store.Pin();
+            Assert.True(view.TryGet([0], ulong.MaxValue, out _, out var value));
+            return value;
+        }
+    }
+
+    [Fact]
     public async Task Many_threads_read_what_belongs_to_each_place_while_blocks_are_evicted()
     {
         var cache = new BlockCache(Capacity);

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 using Lutra.Storage.Files;
 
 namespace Lutra.Storage.Tables;
@@ -87,12 +89,24 @@ internal sealed class Block
         while (low < high)
         {
             var middle = (low + high) / 2;
+            Prefetch(bytes, (low + middle) / 2);
+            Prefetch(bytes, (middle + high) / 2);
             if (EntryOrder.Compare(Key(bytes, middle), Version(bytes, middle), key, version) < 0)
                 low = middle + 1;
             else
                 high = middle;
         }
         return low;
+    }
+
+    /// <summary>Asks the processor to load the start of an entry. A search mostly waits for memory.</summary>
+    private unsafe void Prefetch(ReadOnlySpan<byte> bytes, int entry)
+    {
+        if (!Sse.IsSupported)
+            return;
+        var start = (byte*)Unsafe.AsPointer(in bytes[Place(bytes, entry)]);
+        Sse.Prefetch0(start);
+        Sse.Prefetch0(start + 64);
     }
 
     /// <summary>Each entry begins at the end of the one before, and the last ends where the offsets begin.</summary>

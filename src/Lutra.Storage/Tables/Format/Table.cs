@@ -148,7 +148,8 @@ internal sealed class Table
     /// Reads and verifies the block below an index entry, which has the last key and version of the block. The result is valid as long as
     /// the view.
     /// </summary>
-    public Block ReadChild(BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion)
+    /// <param name="keeps">Whether to add it to the cache.</param>
+    public Block ReadChild(BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion, bool keeps = true)
     {
         if (cache.Find(Record.Number, handle.Offset) is { } cached)
             return cached;
@@ -166,7 +167,10 @@ internal sealed class Table
             cache.Return(buffer);
             throw;
         }
-        return cache.Add(Record.Number, handle.Offset, block, buffer);
+        if (keeps)
+            return cache.Add(Record.Number, handle.Offset, block, buffer);
+        cache.ReturnLater(buffer);
+        return block;
     }
 
     /// <summary>The same for a scan. The result is valid until its memory is returned.</summary>

@@ -13,12 +13,13 @@ internal sealed class TableTree(Table table, TreeRoot start)
     public Block Root() => root ??= table.Read(start.Block);
 
     /// <summary>The block that an entry of an index block points at.</summary>
+    /// <remarks>A large value is not added to the cache, or a long list would evict everything else.</remarks>
     /// <param name="scan">Memory for the block; null: the cache has it.</param>
     public Block Child(Block parent, int entry, ScanMemory? scan)
     {
         var handle = Handle(parent, entry);
         return scan is null
-            ? table.ReadChild(handle, parent.Key(entry), parent.Version(entry))
+            ? table.ReadChild(handle, parent.Key(entry), parent.Version(entry), keeps: !handle.IsLarge)
             : table.ReadChild(handle, parent.Key(entry), parent.Version(entry), scan);
     }
 

@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using System.Numerics;
 
 namespace Lutra.Storage.Tables;
 
@@ -13,10 +13,13 @@ internal sealed class BlockCache(long capacityBytes)
     // cached until they end.
     private const int SpareShare = 8;
 
-    private readonly ConcurrentDictionary<(ulong Table, long Offset), Entry> entries = new();
+    private const int BytesPerBucket = 4096;
+
+    // Chains of buffers. A dictionary would take two more objects for each block, and every full collection has to visit them.
+    private readonly NativeBuffer?[] buckets = new NativeBuffer?[BitOperations.RoundUpToPowerOf2((uint)(capacityBytes / BytesPerBucket) + 1)];
     private readonly ReadEpochs epochs = new();
     private readonly Lock changing = new();
-    private readonly Queue<Entry> oldestFirst = new();
+    private readonly Queue<NativeBuffer> oldestFirst = new();
     private readonly Queue<(long Epoch, NativeBuffer Buffer)> evicted = new();
     private readonly BlockMemory memory = new(capacityBytes);
     private long cachedBytes;
@@ -24,8 +27,8 @@ internal sealed class BlockCache(long capacityBytes)
     // Views may outlive their store, so what is left is freed when nobody refers to the cache.
     ~BlockCache()
     {
-        foreach (var entry in oldestFirst)
-            memory.Return(entry.Buffer);
+        foreach (var buffer in oldestFirst)
+            memory.Return(buffer);
         foreach (var (_, buffer) in evicted)
             memory.Return(buffer);
         memory.FreeUnused();
@@ -41,14 +44,15 @@ internal sealed class BlockCache(long capacityBytes)
 
     public Block? Find(ulong table, long offset)
     {
-        if (!entries.TryGetValue((table, offset), out var entry))
-            return null;
-        if (!entry.WasUsed)
-            entry.WasUsed = true;
-        return entry.Block;
+        var buffer = Volatile.Read(ref BucketOf((table, offset)));
+        while (buffer is not null && buffer.Key != (table, offset))
+            buffer = Volatile.Read(ref buffer.Next);
+        if (buffer is { WasUsed: false })
+            buffer.WasUsed = true;
+        return buffer?.Block;
     }
 
-    /// <summary>Memory for a block, which goes to <see cref="Add"/> or <see cref="Return"/>; null if there is no room.</summary>
+    /// <summary>Memory for a block, which goes to <see cref="Add"/>, <see cref="ReturnLater"/> or <see cref="Return"/>; null if there is no room.</summary>
     public NativeBuffer? TryRent(int sizeBytes)
     {
         // One long value must not evict everything else.
@@ -70,6 +74,13 @@ internal sealed class BlockCache(long capacityBytes)
             memory.Return(buffer);
     }
 
+    /// <summary>Returns the memory of a block that is not worth caching, once the reads under way have ended.</summary>
+    public void ReturnLater(NativeBuffer buffer)
+    {
+        lock (changing)
+            evicted.Enqueue((epochs.Current, buffer));
+    }
+
     /// <summary>
     /// Adds a block that was read into rented memory. If another reader was faster, the result is that reader's block.
     /// </summary>
@@ -77,20 +88,26 @@ internal sealed class BlockCache(long capacityBytes)
     {
         lock (changing)
         {
-            if (!entries.TryGetValue((table, offset), out var other))
+            if (Find(table, offset) is { } other)
             {
-                var entry = new Entry((table, offset), block, buffer);
-                entries[entry.Key] = entry;
-                oldestFirst.Enqueue(entry);
-                cachedBytes += BlockMemory.Reserved(buffer.SizeBytes);
-                while (cachedBytes > capacityBytes - (capacityBytes / SpareShare))
-                    EvictOldest();
-                return block;
+                memory.Return(buffer);
+                return other;
             }
-            block = other.Block;
+            ref var bucket = ref BucketOf((table, offset));
+            (buffer.Key, buffer.Block, buffer.Next) = ((table, offset), block, bucket);
+            Volatile.Write(ref bucket, buffer);
+            oldestFirst.Enqueue(buffer);
+            cachedBytes += BlockMemory.Reserved(buffer.SizeBytes);
+            while (cachedBytes > capacityBytes - (capacityBytes / SpareShare))
+                EvictOldest();
+            return block;
         }
-        Return(buffer);
-        return block;
+    }
+
+    private ref NativeBuffer? BucketOf((ulong Table, long Offset) key)
+    {
+        var hash = BitOperations.Crc32C((uint)key.Table, (ulong)key.Offset);
+        return ref buckets[hash & (buckets.Length - 1)];
     }
 
     private void EvictOldest()
@@ -102,9 +119,14 @@ internal sealed class BlockCache(long capacityBytes)
             oldestFirst.Enqueue(oldest);
             return;
         }
-        entries.TryRemove(oldest.Key, out _);
-        cachedBytes -= BlockMemory.Reserved(oldest.Buffer.SizeBytes);
-        evicted.Enqueue((epochs.Current, oldest.Buffer));
+
+        // It keeps its own link, so a reader that has reached it finds the rest of the chain.
+        ref var link = ref BucketOf(oldest.Key);
+        while (link != oldest)
+            link = ref link!.Next;
+        Volatile.Write(ref link, oldest.Next);
+        cachedBytes -= BlockMemory.Reserved(oldest.SizeBytes);
+        evicted.Enqueue((epochs.Current, oldest));
     }
 
     private void ReturnEvicted()
@@ -120,17 +142,5 @@ internal sealed class BlockCache(long capacityBytes)
             evicted.Dequeue();
             memory.Return(oldest.Buffer);
         }
-    }
-
-    private sealed class Entry((ulong Table, long Offset) key, Block block, NativeBuffer buffer)
-    {
-        public (ulong Table, long Offset) Key => key;
-
-        public Block Block => block;
-
-        public NativeBuffer Buffer => buffer;
-
-        // Readers may set it while it is cleared: the block then stays one round longer or shorter.
-        public bool WasUsed { get; set; }
     }
 }
