@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace;
@@ -14,6 +15,8 @@ internal readonly record struct KeyVersion(
     public const int TombstoneBytesMax = 6;
 
     private const byte Put = 1, Tombstone = 2, CompressedPut = 3;
+
+    private static readonly byte[] zeros = new byte[EncodedValue.CompressedLengthMax];
 
     /// <summary>The metadata; only if this is no tombstone.</summary>
     public LiveKey Live => new(ModRevision, CreateRevision, Version, Lease);
@@ -65,9 +68,14 @@ internal readonly record struct KeyVersion(
         Lease);
 
     /// <summary>Passes key and value to a sink without allocating. False if the sink refuses them.</summary>
-    public bool TryAddTo(IKeySink sink, ReadOnlySpan<byte> key, bool withValue) =>
-        withValue && IsCompressed ? TryAddDecompressed(sink, key) : sink.TryAdd(ToFoundKey(key, withValue ? StoredValue.Span : []));
+    public bool TryAddTo(IKeySink sink, ReadOnlySpan<byte> key, bool withValue)
+    {
+        if (!withValue || !IsCompressed)
+            return sink.TryAdd(ToFoundKey(key, withValue ? StoredValue.Span : []));
+        return sink.ReadsValues ? TryAddDecompressed(sink, key) : sink.TryAdd(ToFoundKey(key, zeros.AsSpan(0, ValueBytes)));
+    }
 
+    [SkipLocalsInit]
     private bool TryAddDecompressed(IKeySink sink, ReadOnlySpan<byte> key)
     {
         Span<byte> value = stackalloc byte[ValueBytes];

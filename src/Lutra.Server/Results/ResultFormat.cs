@@ -10,6 +10,9 @@ internal abstract class ResultFormat
     /// <summary>The most keys for one <see cref="WriteKeys"/> of a streamed result.</summary>
     public virtual int ChunkKeysMax => int.MaxValue;
 
+    /// <summary>Whether <see cref="SizeBytes"/> depends on the bytes of a value, and not only on its length.</summary>
+    public virtual bool MeasuresValues => true;
+
     /// <summary>The encoded size of a key, or an upper bound if the format announces no sizes.</summary>
     public abstract int SizeBytes(in FoundKey found);
 

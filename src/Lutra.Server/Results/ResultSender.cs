@@ -43,6 +43,8 @@ internal sealed class ResultSender(OperationResult result, ResultReader? reader,
 
     public ResultPart Root { get; } = new(result);
 
+    public bool ReadsValues => phase != Phase.Measuring || format.MeasuresValues;
+
     /// <summary>Finds the sizes and counts of all parts. A format that does not begin with them can do without.</summary>
     public ValueTask MeasureAsync()
     {

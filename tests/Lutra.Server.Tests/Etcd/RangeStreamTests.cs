@@ -46,6 +46,18 @@ public sealed class RangeStreamTests(EtcdNode node) : IClassFixture<EtcdNode>
         Assert.All(whole.Kvs, found => Assert.Equal(value.Length, found.Value.Length));
     }
 
+    /// <summary>The node measures such a reply without decompressing its values, and then reads them again.</summary>
+    [Fact]
+    public async Task A_large_reply_has_the_values_that_were_stored_compressed()
+    {
+        var name = node.Name();
+        string[] values = [.. Enumerable.Range(0, 100).Select(number => new string((char)('a' + (number % 26)), 60_000 + number))];
+        foreach (var (number, value) in values.Index())
+            await node.PutAsync($"{name}{number:d3}", value);
+        var whole = await node.RangeAsync(new Pb.RangeRequest { Key = EtcdNode.Bytes(name), RangeEnd = EtcdNode.End(name) });
+        Assert.Equal(values, whole.Kvs.Select(found => found.Value.ToStringUtf8()));
+    }
+
     [Fact]
     public async Task Only_key_order_is_streamed()
     {

@@ -16,6 +16,8 @@ internal sealed class KvResponseFormat(MessageWriter reply, ReplyHeader header, 
 
     public override ResponseOutput Output => reply;
 
+    public override bool MeasuresValues => false;
+
     public override int SizeBytes(in FoundKey found) => ProtoSize.Message(KeyValueProto.SizeBytes(found));
 
     public override void Encode(ResultPart part, in FoundKey found, bool isFirst)
