@@ -14,7 +14,7 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
 
     private static readonly KeyOrder keyOrder = KeyOrder.Instance;
 
-    private readonly WatcherSet members = new(tuning.UnsortedMax);
+    private readonly WatcherSet members = new();
     private readonly List<Watcher> found = [];
     private readonly List<Watcher> touched = [];
     private HistoryHold? history;

@@ -6,9 +6,6 @@ internal sealed record WatchTuning
     /// <summary>A watch with this much in its queue gets no more until its reader has taken everything.</summary>
     public int QueueBytesMax { get; init; } = 1024 * 1024;
 
-    /// <summary>How many range watches are searched one by one before they are sorted into an index, from 0.</summary>
-    public int UnsortedMax { get; init; } = WatcherIndex.UnsortedMaxDefault;
-
     /// <summary>The number of changes that one step scans, from 1. A revision with more is large: it is never in memory as a whole.</summary>
     public int StepChanges { get; init; } = 4096;
 

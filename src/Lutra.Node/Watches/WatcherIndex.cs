@@ -4,10 +4,11 @@ namespace Lutra.Node.Watches;
 /// Finds the watchers of a key. A dictionary holds watchers of single keys. Watchers of ranges are in a sorted array with the furthest end
 /// of each part, so that a write does not visit all of them.
 /// </summary>
-/// <param name="unsortedMax">How many new ranges are searched one by one before they are sorted in.</param>
-internal sealed class WatcherIndex(int unsortedMax = WatcherIndex.UnsortedMaxDefault)
+/// <remarks>New ranges are searched one by one, until that has cost about as much as sorting them in.</remarks>
+internal sealed class WatcherIndex
 {
-    public const int UnsortedMaxDefault = 128;
+    // For each range, in searches of an unsorted one.
+    private const int SortCost = 16;
 
     private static readonly Comparer<Watcher> startOrder = Comparer<Watcher>.Create(static (left, right) =>
         left.Range.From.Span.SequenceCompareTo(right.Range.From.Span) is not 0 and var order ? order : left.Number.CompareTo(right.Number));
@@ -17,6 +18,7 @@ internal sealed class WatcherIndex(int unsortedMax = WatcherIndex.UnsortedMaxDef
     private Watcher[] byStart = [];
     private ReadOnlyMemory<byte>[] furthestEnd = [];
     private int removedFromSorted;
+    private long unsortedCost;
 
     public void Add(Watcher watcher)
     {
@@ -66,7 +68,8 @@ internal sealed class WatcherIndex(int unsortedMax = WatcherIndex.UnsortedMaxDef
     // Not when a watcher is added, because thousands may move here at once.
     private void SortIfDue()
     {
-        if (unsorted.Count > unsortedMax)
+        unsortedCost += unsorted.Count;
+        if (unsortedCost > (long)SortCost * (byStart.Length + unsorted.Count))
             Sort();
     }
 
@@ -74,7 +77,7 @@ internal sealed class WatcherIndex(int unsortedMax = WatcherIndex.UnsortedMaxDef
     {
         byStart = [.. byStart.Where(watcher => !watcher.IsPlaceholder), .. unsorted];
         unsorted.Clear();
-        removedFromSorted = 0;
+        (removedFromSorted, unsortedCost) = (0, 0);
         Array.Sort(byStart, startOrder);
         furthestEnd = new ReadOnlyMemory<byte>[byStart.Length];
         FillEnds(0, byStart.Length);

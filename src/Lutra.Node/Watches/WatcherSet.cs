@@ -6,14 +6,13 @@ namespace Lutra.Node.Watches;
 /// The watches of a group. Those with the same range and filters are twins: they form a ring, of which only the first is in the index. So a
 /// change is matched once, however many clients watch the same keys. Hub only.
 /// </summary>
-/// <param name="unsortedMax">See <see cref="WatcherIndex"/>.</param>
-internal sealed class WatcherSet(int unsortedMax) : IReadOnlyCollection<Watcher>
+internal sealed class WatcherSet : IReadOnlyCollection<Watcher>
 {
     private static readonly EqualityComparer<Watcher> twins =
         EqualityComparer<Watcher>.Create(static (left, right) => left!.Interest == right!.Interest, static watcher => watcher.Interest.GetHashCode());
 
     private readonly HashSet<Watcher> firsts = new(twins);
-    private readonly WatcherIndex index = new(unsortedMax);
+    private readonly WatcherIndex index = new();
 
     public int Count { get; private set; }
 

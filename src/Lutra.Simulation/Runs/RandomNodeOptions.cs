@@ -67,7 +67,6 @@ internal static class RandomNodeOptions
                 Watches = new WatchTuning
                 {
                     QueueBytesMax = Or(random, 1024 * 1024, 1, 65_536),
-                    UnsortedMax = Or(random, WatcherIndex.UnsortedMaxDefault, 1, 8),
                     StepChanges = Or(random, 4096, 2, 16),
                     StepBytes = Or(random, 128 * 1024, 200, 4096),
                     RevisionBytesMax = Or(random, 4 * 1024 * 1024, 200, 4096),

@@ -13,7 +13,7 @@ public sealed class WatcherIndexTests
 
     private static void Compare(Random random)
     {
-        var index = new WatcherSet(random.Next(WatcherIndex.UnsortedMaxDefault));
+        var index = new WatcherSet();
         List<Watcher> all = [];
         for (var step = 0; step < 600; step++)
         {
