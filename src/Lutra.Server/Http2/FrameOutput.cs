@@ -13,7 +13,8 @@ namespace Lutra.Server.Http2;
 /// <param name="becameWritable">Called under the lock after each flush.</param>
 internal sealed class FrameOutput(PipeWriter transport, Lock gate, ClientAccount client, Action becameWritable) : IThreadPoolWorkItem
 {
-    private const int UnflushedBytesMax = 64 * 1024;
+    // After a pause. The next ones depend on the memory that is free by then.
+    private const int FirstFlushBytes = 64 * 1024;
 
     // Enough to widen and to reset every stream.
     private const int DelayedBytesMax = 512 * 1024;
@@ -24,13 +25,14 @@ internal sealed class FrameOutput(PipeWriter transport, Lock gate, ClientAccount
     // Frames other than DATA that wait for the transport.
     private readonly SegmentedBuffer delayed = new();
     private int unflushedBytes;
+    private int unflushedBytesMax = FirstFlushBytes;
     private bool isFlushQueued;
     private bool isFlushing;
     private bool isClosed;
     private TaskCompletionSource? flushed;
 
     /// <summary>Whether responses may be written. Control frames always may.</summary>
-    public bool IsWritable => !isClosed && !isFlushing && unflushedBytes < UnflushedBytesMax;
+    public bool IsWritable => !isClosed && !isFlushing && unflushedBytes < unflushedBytesMax;
 
     /// <summary>Whether the client causes control frames without reading them. Its connection must end.</summary>
     public bool IsOverrun => delayed.Length > DelayedBytesMax;
@@ -133,7 +135,7 @@ internal sealed class FrameOutput(PipeWriter transport, Lock gate, ClientAccount
         {
             var bytes = unflushedBytes;
             isFlushQueued = isFlushing = bytes > 0;
-            unflushedBytes = 0;
+            (unflushedBytes, unflushedBytesMax) = (0, isFlushing ? client.FlushBytesMax : Math.Min(FirstFlushBytes, client.FlushBytesMax));
             if (!isFlushing)
                 flushed?.TrySetResult();
             return bytes;

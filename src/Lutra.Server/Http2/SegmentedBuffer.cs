@@ -37,6 +37,16 @@ internal sealed class SegmentedBuffer : IBufferWriter<byte>
         return last!.Bytes.AsSpan(last.End);
     }
 
+    /// <summary>Appends bytes that no longer change, and copies only the last ones.</summary>
+    /// <param name="copiedBytes">At least one, and not all.</param>
+    public void Share(ReadOnlyMemory<byte> bytes, int copiedBytes)
+    {
+        var end = new Segment(BufferPool.Rent(copiedBytes)) { End = copiedBytes };
+        bytes.Span[^copiedBytes..].CopyTo(end.Bytes);
+        Append(new Segment([], bytes[..^copiedBytes]) { Next = end }, end);
+        Length += bytes.Length;
+    }
+
     /// <summary>Copies the next bytes, which fill the target, and removes them.</summary>
     public void Read(Span<byte> target)
     {
@@ -101,13 +111,15 @@ internal sealed class SegmentedBuffer : IBufferWriter<byte>
 
     private void RemoveFirst()
     {
-        BufferPool.Return(first!.Bytes);
+        if (first!.Bytes.Length > 0)
+            BufferPool.Return(first.Bytes);
         first = first.Next;
         if (first is null)
             last = null;
     }
 
-    private sealed class Segment(byte[] bytes)
+    /// <param name="bytes">From the pool; empty if the segment has <paramref name="shared"/> instead.</param>
+    private sealed class Segment(byte[] bytes, ReadOnlyMemory<byte> shared = default)
     {
         public byte[] Bytes => bytes;
 
@@ -117,6 +129,6 @@ internal sealed class SegmentedBuffer : IBufferWriter<byte>
 
         public Segment? Next { get; set; }
 
-        public ReadOnlySpan<byte> Unread => bytes.AsSpan(Start, End - Start);
+        public ReadOnlySpan<byte> Unread => bytes.Length > 0 ? bytes.AsSpan(Start, End - Start) : shared.Span[Start..];
     }
 }

@@ -6,6 +6,9 @@ namespace Lutra.Server.Http2;
 /// </summary>
 internal sealed class SendQueue(FrameOutput output, FlowControl flow, Action<Http2Stream> responseEnded)
 {
+    // With its header a frame fills an array of the transport's pool. The next size is twice as large.
+    private const int DataBytesMax = FrameHeader.PayloadBytesMax - FrameHeader.SizeBytes;
+
     private readonly LinkedList<Http2Stream> needTransport = [];
     private readonly LinkedList<Http2Stream> needConnectionWindow = [];
 
@@ -82,7 +85,7 @@ internal sealed class SendQueue(FrameOutput output, FlowControl flow, Action<Htt
         }
         else if (response.Data.Length > 0 || endsWithData)
         {
-            var length = response.Data.Length == 0 ? 0 : flow.TakeSendable(stream.Windows, Math.Min(response.Data.Length, FrameHeader.PayloadBytesMax));
+            var length = response.Data.Length == 0 ? 0 : flow.TakeSendable(stream.Windows, Math.Min(response.Data.Length, DataBytesMax));
             isLast = endsWithData && length == response.Data.Length;
             output.WriteData(stream.Id, response.Data, length, isLast);
             response.DataWasSent();

@@ -5,8 +5,8 @@ namespace Lutra.Server.Http2;
 /// <summary>What one stream has still to send. Guarded by the connection's lock.</summary>
 internal sealed class StreamOutput
 {
-    // A flush completes with this much unsent.
-    private const int UnsentBytesMax = 4 * 1024;
+    /// <summary>A flush completes with this much unsent.</summary>
+    public const int UnsentBytesMax = 4 * 1024;
 
     private TaskCompletionSource<bool>? drained;
 

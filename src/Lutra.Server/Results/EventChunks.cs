@@ -8,17 +8,22 @@ namespace Lutra.Server.Results;
 /// </summary>
 internal static class EventChunks
 {
-    public const int ChunkBytes = 16 * 1024;
+    /// <summary>For a transport that copies the chunks.</summary>
+    public const int CopiedBytes = 16 * 1024;
 
-    private const int TurnBytes = 8 * ChunkBytes;
+    /// <summary>For one that only refers to them: all that a turn allows.</summary>
+    public const int SharedBytes = 256 * 1024;
+
+    private const int WithoutTurnBytes = 64 * 1024;
 
     /// <summary>Returns the chunk at an offset, when the client may send it.</summary>
-    public static async ValueTask<ReadOnlyMemory<byte>> TakeAsync(ReadOnlyMemory<byte> events, int at, ClientAccount? client, CancellationToken cancellationToken)
+    /// <param name="chunkBytes"><see cref="CopiedBytes"/> or <see cref="SharedBytes"/>.</param>
+    public static async ValueTask<ReadOnlyMemory<byte>> TakeAsync(
+        ReadOnlyMemory<byte> events, int at, int chunkBytes, ClientAccount? client, CancellationToken cancellationToken)
     {
-        if (events.Length - at <= ChunkBytes)
-            return events[at..];
-        if (client is not null && at % TurnBytes == 0)
-            (await client.TurnAsync(cancellationToken)).Dispose();
-        return events.Slice(at, ChunkBytes);
+        var leftBytes = events.Length - at;
+        if (client is not null && at % SharedBytes == 0 && leftBytes > WithoutTurnBytes)
+            (await client.Accounts.EventTurns.TurnAsync(client, cancellationToken)).Dispose();
+        return events.Slice(at, Math.Min(chunkBytes, leftBytes));
     }
 }

@@ -17,7 +17,7 @@ public sealed class SegmentedBufferTests
         var (bufferBytes, movedBytes) = (new List<byte>(), new List<byte>());
         for (var step = 0; step < 1000; step++)
         {
-            switch (random.Next(5))
+            switch (random.Next(7))
             {
                 case 0:
                     var written = Some(random, 100_000);
@@ -35,6 +35,11 @@ public sealed class SegmentedBufferTests
                     buffer.MoveTo(moved);
                     movedBytes.AddRange(bufferBytes);
                     bufferBytes.Clear();
+                    break;
+                case 3:
+                    byte[] shared = [1, 2, .. Some(random, 100_000)];
+                    buffer.Share(shared, copiedBytes: random.Next(1, Math.Min(shared.Length, 5000)));
+                    bufferBytes.AddRange(shared);
                     break;
                 default:
                     var read = new byte[random.Next(Math.Min(movedBytes.Count, 150_000) + 1)];
@@ -58,6 +63,18 @@ public sealed class SegmentedBufferTests
         buffer.MoveTo(target);
         Assert.Equal(bytes, target.WrittenSpan);
         Assert.Equal(0, buffer.Length);
+    }
+
+    [Fact]
+    public void Shared_bytes_are_not_copied_except_for_their_end()
+    {
+        var buffer = new SegmentedBuffer();
+        byte[] shared = [1, 2, 3, 4, 5];
+        buffer.Share(shared, copiedBytes: 2);
+        Array.Clear(shared);
+        var read = new byte[5];
+        buffer.Read(read);
+        Assert.Equal([0, 0, 0, 4, 5], read);
     }
 
     /// <summary>The pool would keep large arrays.</summary>

@@ -71,6 +71,12 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
     /// <summary>The largest response that needs no reservation. It is lower while many small responses wait to be sent.</summary>
     public int UnreservedBytesMax => Accounts.PooledBytes > Accounts.ChargeCapacityBytes / 4 ? TinyBytes : SmallBytes;
 
+    /// <summary>
+    /// How much it may hand to its socket at once. A flush passes the thread pool's queue several times, so this limits its throughput on a
+    /// busy node. It falls with the free memory, because a client that stalls holds that much.
+    /// </summary>
+    public int FlushBytesMax => (int)Math.Clamp((Accounts.ChargeCapacityBytes - Accounts.PooledBytes) / 512, SmallBytes, 16 * SmallBytes);
+
     public static LutraException Overloaded() => new(
         LutraError.Overloaded,
         "The node has no memory left for this connection's requests. Nothing was changed. Send fewer at once, or raise the node's memory limit.");

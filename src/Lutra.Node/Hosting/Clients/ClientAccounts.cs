@@ -58,6 +58,9 @@ internal sealed class ClientAccounts
 
     public SliceScheduler Slices { get; } = new(Environment.ProcessorCount);
 
+    /// <summary>For sending large events. That is a fraction of a slice's work, and must not wait for slices that read the disk.</summary>
+    public SliceScheduler EventTurns { get; } = new(4 * Environment.ProcessorCount);
+
     /// <summary>Called before each reservation and slice, so that the process can collect garbage first, which no account covers.</summary>
     public Action? Allocating { get; set; }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using Lutra.Node.Watches;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
+using Lutra.Server.Http2;
 using Lutra.Server.Results;
 
 namespace Lutra.Server.Etcd.Watches;
@@ -67,9 +68,17 @@ internal sealed class LargeEventSender(MessageWriter reply, StreamWatch watch, R
 
     private async ValueTask WriteAsync(IBufferWriter<byte> message, ReadOnlyMemory<byte> events)
     {
-        for (var at = 0; at < events.Length; at += EventChunks.ChunkBytes)
+        var sharing = message as SegmentedBuffer;
+        var chunkBytes = sharing is null ? EventChunks.CopiedBytes : EventChunks.SharedBytes;
+        for (var at = 0; at < events.Length; at += chunkBytes)
         {
-            message.Write((await EventChunks.TakeAsync(events, at, watch.Reader.Client, stop)).Span);
+            var chunk = await EventChunks.TakeAsync(events, at, chunkBytes, watch.Reader.Client, stop);
+
+            // A flush may leave the end unsent, which must not keep the whole batch in memory after its charge has ended.
+            if (sharing is not null && chunk.Length > StreamOutput.UnsentBytesMax)
+                sharing.Share(chunk, copiedBytes: StreamOutput.UnsentBytesMax);
+            else
+                message.Write(chunk.Span);
             if (!await reply.FlushAsync(stop))
                 throw new OperationCanceledException(stop);
         }

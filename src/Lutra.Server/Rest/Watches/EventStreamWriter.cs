@@ -33,8 +33,11 @@ internal sealed class EventStreamWriter(RestCall call)
     {
         var encoded = isWithinMessage ? Encode(shared.Batch, isContinued: true) : shared.Encoded(static batch => Encode(batch, isContinued: false));
         isWithinMessage = shared.Batch.IsPartial;
-        for (var at = 0; at < encoded.Length; at += EventChunks.ChunkBytes)
-            await call.Http.Response.BodyWriter.WriteAsync(await EventChunks.TakeAsync(encoded, at, call.Client, cancellationToken), cancellationToken);
+        for (var at = 0; at < encoded.Length; at += EventChunks.CopiedBytes)
+        {
+            var chunk = await EventChunks.TakeAsync(encoded, at, EventChunks.CopiedBytes, call.Client, cancellationToken);
+            await call.Http.Response.BodyWriter.WriteAsync(chunk, cancellationToken);
+        }
     }
 
     public async Task EndAsync(Problem problem, CancellationToken cancellationToken)
