@@ -1,7 +1,7 @@
+using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Text;
 using Google.Protobuf;
 using Lutra.Client.Connections;
 using Lutra.Protocol;
@@ -17,6 +17,7 @@ public sealed class GrpcChannel : IDisposable
 
     private readonly HttpMessageInvoker http;
     private readonly string address;
+    private readonly ConcurrentDictionary<string, Uri> urls = [];
     private readonly bool ownsHttp;
     private readonly bool sendsLutraHeaders;
     private readonly Func<string?>? token;
@@ -118,13 +119,13 @@ public sealed class GrpcChannel : IDisposable
     private async Task<HttpResponseMessage> SendAsync(string method, HttpContent content, GrpcMetadata metadata, CancellationToken cancellationToken)
     {
         content.Headers.ContentType = MediaType;
-        using var request = new HttpRequestMessage(HttpMethod.Post, new StringBuilder(address).Append('/').Append(method).ToString())
+        using var request = new HttpRequestMessage(HttpMethod.Post, urls.GetOrAdd(method, static (method, address) => new Uri($"{address}/{method}"), address))
         {
             Content = content,
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
-        request.Headers.TE.Add(new TransferCodingWithQualityHeaderValue("trailers"));
+        request.Headers.TryAddWithoutValidation("te", "trailers");
         if (sendsLutraHeaders)
             request.Headers.TryAddWithoutValidation(LutraHeaders.GrpcClient, "1");
         if (token?.Invoke() is { } proof)

@@ -39,6 +39,18 @@ public sealed class EventCheckTests
         Assert.Equal((17, pods.Digest), (check.Revision, check.Digest));
     }
 
+    [Fact]
+    public void A_value_that_was_found_correct_is_no_other_version_and_no_other_object()
+    {
+        var (kind, id) = (pods.Kind, new ObjectId(0));
+        var value = kind.Value(id, 1).ToByteArray();
+        Assert.True(kind.IsValue(value, id, 1) && kind.IsValue(value, id, 1));
+        Assert.False(kind.IsValue(value, id, 3));
+        Assert.False(kind.IsValue(value, new ObjectId(0, 1), 1));
+        value[^1]++;
+        Assert.False(kind.IsValue(value, id, 1));
+    }
+
     [Theory]
     [InlineData("0 0", "came twice")]
     [InlineData("0 1 2 3 3", "came after revision 14")]

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Google.Protobuf;
+using Lutra.Storage.Checksums;
 
 namespace Lutra.Cli.Bench.Kubernetes.Objects;
 
@@ -17,11 +18,15 @@ internal sealed class ObjectKind
     private readonly byte[] pattern;
     private readonly Range space, index, generation;
 
+    // Checksums of the last two versions of each object that were found correct. Every API server gets each of them twice.
+    private readonly ulong[] verified;
+
     /// <param name="name">The kind's directory below the prefix.</param>
     /// <param name="keyPattern">The rest of the key. N stands for a digit of the namespace, I of the index, G of the generation.</param>
     public ObjectKind(string prefix, string name, string keyPattern, string samples, int count, bool isWritten)
     {
         (Name, Count, IsWritten) = (name, count, isWritten);
+        verified = new ulong[2 * Math.Max(count, 1)];
         templates = ObjectSamples.Of(samples);
         Start = ByteString.CopyFromUtf8($"{prefix}{name}/");
         End = ByteString.CopyFromUtf8($"{prefix}{name}0");
@@ -78,9 +83,18 @@ internal sealed class ObjectKind
     public bool IsValue(ReadOnlySpan<byte> value, ObjectId id, long version)
     {
         var template = TemplateOf(id);
+        if (value.Length != template.Length)
+            return false;
+        var stamp = ObjectId.Mix(ObjectId.Mix(id.Hash + (ulong)version) + Crc32C.Compute(value));
+        ref var known = ref verified[((2L * id.Index) + (version & 1)) % verified.Length];
+        if (Volatile.Read(ref known) == stamp)
+            return true;
         Span<byte> expected = stackalloc byte[template.Length];
         template.Write(expected, id, version);
-        return value.SequenceEqual(expected);
+        if (!value.SequenceEqual(expected))
+            return false;
+        Volatile.Write(ref known, stamp);
+        return true;
     }
 
     private static void WriteDigits(Span<byte> digits, long number)
