@@ -29,6 +29,7 @@ internal sealed class HeapTrimmer : IDisposable
     private readonly long limitBytes;
     private readonly Func<HeapUse> measure;
     private readonly Action collect;
+    private readonly YoungGeneration? young;
     private readonly ManualResetEvent stopped = new(false);
     private readonly Lock gate = new();
     private long nextBytes;
@@ -38,8 +39,8 @@ internal sealed class HeapTrimmer : IDisposable
     private int quietChecks;
     private Thread? thread;
 
-    public HeapTrimmer(long limitBytes, Func<HeapUse> measure, Action collect) =>
-        (this.limitBytes, this.measure, this.collect) = (limitBytes, measure, collect);
+    public HeapTrimmer(long limitBytes, Func<HeapUse> measure, Action collect, YoungGeneration? young = null) =>
+        (this.limitBytes, this.measure, this.collect, this.young) = (limitBytes, measure, collect, young);
 
     public static HeapTrimmer Start(long limitBytes)
     {
@@ -55,7 +56,8 @@ internal sealed class HeapTrimmer : IDisposable
             {
                 NativeHeap.Trim();
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-            });
+            },
+            YoungGeneration.OfProcess(limitBytes));
         trimmer.thread = new Thread(trimmer.Run) { IsBackground = true, Name = "lutra heap" };
         trimmer.thread.Start();
         return trimmer;
@@ -67,6 +69,7 @@ internal sealed class HeapTrimmer : IDisposable
         lock (gate)
         {
             var use = CheckLimit();
+            young?.CollectIfDue(use.AllocatedBytes);
             quietChecks = use.AllocatedBytes - allocatedBytes <= IdleBytesMax ? quietChecks + 1 : 0;
             allocatedBytes = use.AllocatedBytes;
             if (quietChecks >= IdleChecks && allocatedBytes - collectedAtBytes >= IdleGarbageBytes && use.HeapBytes <= IdleHeapBytesMax)
@@ -84,6 +87,7 @@ internal sealed class HeapTrimmer : IDisposable
     /// <param name="totalBytes">All that was ever allocated.</param>
     public void CheckIfDue(long totalBytes)
     {
+        young?.CollectIfDue(totalBytes);
         if (totalBytes < Volatile.Read(ref dueAtBytes))
             return;
         lock (gate)
@@ -126,6 +130,7 @@ internal sealed class HeapTrimmer : IDisposable
     {
         collect();
         collectedAtBytes = use.AllocatedBytes;
+        young?.Reset(use.AllocatedBytes);
     }
 
     private void Run()
