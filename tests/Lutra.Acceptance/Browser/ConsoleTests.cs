@@ -48,6 +48,27 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    public async Task An_open_key_is_still_followed_after_a_compaction_overtook_its_watch()
+    {
+        Tools.Require("chromium");
+        await using var cluster = await RealCluster.StartAsync(1);
+        await cluster.Client.PutAsync("motd", "first");
+        await using var console = await ConsolePage.OpenAsync(cluster.Urls[0], "data");
+        var watching = new TaskCompletionSource<Microsoft.Playwright.IRoute>();
+        await console.Page.RouteAsync("**/watch?key_base64=*", watching.SetResult, new() { Times = 1 });
+        await console.Page.GetByRole(Microsoft.Playwright.AriaRole.Link, new() { Name = "motd" }).ClickAsync();
+        var route = await watching.Task;
+        await cluster.Client.PutAsync("motd", "second");
+        var third = await cluster.Client.PutAsync("motd", "third");
+        await cluster.Client.CompactAsync(third.Revision);
+
+        await route.ContinueAsync();
+        await Expect(console.Field("The value")).ToHaveValueAsync("third");
+        await cluster.Client.PutAsync("motd", "fourth");
+        await Expect(console.Field("The value")).ToHaveValueAsync("fourth");
+    }
+
+    [Fact]
     public async Task Keys_and_values_stay_text()
     {
         Tools.Require("chromium");

@@ -7,6 +7,7 @@ import { count, counted, duration, size } from './format.js';
 
 const hexBytesMax = 32 * 1024;
 const versionsAtOnce = 10;
+const resumeMillis = 2000;
 
 /** Creates a key that must not exist yet. Returns its bytes. */
 export async function createKey(name, value, ttl) {
@@ -82,21 +83,37 @@ export class KeyPane {
     this.render();
   }
 
-  /** Shows changes of others at once, unless the user is editing: then it says so. */
+  /** Watches the key. A watch ends when the node restarts or its first revision was compacted; the key is then read again. */
   async follow() {
-    try {
-      for await (const { events = [], error } of watch({ key_base64: toUrl(this.key), revision: this.known + 1 }, this.ended.signal)) {
-        const last = events.at(-1);
-        if (error || !last || !this.learn(last.type === 'delete' ? undefined : last.kv, last.kv.revision))
-          continue;
-        if (this.isChanged && !this.editorHasLatest)
-          this.warn();
-        else
-          this.take(this.latest);
+    const { signal } = this.ended;
+    const name = { key_base64: toUrl(this.key) };
+    for (let isResumed = false; !signal.aborted; isResumed = true) {
+      try {
+        if (isResumed) {
+          const { keys, revision } = await get('keys', name, signal);
+          this.showNews(keys[0], revision);
+        }
+        for await (const { events = [] } of watch({ ...name, revision: this.known + 1 }, signal)) {
+          const last = events.at(-1);
+          if (last)
+            this.showNews(last.type === 'delete' ? undefined : last.kv, last.kv.revision);
+        }
+      } catch {
+        // The page stays as it is; a write still compares revisions.
       }
-    } catch {
-      // The page stays as it is; a write still compares revisions.
+      await new Promise(resolve => setTimeout(resolve, resumeMillis));
     }
+  }
+
+  /** Shows a change of others at once, unless the user is editing: then it says so. */
+  showNews(body, revision) {
+    const isSame = body?.revision === this.latest?.revision;
+    if (!this.learn(body, revision) || isSame)
+      return;
+    if (this.isChanged && !this.editorHasLatest)
+      this.warn();
+    else
+      this.take(this.latest);
   }
 
   warn() {
