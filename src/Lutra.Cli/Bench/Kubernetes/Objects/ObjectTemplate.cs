@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-using System.Runtime.Intrinsics;
 using System.Text;
 using System.Text.RegularExpressions;
 
@@ -11,9 +9,9 @@ namespace Lutra.Cli.Bench.Kubernetes.Objects;
 /// </summary>
 internal sealed partial class ObjectTemplate
 {
-    private static readonly Vector128<byte> Hex = Vector128.Create("0123456789abcdef"u8);
-    private static readonly Vector128<byte> Digits = Vector128.Create("0123456789121234"u8);
-    private static readonly Vector128<byte> Letters = Vector128.Create("aeioucdglmnprste"u8);
+    private static readonly byte[] Hex = [.. "0123456789abcdef"u8];
+    private static readonly byte[] Digits = [.. "0123456789121234"u8];
+    private static readonly byte[] Letters = [.. "aeioucdglmnprste"u8];
 
     private readonly byte[] sample;
     private readonly List<Gap> gaps = [];
@@ -57,16 +55,16 @@ internal sealed partial class ObjectTemplate
     {
         sample.CopyTo(value);
         var (own, shared) = (id.Hash, ObjectId.Mix((ulong)id.Group));
-        Span<byte> letters = stackalloc byte[Vector128<byte>.Count];
-        foreach (ref readonly var gap in CollectionsMarshal.AsSpan(gaps))
+        foreach (var gap in gaps)
         {
             var seed = gap.Seed + (gap.IsOfGroup ? shared : own);
-            for (var at = 0; at < gap.Length; at += letters.Length)
+            var (bits, alphabet) = (0UL, gap.Alphabet);
+            var text = value.Slice(gap.Start, gap.Length);
+            for (var at = 0; at < text.Length; at++, bits >>= 4)
             {
-                // Every four bits select a letter.
-                var pairs = Vector128.WidenLower(Vector128.CreateScalar(seed = ObjectId.Mix(seed)).AsByte());
-                Vector128.ShuffleNative(gap.Alphabet, (pairs | (pairs << 4)).AsByte() & Vector128.Create((byte)15)).CopyTo(letters);
-                letters[..Math.Min(letters.Length, gap.Length - at)].CopyTo(value[(gap.Start + at)..]);
+                if (at % 16 == 0)
+                    bits = seed = ObjectId.Mix(seed);
+                text[at] = alphabet[bits & 15];
             }
         }
 
@@ -94,7 +92,7 @@ internal sealed partial class ObjectTemplate
         return seconds;
     }
 
-    private void AddGaps(Group group, Vector128<byte> alphabet, bool isOfGroup)
+    private void AddGaps(Group group, byte[] alphabet, bool isOfGroup)
     {
         foreach (Capture text in group.Captures)
             gaps.Add(new Gap(text.Index, text.Length, SeedOf(text.Value), alphabet, isOfGroup));
@@ -117,5 +115,5 @@ internal sealed partial class ObjectTemplate
     [GeneratedRegex(@"\x08(?<seconds>[\x80-\xff]{4})[\x06-\x0f]\x10(?<fraction>[\x80-\xff]{3})?")]
     private static partial Regex Time();
 
-    private readonly record struct Gap(int Start, int Length, ulong Seed, Vector128<byte> Alphabet, bool IsOfGroup);
+    private readonly record struct Gap(int Start, int Length, ulong Seed, byte[] Alphabet, bool IsOfGroup);
 }
