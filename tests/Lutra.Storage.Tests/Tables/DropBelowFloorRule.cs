@@ -12,10 +12,16 @@ internal sealed class DropBelowFloorRule : IMergeRule
 
     public int Dropped { get; private set; }
 
+    /// <summary>The number of entries that samples have checked.</summary>
+    public int Checked { get; private set; }
+
     public IMergePass Begin(bool includesOldest) => new Pass(this, Floor, includesOldest);
 
-    public bool IsReadable(TableView view, ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value) =>
-        version > Floor || (view.TryGet(key, Floor, out var newest, out _) && newest == version && !value.IsEmpty);
+    public bool IsReadable(TableView view, ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
+    {
+        Checked++;
+        return version > Floor || (view.TryGet(key, Floor, out var newest, out _) && newest == version && !value.IsEmpty);
+    }
 
     public bool IsDeletion(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => value.IsEmpty;
 

@@ -155,8 +155,8 @@ public sealed class MergeTests
         var before = fixture.Disk.Operations;
         fixture.Settle();
         Assert.Equal(0, fixture.Store.Sizes.TableBytes);
-        // 411 if it waits for these merges.
-        Assert.InRange(fixture.Disk.Operations - before, 1, 250);
+        // Over 500 if it waits for these merges.
+        Assert.InRange(fixture.Disk.Operations - before, 1, 350);
 
         void PutAll(byte[] value)
         {

@@ -32,6 +32,8 @@ internal sealed class SpareSegments : IStage
     private Segment? filling;
     private string fillingPath = "";
     private long filledBytes;
+    // A dropped segment that is being deleted.
+    private string? surplusPath;
     private ulong lastMade;
     private int retryCallsWanted = 1;
     private int retryCalls;
@@ -162,8 +164,13 @@ internal sealed class SpareSegments : IStage
 
     private bool StepOnce()
     {
-        if (filling is null && !TryBegin())
+        if (filling is null && surplusPath is null && !TryBegin())
             return false;
+        if (surplusPath is not null)
+        {
+            surplusPath = files.StepDeletion(surplusPath) ? null : surplusPath;
+            return true;
+        }
         var stepEnd = Math.Min(filledBytes + StepBytes, filling!.SizeBytes);
         while (filledBytes < stepEnd)
         {
@@ -194,8 +201,8 @@ internal sealed class SpareSegments : IStage
         if (candidate is not null && (!wanted || candidate.SizeBytes != options.SizeOf(lastMade + 1)))
         {
             candidate.File.Dispose();
-            files.DeleteInPieces(SegmentName.PathOf(candidate.Number));
-            return TryBegin();
+            surplusPath = SegmentName.PathOf(candidate.Number);
+            return true;
         }
         if (!wanted)
             return false;

@@ -16,7 +16,6 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
     // With large values a block has one entry. The sample then reads about a sixteenth of the tables.
     private const int EntriesPerLook = 16;
 
-    private const int BlocksPerStep = 8;
     private const int EntriesPerBlock = 16;
 
     private readonly Table[] tables = view.Tables;
@@ -39,10 +38,10 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
     /// <summary>The part that can be read, but has a newer version.</summary>
     public double OldShare => blocks == 0 ? 0 : oldBlocks / blocks;
 
-    /// <summary>Reads a few blocks; true after the last.</summary>
+    /// <summary>Checks the entries of one block; true after the last.</summary>
     public bool Step()
     {
-        for (var step = 0; step < BlocksPerStep && looks < LooksMax && LengthBytes > 0; step++)
+        if (LengthBytes > 0)
             LookAt((long)((looks++ + 0.5) * LengthBytes / LooksMax));
         return looks == LooksMax || LengthBytes == 0;
     }

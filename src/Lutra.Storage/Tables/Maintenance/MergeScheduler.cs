@@ -29,8 +29,8 @@ internal sealed class MergeScheduler(
     public bool IsBusy => main is { Job.IsBusy: true } || recent is { Job.IsBusy: true };
 
     /// <summary>
-    /// How many steps of merges come before the next one of a flush. More than one only if there are too many recent runs: writes then slow
-    /// down, but never stop.
+    /// How many steps of other work come before the next one of a flush. More than one only if there are too many recent runs: writes then
+    /// slow down, but never stop.
     /// </summary>
     public int StepsBeforeFlush
     {

@@ -30,8 +30,7 @@ internal sealed class TableMaintenance : IStage
     private TableJob? flush;
     private TableJob? install;
     private (TableJob Job, ManifestEdit Edit)? editing;
-    // Since the last step of a flush.
-    private int mergeSteps;
+    private long stepsSinceFlush;
     // A table cannot be read, so nothing is merged until the state was replaced.
     private bool isDamaged;
     private Func<InstallJob>? installRequest;
@@ -65,17 +64,12 @@ internal sealed class TableMaintenance : IStage
 
     public string Name => "tables";
 
-    private void OutOfSpace(bool isOut)
-    {
-        if (current.DiskIsFull(isOut))
-            events.RoomAgain();
-        events.OutOfSpace(isOut);
-    }
-
     public StageKind Kind => StageKind.Background;
 
     /// <inheritdoc cref="TableStore.WriteFailure"/>
     public DiskException? Trouble => retries.Trouble;
+
+    private bool IsDiskBusy => flush is { IsBusy: true } || merges.IsBusy;
 
     public void Wake() => scheduler.Ready(this);
 
@@ -135,7 +129,8 @@ internal sealed class TableMaintenance : IStage
         retries.TakeRequest();
         try
         {
-            return editing is { } edit ? StepEdit(edit.Job, edit.Edit) : DeleteRetired() || StepSample() || StepJob();
+            // An edit may be waiting for the space that a deletion frees.
+            return editing is { } edit ? StepEdit(edit.Job, edit.Edit) || DeleteRetired() : StepInTurn();
         }
         catch (DiskException failure)
         {
@@ -157,9 +152,25 @@ internal sealed class TableMaintenance : IStage
         editing?.Edit.Close();
     }
 
-    private bool StepJob()
+    /// <summary>
+    /// Writes wait for flushes. Deletions, samples and merges can each take minutes, so they take turns with a flush and neither starves.
+    /// </summary>
+    private bool StepInTurn()
     {
-        if (NextJob() is not { } job)
+        var urgent = NextUrgentJob();
+        var mayWait = urgent is null || (urgent == flush && stepsSinceFlush < merges.StepsBeforeFlush);
+        if (mayWait && (DeleteRetired() || StepSample() || Step(NextMerge())))
+        {
+            stepsSinceFlush++;
+            return true;
+        }
+        stepsSinceFlush = urgent is null ? stepsSinceFlush : 0;
+        return Step(urgent);
+    }
+
+    private bool Step(TableJob? job)
+    {
+        if (job is null)
             return false;
         if (!Prepare(job))
             return true;
@@ -233,10 +244,10 @@ internal sealed class TableMaintenance : IStage
         return true;
     }
 
-    /// <summary>The job to continue; null if there is none, or if it must wait for a disk request or for space.</summary>
-    private TableJob? NextJob()
+    /// <summary>An installation, a renewal of the manifest or a flush; null if there is none, or if it must wait for the disk or for space.</summary>
+    private TableJob? NextUrgentJob()
     {
-        if (flush is { IsBusy: true } || merges.IsBusy)
+        if (IsDiskBusy)
             return null;
         if (install is null && Volatile.Read(ref installRequest) is { } requested)
             BeginInstall(requested);
@@ -244,19 +255,16 @@ internal sealed class TableMaintenance : IStage
             return install;
         if (retries.MustWait)
             return null;
-        if (TakeManifestCheck())
-            return new ManifestRenewal();
-        flush ??= BeginFlush();
+        return TakeManifestCheck() ? new ManifestRenewal() : flush ??= BeginFlush();
+    }
+
+    private MergeJob? NextMerge()
+    {
+        if (IsDiskBusy || retries.MustWait)
+            return null;
         if (!retries.MergeIsPaused && !isDamaged)
             merges.Begin(manifest.Applied.Index.Value);
-        // They take turns, so that neither starves the other.
-        if ((flush is null || mergeSteps < merges.StepsBeforeFlush) && merges.Next() is { } merge)
-        {
-            mergeSteps++;
-            return merge;
-        }
-        mergeSteps = 0;
-        return flush;
+        return merges.Next();
     }
 
     private bool Prepare(TableJob job)
@@ -293,6 +301,13 @@ internal sealed class TableMaintenance : IStage
         merges.Request(current.Latest.Applied.Index.Value, keptRuns);
         current.RequestFlush();
         Wake();
+    }
+
+    private void OutOfSpace(bool isOut)
+    {
+        if (current.DiskIsFull(isOut))
+            events.RoomAgain();
+        events.OutOfSpace(isOut);
     }
 
     private ulong TakeNumber() => nextNumber++;
@@ -376,7 +391,8 @@ internal sealed class TableMaintenance : IStage
         CoveragePoints.FlushAbandonedForInstall.HitIf(flush is not null || !merges.IsIdle);
         flush?.Abandon();
         merges.Abandon();
-        flush = null;
+        sample?.Close();
+        (flush, sample) = (null, null);
         install = requested();
     }
 
@@ -392,11 +408,12 @@ internal sealed class TableMaintenance : IStage
 
     private bool DeleteRetired()
     {
-        if (!retired.TryDequeue(out var table))
+        if (!retired.TryPeek(out var table))
             return false;
         try
         {
-            files.DeleteInPieces(table.Path);
+            if (!files.StepDeletion(table.Path))
+                return true;
             retries.RoomWasMade();
         }
         catch (DiskException)
@@ -404,6 +421,7 @@ internal sealed class TableMaintenance : IStage
             // It stays until the store is opened the next time, because the manifest does not have it.
             CoveragePoints.RetiredTableNotDeleted.Hit();
         }
+        retired.TryDequeue(out _);
         return true;
     }
 }
