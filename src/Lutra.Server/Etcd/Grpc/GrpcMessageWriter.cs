@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using Lutra.Node.Hosting.Clients;
 using Lutra.Server.Http2;
 using Lutra.Server.Http2.Hpack;
+using Lutra.Server.Results;
 
 namespace Lutra.Server.Etcd.Grpc;
 
@@ -16,6 +17,8 @@ internal sealed class GrpcMessageWriter(GrpcStream stream, HeaderField[] headers
 
     public HeaderField[] Headers { get; set; } = headers;
 
+    public override int ChunkBytes => EventChunks.SharedBytes;
+
     public override IBufferWriter<byte> Begin(int sizeBytes)
     {
         counters?.Sent(sizeBytes);
@@ -26,6 +29,15 @@ internal sealed class GrpcMessageWriter(GrpcStream stream, HeaderField[] headers
         BinaryPrimitives.WriteInt32BigEndian(prefix[1..], sizeBytes);
         unsent.Advance(PrefixBytes);
         return unsent;
+    }
+
+    public override void WriteChunk(IBufferWriter<byte> message, ReadOnlyMemory<byte> chunk)
+    {
+        // A flush may leave the end unsent, which must not keep all the caller's memory alive after its charge has ended.
+        if (chunk.Length > StreamOutput.UnsentBytesMax)
+            unsent.Share(chunk, copiedBytes: StreamOutput.UnsentBytesMax);
+        else
+            base.WriteChunk(message, chunk);
     }
 
     public override ValueTask<bool> FlushAsync(CancellationToken cancellationToken)

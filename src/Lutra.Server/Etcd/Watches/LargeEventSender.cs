@@ -2,7 +2,6 @@ using System.Buffers;
 using Lutra.Node.Watches;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
-using Lutra.Server.Http2;
 using Lutra.Server.Results;
 
 namespace Lutra.Server.Etcd.Watches;
@@ -68,17 +67,9 @@ internal sealed class LargeEventSender(MessageWriter reply, StreamWatch watch, R
 
     private async ValueTask WriteAsync(IBufferWriter<byte> message, ReadOnlyMemory<byte> events)
     {
-        var sharing = message as SegmentedBuffer;
-        var chunkBytes = sharing is null ? EventChunks.CopiedBytes : EventChunks.SharedBytes;
-        for (var at = 0; at < events.Length; at += chunkBytes)
+        for (var at = 0; at < events.Length; at += reply.ChunkBytes)
         {
-            var chunk = await EventChunks.TakeAsync(events, at, chunkBytes, watch.Reader.Client, stop);
-
-            // A flush may leave the end unsent, which must not keep the whole batch in memory after its charge has ended.
-            if (sharing is not null && chunk.Length > StreamOutput.UnsentBytesMax)
-                sharing.Share(chunk, copiedBytes: StreamOutput.UnsentBytesMax);
-            else
-                message.Write(chunk.Span);
+            reply.WriteChunk(message, await EventChunks.TakeAsync(events, at, reply.ChunkBytes, watch.Reader.Client, stop));
             if (!await reply.FlushAsync(stop))
                 throw new OperationCanceledException(stop);
         }
