@@ -114,7 +114,7 @@ internal static class CommandLine
         if (UnknownOptions.FindFlag(args, parsed) is { } flag)
             return [$"{flag}: this option must be true or false."];
         if (parsed.Errors.Count > 0)
-            return FaultOfGroup(parsed) is { } fault ? [fault] : [.. parsed.Errors.Select(error => error.Message)];
+            return FaultOfGroup(parsed) is { } fault ? [fault] : [.. parsed.Errors.Select(ParseErrors.Explain)];
         return UnknownOptions.Find(parsed) is { } stray ? [$"This command has no option {stray}. If it is a key or value, put -- before it."] : [];
     }
 

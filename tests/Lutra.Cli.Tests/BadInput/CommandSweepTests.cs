@@ -156,6 +156,7 @@ public sealed class CommandSweepTests
         var said = $"lutra {CommandRun.Show(args)} ended with {run.Exit}: {run.Errors}";
         Assert.True(Enum.IsDefined((ExitCode)run.Exit), said);
         Assert.False(run.Errors.Contains("   at ", StringComparison.Ordinal) || run.Errors.Contains("Exception", StringComparison.Ordinal), said);
+        Assert.False(run.Errors.Contains("as expected type", StringComparison.Ordinal), $"{said} (it names a .NET type)");
         Assert.True(run.Exit == 0 || run.Errors.Length > 10 || run.Exit == (int)ExitCode.NotFound, $"{said} (it says nothing)");
     }
 }

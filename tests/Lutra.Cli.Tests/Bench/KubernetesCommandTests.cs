@@ -13,6 +13,8 @@ public sealed class KubernetesCommandTests
         foreach (var (line, message) in new[]
         {
             ("kubernetes", "--nodes"),
+            ("kubernetes --nodes 1e3", "--nodes is '1e3', but must be a whole number"),
+            ("kubernetes --nodes 1 -o yaml", "--output is 'yaml', but must be one of auto, table, plain, json."),
             ("kubernetes --nodes 0", "--nodes is 0"),
             ("kubernetes --nodes 1 --prefix /registry/pods/", "/registry/"),
             ("kubernetes --nodes 1 --prefix bench", "slash"),
