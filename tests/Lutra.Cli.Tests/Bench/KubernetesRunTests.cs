@@ -157,6 +157,51 @@ public sealed class KubernetesRunTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Writes_that_are_never_acknowledged_count_with_the_time_that_they_waited()
+    {
+        faulty.OnTransaction = (request, _) =>
+        {
+            if (request.Compare[0].ModRevision > 0)
+                throw new IOException();
+        };
+        var patience = TimeSpan.FromMilliseconds(200);
+        var measured = (await RunAsync(Idle with { Patience = patience, NodeStatus = Length }, faulty.Address)).Result.Measured;
+        Assert.Equal(0, measured[Tally.Writes]);
+        Assert.InRange(measured.LongestStall, patience, TimeSpan.MaxValue);
+        Assert.InRange(measured.OldestHeartbeat, Length, TimeSpan.MaxValue);
+        Assert.InRange(measured[RequestKind.Heartbeat].Count, 1, Idle.Nodes);
+    }
+
+    [Fact]
+    public async Task An_interrupted_run_reports_what_it_has_measured()
+    {
+        using var interrupt = new CancellationTokenSource();
+        faulty.OnEvent = change =>
+        {
+            _ = interrupt.CancelAsync();
+            return [change];
+        };
+        var (_, result) = await RunAsync(Idle with { Length = TimeSpan.FromHours(1) }, faulty.Address, interrupt.Token);
+        Assert.Contains("The run ended early: It was interrupted.", KubernetesReport.Summary(result));
+        Assert.False(result.IsMet);
+    }
+
+    [Fact]
+    public void A_skipped_cache_check_fails_the_run_and_a_late_generator_is_named()
+    {
+        var result = new KubernetesResult(new Measurements(), new StoreVersion("3.6.0"), Length, [], new LatencyHistogram(), TimeSpan.Zero, null);
+        Assert.True(result.IsMet);
+        Assert.DoesNotContain(KubernetesReport.Summary(result), IsAboutLag);
+
+        result.Measured.Count(Tally.CacheChecksOmitted);
+        result.Lag.Add(TimeSpan.FromSeconds(1));
+        Assert.False(result.IsMet);
+        Assert.Contains(KubernetesReport.Summary(result), IsAboutLag);
+
+        static bool IsAboutLag(string line) => line.StartsWith("The generator fell behind", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Keys_of_others_are_neither_changed_nor_compacted()
     {
         var plan = Idle with { Round = Length / 2, ChecksCaches = false };
@@ -165,6 +210,7 @@ public sealed class KubernetesRunTests : IAsyncLifetime
         Assert.Contains("/registry/pods/web", (await Assert.ThrowsAsync<LutraException>(() => RunAsync(plan, node.Address))).Message, StringComparison.Ordinal);
         var foreign = await Assert.ThrowsAsync<LutraException>(() => RunAsync(plan with { Prefix = "/", Compacts = true }, node.Address));
         Assert.Contains("was not written by", foreign.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("lutra del", foreign.Message, StringComparison.Ordinal);
         Assert.Equal(last, (await node.Node.RangeAsync(new RangeOperation(KeyRange.All))).Revision);
 
         Sound((await RunAsync(plan with { Compacts = false }, node.Address)).Result);
@@ -187,10 +233,11 @@ public sealed class KubernetesRunTests : IAsyncLifetime
         return result.Measured;
     }
 
-    private static async Task<(FillResult Fill, KubernetesResult Result)> RunAsync(KubernetesPlan plan, string address)
+    private static async Task<(FillResult Fill, KubernetesResult Result)> RunAsync(KubernetesPlan plan, string address, CancellationToken interrupt = default)
     {
         Uri[] endpoints = [new($"http://{address}")];
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
+        limit.CancelAfter(TimeSpan.FromMinutes(2));
         await using var client = new LutraClient(new LutraClientOptions { Endpoints = endpoints, Timeout = TimeSpan.FromMinutes(1) });
         using var run = new KubernetesRun(plan, client, new StoreAccess(endpoints, null, new BenchLogin(client, null), TimeSpan.FromMinutes(1)), limit.Token);
         return (await run.FillAsync((_, work) => work(_ => { })), await run.MeasureAsync(_ => { }));

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using System.Runtime.InteropServices;
 using Lutra.Cli.Bench.Kubernetes.Results;
 using Lutra.Cli.Bench.Kubernetes.Store;
 using Lutra.Cli.Client;
@@ -69,9 +70,17 @@ internal sealed class KubernetesCommand : ClientCommand
         var plan = PlanOf(parsed);
         var tls = TlsOf(parsed);
         Uri[] servers = [.. EndpointsOf(parsed).Select(server => Endpoints.Parse(server, tls is null ? "http" : "https"))];
-        using var run = new KubernetesRun(plan, client, new StoreAccess(servers, tls, new BenchLogin(client, UserOf(parsed)), TimeoutOf(parsed)), cancellationToken);
+        using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var run = new KubernetesRun(plan, client, new StoreAccess(servers, tls, new BenchLogin(client, UserOf(parsed)), TimeoutOf(parsed)), interrupted.Token);
         var fill = await run.FillAsync((total, work) => TransferProgress.ShowAsync("fill", total, work, ErrorOutput.Hint));
         ErrorOutput.Hint(KubernetesReport.Line(fill));
+
+        // The first Ctrl+C ends the run with a report, the second one at once.
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal =>
+        {
+            signal.Cancel = !interrupted.IsCancellationRequested;
+            _ = interrupted.CancelAsync();
+        });
         var result = plan.Length == TimeSpan.Zero ? null : await run.MeasureAsync(interval => ErrorOutput.Hint(KubernetesReport.Line(interval)));
         if (writer.IsJson)
             ResultWriter.Json(KubernetesReport.Json(plan, fill, result));

@@ -16,8 +16,9 @@ internal static class KubernetesReport
         CultureInfo.InvariantCulture,
         $"Wrote {Plural.Of(fill.Written, "object")} and reused {fill.Reused} in {fill.Elapsed.TotalSeconds:0.0} s. Their values have {fill.ValueBytes / 1e6:0.0} MB without events.");
 
-    public static string Line(Interval interval) =>
-        $"{Whole((long)Math.Round(interval.End.TotalSeconds))} s: {Plural.Of(interval.Writes, "write")}, p99 {Millis(interval.P99Micros)}, max {Millis(interval.MaxMicros)}";
+    public static string Line(Interval interval) => $"{Whole((long)Math.Round(interval.End.TotalSeconds))} s: " + (interval.Writes == 0
+        ? "no write was acknowledged"
+        : $"{Plural.Of(interval.Writes, "write")}, p99 {Millis(interval.P99Micros)}, max {Millis(interval.MaxMicros)}");
 
     public static void Write(ResultWriter writer, KubernetesResult result)
     {
@@ -72,7 +73,7 @@ internal static class KubernetesReport
         return json;
     }
 
-    private static IEnumerable<string> Summary(KubernetesResult result)
+    public static IEnumerable<string> Summary(KubernetesResult result)
     {
         var (measured, seconds) = (result.Measured, Math.Max(result.Elapsed.TotalSeconds, 0.001));
         yield return string.Create(
@@ -84,12 +85,14 @@ internal static class KubernetesReport
             + $"{Plural.Of(measured[Tally.WatchesResumed], "watch", "watches")} resumed; writes stalled for at most {Millis((long)measured.LongestStall.TotalMicroseconds)}.";
         if (measured.LastRetry is { } reason)
             yield return $"The last retry: {reason}";
-        if (measured[Tally.CacheChecksOmitted] > 0)
-            yield return $"{Plural.Of(measured[Tally.CacheChecksOmitted], "cache check")} did not start, because the API server was still listing.";
+        if (measured[RequestKind.Compaction].Count == 0)
+            yield return "The run included no compaction, so it says little about a longer one.";
         if (!result.Version.HasProgress)
             yield return $"Kubernetes requests no progress notifications from etcd {result.Version.Text}, so the wait for a fresh cache was not measured.";
         yield return string.Create(
             CultureInfo.InvariantCulture, $"The generator used {result.Cpu.TotalSeconds / seconds:0.00} cores and started 99 % of the requests within {Millis(result.Lag.Percentile(0.99))}.");
+        if (result.HasGeneratorLagged)
+            yield return "The generator fell behind its schedule, and the times include its delay. Run it on a machine of its own.";
         foreach (var fault in measured.Faults)
             yield return $"Wrong: {fault}.";
         if (result.EndedBy is { } cause)

@@ -16,6 +16,9 @@ internal sealed record KubernetesResult(
 
     public bool IsMet => EndedBy is null && Objectives.All(objective => objective.IsMet != false);
 
+    /// <summary>Whether its delay, which is part of every measured time, took half of the strictest limit.</summary>
+    public bool HasGeneratorLagged => Lag.Percentile(0.99) > 100_000;
+
     public IReadOnlyList<Objective> Objectives =>
     [
         new("single_object_p99", "p99 of single-object calls", SlowestP99(RequestKind.Heartbeat, RequestKind.NodeStatus, RequestKind.PodWrite, RequestKind.PodGet, RequestKind.Event), 1_000_000),
@@ -23,6 +26,7 @@ internal sealed record KubernetesResult(
         new("fresh_cache_p99", "p99 of waits for a fresh cache", SlowestP99(RequestKind.FreshCache), 200_000),
         new("heartbeat_age", "age of the oldest heartbeat", (long)Measured.OldestHeartbeat.TotalMicroseconds, 40_000_000),
         new("skipped_writes", "skipped writes", Measured[Tally.Skipped], 0),
+        new("skipped_cache_checks", "skipped cache checks", Measured[Tally.CacheChecksOmitted], 0),
         new("overtaken", "lists and watches lost to compaction", Measured[Tally.ListsCompacted] + Measured[Tally.WatchesCompacted], 0),
         new("faults", "wrong events and replies", Measured[Tally.Faults], 0),
     ];

@@ -38,6 +38,8 @@ internal enum Tally
     WatchesResumed,
     WatchesCompacted,
     ListsCompacted,
+
+    /// <summary>Cache checks that were not started, because the previous one of their API server had not ended.</summary>
     CacheChecksOmitted,
     Faults,
 }
@@ -85,13 +87,16 @@ internal sealed class Measurements
         Count(Tally.BytesWritten, bytes);
         lock (gate)
         {
-            var now = Stopwatch.GetTimestamp();
-            this[kind].Add(Stopwatch.GetElapsedTime(intended, now));
-            recentWrites.Add(Stopwatch.GetElapsedTime(intended, now));
-            if (Stopwatch.GetElapsedTime(Math.Max(lastWrite, intended), now) is var stall && stall > LongestStall)
-                LongestStall = stall;
-            lastWrite = now;
+            lastWrite = EndWrite(kind, intended);
+            recentWrites.Add(Stopwatch.GetElapsedTime(intended, lastWrite));
         }
+    }
+
+    /// <summary>A write was not acknowledged before the run ended. It counts with the time that it has waited.</summary>
+    public void Abandoned(RequestKind kind, long intended)
+    {
+        lock (gate)
+            EndWrite(kind, intended);
     }
 
     /// <summary>The writes since the previous call.</summary>
@@ -130,5 +135,15 @@ internal sealed class Measurements
             if (faults.Count < FaultsKept && !faults.Contains(what))
                 faults.Add(what);
         }
+    }
+
+    /// <returns>The current timestamp.</returns>
+    private long EndWrite(RequestKind kind, long intended)
+    {
+        var now = Stopwatch.GetTimestamp();
+        this[kind].Add(Stopwatch.GetElapsedTime(intended, now));
+        if (Stopwatch.GetElapsedTime(Math.Max(lastWrite, intended), now) is var stall && stall > LongestStall)
+            LongestStall = stall;
+        return now;
     }
 }

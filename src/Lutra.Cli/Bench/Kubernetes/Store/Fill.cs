@@ -33,7 +33,7 @@ internal sealed class Fill(StoreClient client, KubernetesPlan plan, ClusterObjec
             while (lister.HasMore && refusal is null)
                 await lister.NextPageAsync(cancellationToken);
             if (refusal is not null)
-                throw new LutraException(LutraError.ChangeRefused, $"{refusal} {StoreGuard.HowToDelete(plan)}");
+                throw new LutraException(LutraError.ChangeRefused, refusal);
             Missing += kind.Count - (Reused - before);
             for (var index = 0; index < kind.Count; index++)
                 ValueBytes += kind.LengthOf(new ObjectId(index));
@@ -70,9 +70,13 @@ internal sealed class Fill(StoreClient client, KubernetesPlan plan, ClusterObjec
     private string? Take(ObjectTable table, StoredKey key)
     {
         if (!table.Kind.TryParse(key.Key.Span, out var id) || (id.Index < table.Kind.Count && table[id.Index].Exists))
-            return $"{key.Name} was not written by the benchmark.";
+            return $"{key.Name} was not written by the benchmark. Choose another --prefix.";
         if (id.Index >= table.Kind.Count)
-            return $"The store was filled for more than {(table == objects.Pods ? Plural.Of(plan.Pods, "pod") : Plural.Of(plan.Nodes, "node"))}.";
+        {
+            return $"The store was filled for more than {(table == objects.Pods ? Plural.Of(plan.Pods, "pod") : Plural.Of(plan.Nodes, "node"))}. "
+                + $"Choose another --prefix, or run 'lutra del --prefix {plan.Prefix}' with the same --endpoints.";
+        }
+
         table[id.Index] = new ObjectState(key.ModRevision, (int)id.Generation, (int)key.Version);
         Reused++;
         return null;

@@ -11,8 +11,6 @@ internal sealed class StoreGuard(ILutraClient client, KubernetesPlan plan)
 
     private readonly byte[] prefix = Encoding.UTF8.GetBytes(plan.Prefix);
 
-    public static string HowToDelete(KubernetesPlan plan) => $"Choose another --prefix, or delete the keys with: lutra del --prefix {plan.Prefix}";
-
     /// <summary>Marks the prefix as the benchmark's. Throws <see cref="LutraException"/>, before any write, if others use it or the store.</summary>
     public async Task ClaimAsync(CancellationToken cancellationToken)
     {
@@ -20,7 +18,7 @@ internal sealed class StoreGuard(ILutraClient client, KubernetesPlan plan)
         var marked = (await client.RangeAsync(new RangeOperation(KeyRange.Single(marker)), default, cancellationToken)).KeyValues;
         var isOurs = !marked.IsEmpty && marked[0].Value.Span.SequenceEqual(Format);
         if (!isOurs && await FirstKeyAsync(KeyRange.Prefix(prefix), cancellationToken) is { } key)
-            throw new LutraException(LutraError.ChangeRefused, $"{key} was not written by this version of the benchmark. Nothing was changed. {HowToDelete(plan)}");
+            throw new LutraException(LutraError.ChangeRefused, $"{key} was not written by this version of the benchmark. Nothing was changed. Choose another --prefix.");
         await CheckAloneAsync(cancellationToken);
         if (!isOurs)
             await client.PutAsync(new PutOperation(marker, Format), default, cancellationToken);

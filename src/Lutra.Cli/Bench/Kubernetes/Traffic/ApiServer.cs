@@ -56,13 +56,14 @@ internal sealed class ApiServer : IAsyncDisposable
             measured.Time(RequestKind.FreshCache, intended);
     }
 
-    /// <summary>Compares every cache with a full list. Does nothing if the previous check has not ended. Only the schedule's thread calls it.</summary>
+    /// <summary>Compares every cache with a full list, unless a check or a relist is in progress. Only the schedule's thread calls it.</summary>
     /// <param name="isOver">Ends the check after the current page.</param>
     public Task CheckCachesAsync(Func<bool> isOver)
     {
         if (listing.IsCompleted)
             return listing = CheckAllAsync(isOver);
-        measured.Count(Tally.CacheChecksOmitted);
+        if (!isRelisting)
+            measured.Count(Tally.CacheChecksOmitted);
         return Task.CompletedTask;
     }
 

@@ -14,18 +14,29 @@ internal sealed class Kubelets(KubernetesPlan plan, ClusterObjects objects, IRea
 
     public void AddTo(Schedule schedule)
     {
-        Add(schedule, plan.Heartbeat, heartbeats, objects.Leases.Kind, Renewed);
+        Add(schedule, plan.Heartbeat, heartbeats, objects.Leases.Kind, HeartbeatEnded);
         Add(schedule, plan.NodeStatus, statuses, objects.Nodes.Kind, (_, _) => { });
     }
 
-    private void Add(Schedule schedule, TimeSpan period, ObjectWriter writer, ObjectKind kind, Action<long, long> written)
+    private void Add(Schedule schedule, TimeSpan period, ObjectWriter writer, ObjectKind kind, Action<long, long> ended)
     {
         Lanes[] lanes = [.. servers.Select(server => server.ClientOf(kind)).Select(client => new Lanes(
             async (node, intended) =>
             {
-                await writer.UpdateAsync(client, (int)node, intended);
-                written(node, intended);
-                writer.Release((int)node);
+                try
+                {
+                    await writer.UpdateAsync(client, (int)node, intended);
+                }
+                catch
+                {
+                    measured.Abandoned(writer.Timed, intended);
+                    throw;
+                }
+                finally
+                {
+                    ended(node, intended);
+                    writer.Release((int)node);
+                }
             },
             tasks))];
         schedule.Add(TimeSpan.Zero, plan.Nodes / period.TotalSeconds, (turn, intended) =>
@@ -35,7 +46,7 @@ internal sealed class Kubelets(KubernetesPlan plan, ClusterObjects objects, IRea
         });
     }
 
-    private void Renewed(long node, long intended)
+    private void HeartbeatEnded(long node, long intended)
     {
         // The heartbeat before the first one counts as punctual.
         measured.HeartbeatAged(renewed[node] == 0 ? plan.Heartbeat + Stopwatch.GetElapsedTime(intended) : Stopwatch.GetElapsedTime(renewed[node]));

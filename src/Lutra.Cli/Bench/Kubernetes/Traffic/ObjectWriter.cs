@@ -18,6 +18,8 @@ internal sealed class ObjectWriter(ObjectTable table, RequestKind timed, Measure
     private readonly bool[] reserved = new bool[table.Kind.Count];
     private long updates;
 
+    public RequestKind Timed => timed;
+
     /// <summary>Returns false, and counts the request as skipped, if the index is still in use.</summary>
     public bool TryReserve(int index)
     {

@@ -40,10 +40,11 @@ internal sealed class RunTasks(int backlogMax, CancellationToken cancellationTok
         return drained.Task;
     }
 
-    /// <summary>Why the store ended the run, or null. Throws any other failure.</summary>
+    /// <summary>Why the store or the user ended the run, or null. Throws any other failure.</summary>
     public string? ReasonOfEnd()
     {
-        cancellationToken.ThrowIfCancellationRequested();
+        if (cancellationToken.IsCancellationRequested)
+            return "It was interrupted.";
         if (failure is not (null or LutraException))
             ExceptionDispatchInfo.Throw(failure);
         return failure?.Message;
