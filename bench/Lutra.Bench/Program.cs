@@ -15,6 +15,7 @@ return args switch
     ["users", var lutra, .. var rest] => await UsersBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["compare", var lutra, .. var rest] => await CompareBench.RunAsync(lutra, rest),
     ["recovery", var lutra, .. var rest] => await RecoveryBench.RunAsync(lutra, LoadOptions.Parse(rest)),
+    ["scale", var lutra, .. var rest] => await ScaleBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["curve", var lutra, .. var rest] => await LatencyCurve.RunAsync(lutra, rest),
     ["backup", var lutra, .. var rest] => await BackupBench.RunAsync(lutra, rest),
     ["noisy-neighbours", var lutra, .. var rest] => await NoisyNeighbours.RunAsync(lutra, NoiseOptions.Parse(rest)),
@@ -25,6 +26,6 @@ return args switch
 
 static int Usage()
 {
-    Console.Error.WriteLine("bench/run commit | rest | restart | idle | watchers | leases | users | compare | recovery | curve | backup | noisy-neighbours");
+    Console.Error.WriteLine("bench/run commit | rest | restart | idle | watchers | leases | users | compare | recovery | scale | curve | backup | noisy-neighbours");
     return 2;
 }

@@ -14,7 +14,7 @@ internal static class RecoveryBench
         var pairs = Math.Max(1, options.Number("pairs", 5));
         options.RefuseUnknown();
         await CompareAsync("first write after the leader was killed", nodes: 3, FailOverAsync);
-        await CompareAsync($"first linearizable read after a restart with {Keys} keys", nodes: 1, RestartAsync);
+        await CompareAsync($"first linearizable read after a restart with {Keys} keys", nodes: 1, FillAndRestartAsync);
         return 0;
 
         async Task CompareAsync(string what, int nodes, Func<ComparedCluster, Task<double>> millisOf)
@@ -25,6 +25,19 @@ internal static class RecoveryBench
             var (etcd, ours) = (Measurement.MedianOf(runs.Select(run => run.Etcd)), Measurement.MedianOf(runs.Select(run => run.Lutra)));
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{what}: etcd {etcd:0} ms, Lutra {ours:0} ms, ratio {ours / etcd:0.00}"));
         }
+    }
+
+    /// <summary>Kills the only node and starts it again. Returns the milliseconds until a probe has ended.</summary>
+    /// <param name="probe">Flags of the <see cref="LoadGenerator"/>.</param>
+    public static async Task<double> RestartAsync(ComparedCluster cluster, string probe)
+    {
+        var killed = cluster.Processes.Single().Process;
+        killed.Kill();
+        await killed.WaitForExitAsync();
+        var started = Stopwatch.GetTimestamp();
+        using var node = new ChildProcess(killed.StartInfo.FileName, [.. killed.StartInfo.ArgumentList]);
+        await LoadGenerator.RunAsync(cluster, probe);
+        return Stopwatch.GetElapsedTime(started).TotalMilliseconds;
     }
 
     private static async Task<double> MeasureAsync(Func<string, Task<ComparedCluster>> start, Func<ComparedCluster, Task<double>> millisOf)
@@ -41,15 +54,9 @@ internal static class RecoveryBench
         return (await LoadGenerator.RunAsync(others, $"-op=failover -kill-pid={cluster.Processes[leader].Process.Id}")).Figure("gap_ms");
     }
 
-    private static async Task<double> RestartAsync(ComparedCluster cluster)
+    private static async Task<double> FillAndRestartAsync(ComparedCluster cluster)
     {
         await LoadGenerator.RunAsync(cluster, $"-op=preload -conns=4 -clients=200 -batch=1 -total={Keys} -max-time=120s");
-        cluster.Processes[0].Process.Kill();
-        await cluster.Processes[0].Process.WaitForExitAsync();
-        var started = Stopwatch.GetTimestamp();
-        var again = cluster.Processes[0].Process.StartInfo;
-        using var node = new ChildProcess(again.FileName, [.. again.ArgumentList]);
-        await LoadGenerator.RunAsync(cluster, $"-op=first-read -keyspace={Keys}");
-        return Stopwatch.GetElapsedTime(started).TotalMilliseconds;
+        return await RestartAsync(cluster, $"-op=first-read -keyspace={Keys}");
     }
 }
