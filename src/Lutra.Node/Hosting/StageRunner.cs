@@ -13,8 +13,8 @@ internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, Stage
     // The limit lets stages that share a thread alternate.
     private const int StepsPerTurn = 16;
 
-    // What a stage on the pool wakes is queued on its own thread, and may wait until the turn ends.
-    private const int PoolTurnMillis = 10;
+    // What a stage on the pool wakes is queued on its own thread, and may wait until the turn ends. A background step may wait for the disk.
+    private const int SharedTurnMillis = 10;
 
     private int state;
     private int isDeferred;
@@ -67,7 +67,7 @@ internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, Stage
     private void Run()
     {
         var more = false;
-        long? endMillis = thread is null ? Environment.TickCount64 + PoolTurnMillis : null;
+        long? endMillis = stage.Kind is StageKind.Prompt or StageKind.Background ? Environment.TickCount64 + SharedTurnMillis : null;
         try
         {
             for (var steps = 0; steps < StepsPerTurn && !scheduler.IsStopped; steps++)

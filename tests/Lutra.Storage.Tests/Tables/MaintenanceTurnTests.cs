@@ -53,6 +53,26 @@ public sealed class MaintenanceTurnTests
     }
 
     [Fact]
+    public void Merges_go_on_although_a_sample_is_always_wanted()
+    {
+        var random = new Random(1);
+        using var fixture = new TableFixture();
+        var store = fixture.Open();
+        for (var step = 0; step < 20_000; step++)
+        {
+            store.Reclaim();
+            if (store.HasRoom)
+                fixture.Batch(random, puts: 2);
+            fixture.Scheduler.RunOne();
+            using var tables = store.PinTables();
+            Assert.InRange(tables.Files.Count, 0, 6 * TableFixture.Small.TablesMax);
+            if (fixture.Flushed.Count == 40)
+                return;
+        }
+        Assert.Fail("Flushes made no progress.");
+    }
+
+    [Fact]
     public void A_flush_that_finds_the_disk_full_at_any_byte_gets_the_space_of_a_table_that_is_released_later()
     {
         for (var (room, isFlushed) = (0, false); !isFlushed; room += 7)

@@ -128,6 +128,8 @@ internal sealed class SpareSegments : IStage
         {
             CoveragePoints.LogDiskFull.Hit();
             GiveUpFilling();
+            // A copy-on-write file system may not even shorten a file. The segment stays until the next start.
+            surplusPath = null;
             // A segment that was dropped meanwhile can be filled without new space.
             lock (gate)
                 return dropped.Count > 0;

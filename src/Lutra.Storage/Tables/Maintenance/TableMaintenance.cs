@@ -30,7 +30,10 @@ internal sealed class TableMaintenance : IStage
     private TableJob? flush;
     private TableJob? install;
     private (TableJob Job, ManifestEdit Edit)? editing;
+    // Steps of deletions, samples and merges since the last one of an urgent job.
     private long stepsSinceFlush;
+    // Merges pause during a sample, whose view would keep their old tables. They get as many steps before the next one begins.
+    private int stepsOwedToMerges;
     // A table cannot be read, so nothing is merged until the state was replaced.
     private bool isDamaged;
     private Func<InstallJob>? installRequest;
@@ -152,14 +155,12 @@ internal sealed class TableMaintenance : IStage
         editing?.Edit.Close();
     }
 
-    /// <summary>
-    /// Writes wait for flushes. Deletions, samples and merges can each take minutes, so they take turns with a flush and neither starves.
-    /// </summary>
+    /// <summary>Writes wait for flushes. Deletions, samples and merges can each take minutes, so they take turns with a flush.</summary>
     private bool StepInTurn()
     {
         var urgent = NextUrgentJob();
         var mayWait = urgent is null || (urgent == flush && stepsSinceFlush < merges.StepsBeforeFlush);
-        if (mayWait && (DeleteRetired() || StepSample() || Step(NextMerge())))
+        if (mayWait && (DeleteRetired() || StepSample() || StepMerge()))
         {
             stepsSinceFlush++;
             return true;
@@ -258,13 +259,15 @@ internal sealed class TableMaintenance : IStage
         return TakeManifestCheck() ? new ManifestRenewal() : flush ??= BeginFlush();
     }
 
-    private MergeJob? NextMerge()
+    private bool StepMerge()
     {
         if (IsDiskBusy || retries.MustWait)
-            return null;
+            return false;
         if (!retries.MergeIsPaused && !isDamaged)
             merges.Begin(manifest.Applied.Index.Value);
-        return merges.Next();
+        var job = merges.Next();
+        stepsOwedToMerges = job is null ? 0 : Math.Max(0, stepsOwedToMerges - 1);
+        return Step(job) || StepSample();
     }
 
     private bool Prepare(TableJob job)
@@ -338,11 +341,12 @@ internal sealed class TableMaintenance : IStage
             // After a compaction it does not wait for a merge that began before and may take minutes.
             var isWanted = sampleIsWanted
                 ? !merges.IsRequested : merges.IsIdle && flushedSinceSample > manifest.Tables.Sum(table => table.LengthBytes) / 8;
-            if (!isWanted || Volatile.Read(ref installRequest) is not null)
+            if (!isWanted || stepsOwedToMerges > 0 || Volatile.Read(ref installRequest) is not null)
                 return false;
             (sampleIsWanted, flushedSinceSample) = (false, 0);
             sample = new DeadSpaceSample(pin(), rule, isMerging: !merges.IsIdle);
         }
+        stepsOwedToMerges++;
         try
         {
             if (!sample.Step())
