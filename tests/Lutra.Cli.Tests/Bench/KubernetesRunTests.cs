@@ -164,12 +164,15 @@ public sealed class KubernetesRunTests : IAsyncLifetime
             if (request.Compare[0].ModRevision > 0)
                 throw new IOException();
         };
-        var patience = TimeSpan.FromMilliseconds(200);
-        var measured = (await RunAsync(Idle with { Patience = patience, NodeStatus = Length }, faulty.Address)).Result.Measured;
+
+        // More nodes than an API server has writes in progress, so that some heartbeats are never sent.
+        var patience = TimeSpan.FromMilliseconds(500);
+        var result = (await RunAsync(Idle with { Nodes = 250, Patience = patience }, faulty.Address)).Result;
+        var measured = result.Measured;
         Assert.Equal(0, measured[Tally.Writes]);
         Assert.InRange(measured.LongestStall, patience, TimeSpan.MaxValue);
         Assert.InRange(measured.OldestHeartbeat, Length, TimeSpan.MaxValue);
-        Assert.InRange(measured[RequestKind.Heartbeat].Count, 1, Idle.Nodes);
+        Assert.InRange(measured[RequestKind.Heartbeat].Count, Math.Clamp(result.Lag.Count - 10, 1, 240), 250);
     }
 
     [Fact]
@@ -182,7 +185,7 @@ public sealed class KubernetesRunTests : IAsyncLifetime
             return [change];
         };
         var (_, result) = await RunAsync(Idle with { Length = TimeSpan.FromHours(1) }, faulty.Address, interrupt.Token);
-        Assert.Contains("The run ended early: It was interrupted.", KubernetesReport.Summary(result));
+        Assert.Contains("The run ended early: Ctrl+C was pressed.", KubernetesReport.Summary(result));
         Assert.False(result.IsMet);
     }
 

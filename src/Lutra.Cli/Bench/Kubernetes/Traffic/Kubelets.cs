@@ -23,22 +23,16 @@ internal sealed class Kubelets(KubernetesPlan plan, ClusterObjects objects, IRea
         Lanes[] lanes = [.. servers.Select(server => server.ClientOf(kind)).Select(client => new Lanes(
             async (node, intended) =>
             {
-                try
-                {
-                    await writer.UpdateAsync(client, (int)node, intended);
-                }
-                catch
-                {
-                    measured.Abandoned(writer.Timed, intended);
-                    throw;
-                }
-                finally
-                {
-                    ended(node, intended);
-                    writer.Release((int)node);
-                }
+                await writer.UpdateAsync(client, (int)node, intended);
+                ended(node, intended);
+                writer.Release((int)node);
             },
-            tasks))];
+            tasks,
+            (node, intended) =>
+            {
+                measured.Abandoned(writer.Timed, intended);
+                ended(node, intended);
+            }))];
         schedule.Add(TimeSpan.Zero, plan.Nodes / period.TotalSeconds, (turn, intended) =>
         {
             if (nodes[turn] is var node && writer.TryReserve(node))

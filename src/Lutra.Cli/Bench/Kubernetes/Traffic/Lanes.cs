@@ -5,7 +5,8 @@ namespace Lutra.Cli.Bench.Kubernetes.Traffic;
 /// does not also slow the generator down.
 /// </summary>
 /// <param name="write">Receives the turn and its intended start.</param>
-internal sealed class Lanes(Func<long, long, Task> write, RunTasks tasks)
+/// <param name="abandoned">Receives the same for each write that is unfinished when the run ends early.</param>
+internal sealed class Lanes(Func<long, long, Task> write, RunTasks tasks, Action<long, long>? abandoned = null)
 {
     private const int Count = 200;
 
@@ -34,7 +35,16 @@ internal sealed class Lanes(Func<long, long, Task> write, RunTasks tasks)
     {
         while (true)
         {
-            await write(next.Turn, next.Intended);
+            try
+            {
+                await write(next.Turn, next.Intended);
+            }
+            catch
+            {
+                Abandon(next);
+                throw;
+            }
+
             lock (gate)
             {
                 if (waiting.TryDequeue(out next))
@@ -42,6 +52,16 @@ internal sealed class Lanes(Func<long, long, Task> write, RunTasks tasks)
                 running--;
                 return;
             }
+        }
+    }
+
+    private void Abandon((long Turn, long Intended) failed)
+    {
+        lock (gate)
+        {
+            foreach (var (turn, intended) in waiting.Prepend(failed))
+                abandoned?.Invoke(turn, intended);
+            waiting.Clear();
         }
     }
 }

@@ -43,11 +43,9 @@ internal sealed class RunTasks(int backlogMax, CancellationToken cancellationTok
     /// <summary>Why the store or the user ended the run, or null. Throws any other failure.</summary>
     public string? ReasonOfEnd()
     {
-        if (cancellationToken.IsCancellationRequested)
-            return "It was interrupted.";
         if (failure is not (null or LutraException))
             ExceptionDispatchInfo.Throw(failure);
-        return failure?.Message;
+        return failure?.Message ?? (cancellationToken.IsCancellationRequested ? "Ctrl+C was pressed." : null);
     }
 
     public void Dispose() => ending.Dispose();
