@@ -16,8 +16,9 @@ internal static class ScaleBench
     private const int PodsPerGigabyte = 95_000;
     private const int PodsPerNode = 30;
 
-    // The keys lie among those of the pods.
-    private const string Puts = "-op=put -conns=9 -clients=50 -rate=2000 -max-time=5s -total=1000000 -keyspace=1000000 -key-size=48 -prefix=bench/kubernetes/pods/team-00003/";
+    // They fill five memtables, and their keys lie among those of the pods.
+    private const string Puts =
+        "-op=put -conns=9 -clients=50 -rate=2000 -total=20000 -val-size=4096 -keyspace=1000000 -key-size=48 -prefix=bench/kubernetes/pods/team-00003/";
 
     /// <param name="options"><c>--gigabytes</c> (30) and <c>--pairs</c> (5).</param>
     public static async Task<int> RunAsync(string lutra, LoadOptions options)
