@@ -48,7 +48,7 @@ internal sealed record ComparedWorkload(string Name, string Flags, int Operation
         var result = await LoadGenerator.RunAsync(cluster, $"{Flags} -total={total} -warm={warmUp}");
         var (used, now) = (cluster.CpuTime - cpu, MachineLoad.Now());
         if (result.Figure("errors") + result.Figure("events_missing") > 0)
-            await Console.Error.WriteLineAsync($"{Name}: requests failed or events are missing: {result}");
+            await Console.Error.WriteLineAsync($"{Name}, {cluster.Processes[0].Process.ProcessName}: requests failed or events are missing: {result}");
         var operations = Math.Max(1, result.Figure("ops") + warmUp);
         return new Measurement(
             result.Figure("ops_s"), result.Figure("p50_us"), result.Figure("p99_us"), used.TotalMicroseconds / operations, cluster.PeakBytes,

@@ -38,7 +38,7 @@ internal static class ScaleBench
         for (var pair = 1; pair <= pairs; pair++)
         {
             runs.Add((await MeasureAsync(lutra, small, seed: pair), await MeasureAsync(lutra, large, seed: pair)));
-            await Console.Error.WriteLineAsync($"pair {pair} of {pairs}: {runs[^1]}");
+            await Console.Error.WriteLineAsync($"pair {pair} of {pairs}: {runs[^1].Small} with few objects, {runs[^1].Large} with many");
         }
 
         Print("p99 of 2,000 puts/s", figures => figures.PutMillis);
@@ -71,8 +71,11 @@ internal static class ScaleBench
     {
         using var node = await StartAsync(lutra, directory);
         var puts = await LoadGenerator.RunAsync(node, $"{Puts} -seed={seed}");
-        return new Figures(puts.Figure("p99_us") / 1000, Math.Round(await RecoveryBench.RestartAsync(node, "-op=wait")));
+        return new Figures(puts.Figure("p99_us") / 1000, await RecoveryBench.RestartAsync(node, "-op=wait"));
     }
 
-    private sealed record Figures(double PutMillis, double RestartMillis);
+    private sealed record Figures(double PutMillis, double RestartMillis)
+    {
+        public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"p99 {PutMillis:0.0} ms and restart {RestartMillis:0} ms");
+    }
 }
