@@ -46,7 +46,7 @@ internal sealed class CapacityMonitor(ReplicaContext context, ReplicaStorage sto
             return null;
         return new CapacityWarning(
             "history", $"Old versions of keys take {sizes.OldBytes >> 20} MiB, and will grow until the disk is full.",
-            options.Names.Translate("Set --auto-compaction-retention on every node, unless a client compacts. kube-apiserver begins to after ten minutes."));
+            options.Names.Translate("Set --auto-compaction-retention on every node, unless a client such as kube-apiserver compacts the store."));
     }
 
     private CapacityWarning?[] CheckLimits()

@@ -16,7 +16,7 @@ internal sealed record KubernetesResult(
 
     public bool IsMet => EndedBy is null && Objectives.All(objective => objective.IsMet != false);
 
-    /// <summary>Whether its delay, which is part of every measured time, took half of the strictest limit.</summary>
+    /// <summary>Whether the generator's delay, which is part of every measured time, exceeds half of the strictest limit.</summary>
     public bool HasGeneratorLagged => Lag.Percentile(0.99) > 100_000;
 
     public IReadOnlyList<Objective> Objectives =>
