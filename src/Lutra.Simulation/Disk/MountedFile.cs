@@ -38,6 +38,12 @@ internal sealed class MountedFile(MountedFiles files, string path, FileImage ima
         files.SetLength(this, length);
     }
 
+    public bool TryAllocateZeros(long offset, long length)
+    {
+        Write(new byte[length], offset);
+        return true;
+    }
+
     public void Sync()
     {
         RequireOpen();

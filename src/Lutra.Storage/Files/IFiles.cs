@@ -66,6 +66,12 @@ public interface IFile : IDisposable
     void SetLength(long length);
 
     /// <summary>
+    /// Has the file system allocate a range that reads as zeros, without writing them; the file grows if necessary. It is durable after
+    /// the next sync. False if that failed for any reason: the caller then writes the zeros.
+    /// </summary>
+    bool TryAllocateZeros(long offset, long length) => false;
+
+    /// <summary>
     /// Blocks until bytes and length are on disk. For opening and recovery; stages submit a <see cref="DiskRequest"/> instead.
     /// </summary>
     void Sync();

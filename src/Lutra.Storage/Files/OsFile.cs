@@ -103,6 +103,8 @@ internal sealed class OsFile : IFile
         }
     }
 
+    public bool TryAllocateZeros(long offset, long length) => UnixCalls.TryZeroRange(handle, offset, length);
+
     public void Sync()
     {
         var windows = OperatingSystem.IsWindows();

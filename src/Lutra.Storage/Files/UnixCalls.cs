@@ -17,6 +17,7 @@ internal static partial class UnixCalls
     private const int LockWithoutWaiting = 4;
     private const int FullSync = 51;
     private const int ReadOnly = 0;
+    private const int ZeroRange = 0x10;
     private static readonly int closeOnExec = OperatingSystem.IsMacOS() ? 0x1000000 : 0x80000;
 
     public static bool IsWouldBlock(int error) => error == (OperatingSystem.IsMacOS() ? 35 : 11);
@@ -76,6 +77,10 @@ internal static partial class UnixCalls
         return error;
     }
 
+    /// <summary>Only Linux has this call, and not on every file system.</summary>
+    public static bool TryZeroRange(SafeFileHandle handle, long offset, long length) =>
+        OperatingSystem.IsLinux() && Environment.Is64BitProcess && FAllocate(handle, ZeroRange, offset, length) == 0;
+
     public static int Move(string from, string to) => ErrorOf(Rename(from, to));
 
     // On macOS fsync leaves the data in the drive's cache. Only file systems without F_FULLFSYNC get the plain call: after an I/O error it
@@ -96,6 +101,9 @@ internal static partial class UnixCalls
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int FdataSync(SafeFileHandle handle);
+
+    [LibraryImport("libc", EntryPoint = "fallocate")]
+    private static partial int FAllocate(SafeFileHandle handle, int mode, long offset, long length);
 
     [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     private static partial int FCntl(SafeFileHandle handle, int command);

@@ -4,12 +4,18 @@ namespace Lutra.Storage.Log.Segments;
 
 internal sealed class Segment(ulong number, IFile file, int sizeBytes)
 {
+    // The page cache keeps a file in pieces as large as its writes, and a small sync later writes and marks a whole piece.
+    private static readonly byte[] zeros = new byte[64 * 1024];
+
     public ulong Number => number;
 
     public IFile File => file;
 
     /// <summary>Changes only while the segment is a spare, under the lock of <see cref="SpareSegments"/>.</summary>
     public int SizeBytes { get; set; } = sizeBytes;
+
+    /// <summary>The end of the zeros that were written, not only allocated. A sync before it changes no metadata.</summary>
+    public int ZerosEnd { get; set; }
 
     /// <summary>0 while the segment is a spare.</summary>
     public ulong FirstBatch { get; set; }
@@ -19,4 +25,11 @@ internal sealed class Segment(ulong number, IFile file, int sizeBytes)
 
     /// <summary>The segment is recycled when its last reader has finished. Guarded by the same lock.</summary>
     public bool IsDropped { get; set; }
+
+    public void WriteZeros(int from, int end)
+    {
+        for (; from < end; from += zeros.Length)
+            file.Write(zeros.AsSpan(0, Math.Min(zeros.Length, end - from)), from);
+        ZerosEnd = end;
+    }
 }

@@ -5,20 +5,15 @@ using Lutra.Storage.Scheduling;
 namespace Lutra.Storage.Log.Segments;
 
 /// <summary>
-/// Keeps segments ready for the writer: zero-filled and durable under their final names. So the writer never waits for space, and a full
-/// disk is noticed before anything depends on it (pitfall D09). Dropped segments are zero-filled again and renamed, which keeps their
-/// space. A stage of its own, in steps of 1 MiB.
+/// Keeps segments ready for the writer: allocated, reading as zeros, and durable under their final names. So the writer never waits for
+/// space, and a full disk is noticed before anything depends on it (pitfall D09). Dropped segments are zeroed again and renamed, which
+/// keeps their space. A stage of its own, in steps of 1 MiB.
 /// </summary>
 internal sealed class SpareSegments : IStage
 {
     private const int StepBytes = 1024 * 1024;
     // On a full disk it tries after 1, 2, 4, … calls of Retry, up to this many, because each attempt writes until it fails.
     private const int RetryCallsMax = 64;
-
-    // The page cache keeps a file in pieces as large as its writes, and a small sync later writes and marks a whole piece.
-    private const int WriteBytes = 64 * 1024;
-
-    private static readonly byte[] zeros = new byte[WriteBytes];
 
     private readonly Lock gate = new();
     private readonly Queue<Segment> spares = new();
@@ -31,7 +26,7 @@ internal sealed class SpareSegments : IStage
     // The segment that is being filled with zeros: a dropped one, or a new file under its temporary name.
     private Segment? filling;
     private string fillingPath = "";
-    private long filledBytes;
+    private int filledBytes;
     // A dropped segment that is being deleted.
     private string? surplusPath;
     // The size that the writer needs of the next segment, and whether zeros are being appended to that one.
@@ -187,7 +182,7 @@ internal sealed class SpareSegments : IStage
         }
         filledBytes = FillStep(filling!, filledBytes, filling!.SizeBytes);
         var isDone = filledBytes == filling.SizeBytes;
-        if (isDone || filledBytes % DiskRequest.UnsyncedBytesMax == 0)
+        if (isDone || (filling.ZerosEnd == filledBytes && filledBytes % DiskRequest.UnsyncedBytesMax == 0))
             filling.File.Sync();
         if (isDone)
             Finish();
@@ -195,11 +190,13 @@ internal sealed class SpareSegments : IStage
     }
 
     /// <summary>Returns the end of the zeros.</summary>
-    private static long FillStep(Segment segment, long from, long end)
+    private static int FillStep(Segment segment, int from, int end)
     {
-        end = Math.Min(from + StepBytes, end);
-        for (; from < end; from += WriteBytes)
-            segment.File.Write(zeros.AsSpan(0, (int)Math.Min(WriteBytes, end - from)), from);
+        end = from + Math.Min(StepBytes, end - from);
+        if (segment.File.TryAllocateZeros(from, end - from))
+            segment.ZerosEnd = Math.Min(segment.ZerosEnd, from);
+        else
+            segment.WriteZeros(from, end);
         return end;
     }
 
@@ -207,7 +204,7 @@ internal sealed class SpareSegments : IStage
     private bool TryExtend()
     {
         Segment? next;
-        long end;
+        int end;
         lock (gate)
         {
             if (!spares.TryPeek(out next) || next.SizeBytes >= wantedBytes)
@@ -225,7 +222,7 @@ internal sealed class SpareSegments : IStage
         {
             end = FillStep(next, sizeBytes, end);
             next.File.Sync();
-            (sizeBytes, isFull) = ((int)end, false);
+            (sizeBytes, isFull) = (end, false);
         }
         finally
         {
@@ -273,7 +270,7 @@ internal sealed class SpareSegments : IStage
         var file = files.Open(path, writable: true);
         lock (gate)
         {
-            spares.Enqueue(new Segment(number, file, filling.SizeBytes));
+            spares.Enqueue(new Segment(number, file, filling.SizeBytes) { ZerosEnd = filling.ZerosEnd });
             (retryCalls, retryCallsWanted) = (0, 1);
         }
         lastMade = number;

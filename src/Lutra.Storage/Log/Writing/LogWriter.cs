@@ -29,6 +29,7 @@ internal sealed class LogWriter
     private readonly SlotFile startFile;
     private readonly ConfirmedBatches confirmed;
     private readonly BatchBuffer batch;
+    private readonly ZerosAhead zerosAhead = new();
 
     private Segment? current;
     private int offset;
@@ -154,6 +155,15 @@ internal sealed class LogWriter
         CoveragePoints.GroupCommit.HitIf(batch.Last.Index != first);
         batch.End();
         batchBegan = measures?.Sync.Start() ?? 0;
+        try
+        {
+            zerosAhead.Write(batch);
+        }
+        catch (DiskException failure)
+        {
+            Fail(failure);
+            return false;
+        }
         Submit(new DiskRequest(current.File, batch.Bytes, offset, Sync: true, OnBatchWritten));
         return true;
     }
