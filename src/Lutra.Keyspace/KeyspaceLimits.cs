@@ -29,6 +29,9 @@ public static class KeyspaceLimits
     /// <summary>From this level on values may be compressed, and tables have format 3.</summary>
     internal const uint CompressionFeatureLevel = 4;
 
+    /// <summary>From this level on values above 64 KiB may be compressed too.</summary>
+    internal const uint LongCompressionFeatureLevel = 5;
+
     /// <summary>From this level on commands may exceed <see cref="CommandBytesMax"/> and <see cref="OperationsMax"/>.</summary>
     internal const uint LargeRequestsFeatureLevel = 5;
 

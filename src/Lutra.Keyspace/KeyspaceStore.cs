@@ -253,7 +253,7 @@ public sealed class KeyspaceStore : IDisposable
 
     private AppliedEntry? ApplyCommand(in Entry entry, bool wantResult)
     {
-        var command = unfinished ?? CommandCodec.DecodeWithBody(entry.Payload);
+        var command = unfinished ?? CommandCodec.DecodeWithBody(entry.Payload, verifiesValues: false);
         var outcome = unfinished is null
             ? applier.Apply(command, ref state, entry.Position, wantResult)
             : applier.Continue(command, ref state, entry.Position);

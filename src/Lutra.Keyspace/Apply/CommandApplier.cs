@@ -134,7 +134,7 @@ internal sealed class CommandApplier
         switch (command)
         {
             case WriteCommand write:
-                return Written(execution.Execute(write.Operation, decoded.Values, state, index, buildResult, isKept), ref state, index);
+                return Written(execution.Execute(write.Operation, state, index, buildResult, isKept), ref state, index);
             case CompactCommand compact:
                 return Compact(compact.Revision.Value, ref state);
             case SetFeatureLevelCommand set:

@@ -17,18 +17,16 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
     // The transactions that have begun and not ended, the innermost last.
     private readonly List<OpenBranch> branches = [];
     private Operation? request;
-    private CommandValues values;
     private bool buildsResult;
     private bool storesResult;
     private (int Puts, int Deletes, int Ranges) did;
 
-    /// <param name="encoded">How the log holds the values of the operation.</param>
     /// <param name="state">The state before.</param>
     /// <param name="buildResult">False if nobody waits for the result.</param>
     /// <param name="isKept">The result will be stored for repeats and must be small.</param>
     /// <param name="index">The index of the entry.</param>
     /// <returns>Null if the slice is full: call <see cref="Continue"/>.</returns>
-    public Outcome? Execute(Operation operation, in CommandValues encoded, in StateRecord state, ulong index, bool buildResult, bool isKept)
+    public Outcome? Execute(Operation operation, in StateRecord state, ulong index, bool buildResult, bool isKept)
     {
         keys.Begin(state.Revision, index);
         path.Decide(operation);
@@ -41,7 +39,7 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
         path.Restart();
         (buildsResult, storesResult) = (buildResult, isKept);
         did = default;
-        (request, values) = (operation, encoded);
+        request = operation;
         return Continue();
     }
 
@@ -50,7 +48,7 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
     {
         if (!TryRun(request!, depth: 0, out var result))
             return null;
-        (request, values) = (null, default);
+        request = null;
         measures.Did(did.Puts, did.Deletes, did.Ranges);
         return new Outcome(result, null);
     }
@@ -92,7 +90,10 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
     {
         did.Puts++;
         var (before, previous) = (keys.Now, keys.FindNewest(put.Key.Span));
-        var value = put.IgnoreValue && keys.TryFind(put.Key.Span, keys.Revision, out var found) ? found.Value : values.EncodingOf(put.Value);
+        var value = put.IgnoreValue && keys.TryFind(put.Key.Span, keys.Revision, out var found)
+            ? found.Value
+            : CompressedValue.EncodingOf(put.Value);
+        CoveragePoints.CompressedValueStored.HitIf(value.IsCompressed);
         keys.Put(put.Key.Span, previous, put.IgnoreLease ? previous.Lease : put.Lease, value);
         if (!buildsResult)
             return null;

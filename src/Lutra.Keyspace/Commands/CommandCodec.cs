@@ -17,12 +17,12 @@ public static class CommandCodec
     /// Throws <see cref="ArgumentException"/> for transactions nested deeper than <see cref="KeyspaceLimits.TransactionDepthMax"/> and for
     /// invalid idempotency keys. Check the command with <see cref="CommandRules"/> first.
     /// </summary>
-    public static byte[] Encode(in CommandEnvelope envelope, Command command) => Encode(envelope, command, compresses: false, out _);
+    public static byte[] Encode(in CommandEnvelope envelope, Command command) => Encode(envelope, command, clusterLevel: 0, out _);
 
     /// <inheritdoc cref="Encode(in CommandEnvelope, Command)"/>
-    /// <param name="compresses">Only from <see cref="KeyspaceLimits.CompressionFeatureLevel"/> on.</param>
+    /// <param name="clusterLevel">The cluster's feature level, which decides what may be compressed.</param>
     /// <param name="uncompressedBytes">The length without compression, to which the limits apply.</param>
-    internal static byte[] Encode(in CommandEnvelope envelope, Command command, bool compresses, out int uncompressedBytes)
+    internal static byte[] Encode(in CommandEnvelope envelope, Command command, uint clusterLevel, out int uncompressedBytes)
     {
         var parts = EnvelopeParts.None;
         if (envelope.IdempotencyKey is not null)
@@ -30,7 +30,9 @@ public static class CommandCodec
         if (envelope.Caller.Kind != CallerKind.Nobody)
             parts |= envelope.Caller.Kind == CallerKind.User ? EnvelopeParts.User : EnvelopeParts.Inside;
 
-        var target = new ByteWriter(EstimateSizeBytes(envelope, command));
+        // Compression leaves a part of the buffer unused, so that it cannot become the payload.
+        var sizeBytes = EstimateSizeBytes(envelope, command);
+        var target = new ByteWriter(sizeBytes, isPooled: sizeBytes > EncodedValue.CompressedLengthMin);
         new CommandHeader(KindOf(command), FeatureLevelOf(parts, command), envelope.TimeMillis, envelope.Proposal, parts).Write(target);
         if (envelope.IdempotencyKey is { } key)
             target.Bytes(EncodeIdempotencyKey(key));
@@ -40,12 +42,14 @@ public static class CommandCodec
             target.Varint(envelope.Caller.AuthRevision);
         }
 
-        var values = new CommandValues(compresses);
+        var values = new CommandValues(clusterLevel);
         WriteBody(target, command, ref values);
-        if (values.HasCompressed)
-            CommandHeader.StampFeatureLevel(target.WrittenMutable, (ushort)KeyspaceLimits.CompressionFeatureLevel);
+        if (values.FeatureLevel > 0)
+            CommandHeader.StampFeatureLevel(target.WrittenMutable, (ushort)values.FeatureLevel);
         uncompressedBytes = target.Length + values.SavedBytes;
-        return target.Detach();
+        var payload = target.Detach();
+        target.Release();
+        return payload;
     }
 
     /// <summary>Reads only the proposal id. Throws <see cref="FormatException"/> if the payload is too short.</summary>
@@ -67,12 +71,13 @@ public static class CommandCodec
     /// </summary>
     public static (CommandEnvelope Envelope, Command Command) Decode(ReadOnlyMemory<byte> payload)
     {
-        var decoded = DecodeWithBody(payload);
+        var decoded = DecodeWithBody(payload, verifiesValues: true);
         return (decoded.Envelope, decoded.Command);
     }
 
     /// <summary>Like <see cref="Decode"/>, and also returns how the command is encoded.</summary>
-    internal static DecodedCommand DecodeWithBody(ReadOnlyMemory<byte> payload)
+    /// <param name="verifiesValues">False for an entry of the log: its values were compressed or verified by the leader.</param>
+    internal static DecodedCommand DecodeWithBody(ReadOnlyMemory<byte> payload, bool verifiesValues)
     {
         var source = new ByteReader(payload);
         var header = CommandHeader.Read(ref source);
@@ -92,21 +97,21 @@ public static class CommandCodec
         }
 
         var body = payload[^source.Remaining..];
-        var values = default(CommandValues);
+        var values = new CommandValues(verifies: verifiesValues);
         var command = ReadBody(header.Kind, ref source, ref values);
         source.ExpectEnd();
-        if (header.FeatureLevel < (values.HasCompressed ? KeyspaceLimits.CompressionFeatureLevel : FeatureLevelOf(header.Parts, command)))
+        if (header.FeatureLevel < Math.Max(values.FeatureLevel, FeatureLevelOf(header.Parts, command)))
             throw new FormatException($"the command is not supported at feature level {header.FeatureLevel}");
         return new DecodedCommand(
-            new CommandEnvelope(header.Proposal, header.TimeMillis, idempotencyKey, caller), command, (byte)header.Kind, body, values);
+            new CommandEnvelope(header.Proposal, header.TimeMillis, idempotencyKey, caller), command, (byte)header.Kind, body, values.SavedBytes);
     }
 
     /// <summary>The bytes that identify equal requests, whichever node has encoded them.</summary>
     internal static ReadOnlySpan<byte> UncompressedBody(in DecodedCommand decoded)
     {
-        if (!decoded.Values.HasCompressed)
+        if (decoded.SavedBytes == 0)
             return decoded.Body.Span;
-        var (target, values) = (new ByteWriter(decoded.Body.Length + decoded.Values.SavedBytes + 256), new CommandValues(compresses: false));
+        var (target, values) = (new ByteWriter(decoded.Body.Length + decoded.SavedBytes + 256), default(CommandValues));
         WriteBody(target, decoded.Command, ref values);
         return target.Written;
     }
@@ -219,4 +224,4 @@ public static class CommandCodec
 }
 
 /// <param name="Body">The command's own bytes, without header and envelope.</param>
-internal readonly record struct DecodedCommand(CommandEnvelope Envelope, Command Command, byte Kind, ReadOnlyMemory<byte> Body, CommandValues Values);
+internal readonly record struct DecodedCommand(CommandEnvelope Envelope, Command Command, byte Kind, ReadOnlyMemory<byte> Body, int SavedBytes);

@@ -1,34 +1,33 @@
+using System.Runtime.CompilerServices;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.Commands;
 
-/// <summary>
-/// Compresses the values of one command while it is encoded, or decompresses them while it is decoded. Operations always have the clients'
-/// values. The compressed forms are kept here, so that the applier stores them as they are.
-/// </summary>
-/// <param name="compresses">Whether <see cref="TryWriteCompressed"/> may compress.</param>
-internal struct CommandValues(bool compresses)
+/// <summary>Writes and reads the compressed values of one command, and counts what they save and which feature level they need.</summary>
+/// <param name="clusterLevel">The feature level that <see cref="TryWriteCompressed"/> may use.</param>
+/// <param name="verifies">Whether <see cref="ReadCompressed"/> checks that each value can be decompressed.</param>
+internal struct CommandValues(uint clusterLevel = 0, bool verifies = false)
 {
-    // Values are compared by their place in memory. Most commands have only one.
-    private (ReadOnlyMemory<byte> Value, EncodedValue Encoded)? first;
-    private Dictionary<ReadOnlyMemory<byte>, EncodedValue>? others;
-
     /// <summary>How much longer the values are than their compressed forms.</summary>
     public int SavedBytes { get; private set; }
 
-    public readonly bool HasCompressed => SavedBytes > 0;
+    /// <summary>0 if no value is compressed.</summary>
+    public uint FeatureLevel { get; private set; }
 
     /// <summary>False if nothing was written, because the value stays as it is.</summary>
+    [SkipLocalsInit]
     public bool TryWriteCompressed(ByteWriter target, ReadOnlySpan<byte> value)
     {
-        if (!compresses || EncodedValue.CompressedBytesMax(value) is not (> 0 and var bytesMax))
+        var level = EncodedValue.FeatureLevelOf(value.Length);
+        if (level > clusterLevel || EncodedValue.CompressedBytesMax(value) is not (> 0 and var bytesMax))
             return false;
-        Span<byte> buffer = stackalloc byte[bytesMax];
-        if (!EncodedValue.TryCompress(value, buffer, out var compressedBytes))
+        using var buffer = new ValueBuffer(stackalloc byte[ValueBuffer.StackBytesOf(bytesMax)], bytesMax);
+        if (!EncodedValue.TryCompress(value, buffer.Span, out var compressedBytes))
             return false;
         var before = target.Length;
-        target.Bytes(buffer[..compressedBytes]);
+        target.Bytes(buffer.Span[..compressedBytes]);
         SavedBytes += OperationCodec.BytesSizeBytes(value.Length) - (target.Length - before);
+        FeatureLevel = Math.Max(FeatureLevel, level);
         return true;
     }
 
@@ -39,19 +38,9 @@ internal struct CommandValues(bool compresses)
         SavedBytes += encoded.Length - encoded.Bytes.Length;
         if (SavedBytes > KeyspaceLimits.LargeCommandBytesMax)
             throw new FormatException($"the compressed values exceed {KeyspaceLimits.LargeCommandBytesMax} bytes");
-        var value = encoded.Decode();
-        if (first is null)
-            first = (value, encoded);
-        else
-            (others ??= []).Add(value, encoded);
-        return value;
-    }
-
-    /// <param name="value">The value of a decoded put.</param>
-    public readonly EncodedValue EncodingOf(ReadOnlyMemory<byte> value)
-    {
-        var encoded = first is { } only && only.Value.Equals(value) ? only.Encoded : others?.GetValueOrDefault(value) ?? default;
-        CoveragePoints.CompressedValueStored.HitIf(encoded.IsCompressed);
-        return encoded.IsCompressed ? encoded : EncodedValue.Plain(value);
+        FeatureLevel = Math.Max(FeatureLevel, EncodedValue.FeatureLevelOf(encoded.Length));
+        if (verifies)
+            encoded.Verify();
+        return new CompressedValue(encoded).Memory;
     }
 }

@@ -1,21 +1,20 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using K4os.Compression.LZ4;
 
 namespace Lutra.Keyspace;
 
 /// <summary>
-/// A client's value as the log and the tables hold it: unchanged, or compressed, as its u16 length and an LZ4 block. See
-/// <c>docs/decisions/compression.md</c>.
+/// A client's value as the log and the tables hold it: unchanged, or compressed, as its length and an LZ4 block. The length is a u16, or
+/// for a long value a u16 zero and a u32. See <c>docs/decisions/compression.md</c>.
 /// </summary>
 internal readonly struct EncodedValue
 {
     /// <summary>Shorter values have too few repetitions to pay for the attempt.</summary>
     public const int CompressedLengthMin = 384;
 
-    /// <summary>A reader decompresses onto its stack, so longer values are not compressed.</summary>
-    public const int CompressedLengthMax = ushort.MaxValue;
-
-    private const int LengthBytes = sizeof(ushort);
+    /// <summary>Longer values are compressed only from <see cref="KeyspaceLimits.LongCompressionFeatureLevel"/> on.</summary>
+    public const int ShortLengthMax = ushort.MaxValue;
 
     private EncodedValue(ReadOnlyMemory<byte> bytes, int length, bool isCompressed)
     {
@@ -35,21 +34,38 @@ internal readonly struct EncodedValue
     public static EncodedValue Plain(ReadOnlyMemory<byte> value) => new(value, value.Length, isCompressed: false);
 
     /// <summary>Reads only the length: the block is verified when it is decompressed.</summary>
-    public static EncodedValue Compressed(ReadOnlyMemory<byte> bytes) =>
-        bytes.Length > LengthBytes && BinaryPrimitives.ReadUInt16LittleEndian(bytes.Span) is var length && length > bytes.Length
+    public static EncodedValue Compressed(ReadOnlyMemory<byte> bytes)
+    {
+        var length = bytes.Span switch
+        {
+            [0, 0, _, _, _, _, _, ..] and var span when BinaryPrimitives.ReadInt32LittleEndian(span[2..]) is > ShortLengthMax and var wide
+                => wide,
+            [_, _, _, ..] and var span => BinaryPrimitives.ReadUInt16LittleEndian(span),
+            _ => 0,
+        };
+        return length > bytes.Length && length <= KeyspaceLimits.LargeCommandBytesMax
             ? new(bytes, length, isCompressed: true)
             : throw new FormatException($"a compressed value of {bytes.Length} bytes has an invalid length");
+    }
+
+    /// <summary>The feature level from which a value of this length may be compressed.</summary>
+    public static uint FeatureLevelOf(int length) =>
+        length > ShortLengthMax ? KeyspaceLimits.LongCompressionFeatureLevel : KeyspaceLimits.CompressionFeatureLevel;
 
     /// <summary>The size of the buffer for <see cref="TryCompress"/>; 0 if the value is not worth the attempt.</summary>
     public static int CompressedBytesMax(ReadOnlySpan<byte> value) =>
-        value.Length is >= CompressedLengthMin and <= CompressedLengthMax && !LooksRandom(value) ? value.Length - (value.Length / 8) : 0;
+        value.Length >= CompressedLengthMin && !LooksRandom(value) ? value.Length - (value.Length / 8) : 0;
 
     /// <summary>False if the compressed form does not fit, so that it would save less than an eighth.</summary>
     public static bool TryCompress(ReadOnlySpan<byte> value, Span<byte> buffer, out int compressedBytes)
     {
-        BinaryPrimitives.WriteUInt16LittleEndian(buffer, checked((ushort)value.Length));
-        compressedBytes = LengthBytes + LZ4Codec.Encode(value, buffer[LengthBytes..]);
-        return compressedBytes > LengthBytes;
+        var isLong = value.Length > ShortLengthMax;
+        BinaryPrimitives.WriteUInt16LittleEndian(buffer, isLong ? default : (ushort)value.Length);
+        if (isLong)
+            BinaryPrimitives.WriteInt32LittleEndian(buffer[sizeof(ushort)..], value.Length);
+        var lengthBytes = LengthBytesOf(value.Length);
+        compressedBytes = lengthBytes + LZ4Codec.Encode(value, buffer[lengthBytes..]);
+        return compressedBytes > lengthBytes;
     }
 
     /// <summary>The client's value. It is copied only if it was compressed.</summary>
@@ -67,9 +83,21 @@ internal readonly struct EncodedValue
     /// <param name="target">Exactly <see cref="Length"/> bytes.</param>
     public void Decompress(Span<byte> target)
     {
-        if (LZ4Codec.Decode(Bytes.Span[LengthBytes..], target) != Length)
+        if (LZ4Codec.Decode(Bytes.Span[LengthBytesOf(Length)..], target) != Length)
             throw new FormatException($"a compressed value of {Bytes.Length} bytes is corrupt");
     }
+
+    /// <summary>Throws <see cref="FormatException"/> unless the value can be decompressed.</summary>
+    [SkipLocalsInit]
+    public void Verify()
+    {
+        if (!IsCompressed)
+            return;
+        using var buffer = new ValueBuffer(stackalloc byte[ValueBuffer.StackBytesOf(Length)], Length);
+        Decompress(buffer.Span);
+    }
+
+    private static int LengthBytesOf(int length) => length > ShortLengthMax ? sizeof(ushort) + sizeof(int) : sizeof(ushort);
 
     /// <summary>
     /// Recognises encrypted and compressed values in a fraction of the time that LZ4 needs to give up. Among 256 random bytes about 162
@@ -79,8 +107,8 @@ internal readonly struct EncodedValue
     {
         const int Samples = 256, DistinctMax = 140;
         Span<byte> isSeen = stackalloc byte[byte.MaxValue + 1];
-        for (var sample = 0; sample < Samples; sample++)
-            isSeen[value[sample * value.Length / Samples]] = 1;
+        for (var sample = 0L; sample < Samples; sample++)
+            isSeen[value[(int)(sample * value.Length / Samples)]] = 1;
         return isSeen.Count((byte)1) > DistinctMax;
     }
 }

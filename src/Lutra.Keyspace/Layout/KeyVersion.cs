@@ -16,8 +16,6 @@ internal readonly record struct KeyVersion(
 
     private const byte Put = 1, Tombstone = 2, CompressedPut = 3;
 
-    private static readonly byte[] zeros = new byte[EncodedValue.CompressedLengthMax];
-
     /// <summary>The metadata; only if this is no tombstone.</summary>
     public LiveKey Live => new(ModRevision, CreateRevision, Version, Lease);
 
@@ -68,19 +66,17 @@ internal readonly record struct KeyVersion(
         Lease);
 
     /// <summary>Passes key and value to a sink without allocating. False if the sink refuses them.</summary>
-    public bool TryAddTo(IKeySink sink, ReadOnlySpan<byte> key, bool withValue)
-    {
-        if (!withValue || !IsCompressed)
-            return sink.TryAdd(ToFoundKey(key, withValue ? StoredValue.Span : []));
-        return sink.ReadsValues ? TryAddDecompressed(sink, key) : sink.TryAdd(ToFoundKey(key, zeros.AsSpan(0, ValueBytes)));
-    }
+    public bool TryAddTo(IKeySink sink, ReadOnlySpan<byte> key, bool withValue) =>
+        withValue && IsCompressed ? TryAddDecompressed(sink, key) : sink.TryAdd(ToFoundKey(key, withValue ? StoredValue.Span : []));
 
     [SkipLocalsInit]
     private bool TryAddDecompressed(IKeySink sink, ReadOnlySpan<byte> key)
     {
-        Span<byte> value = stackalloc byte[ValueBytes];
-        Value.Decompress(value);
-        return sink.TryAdd(ToFoundKey(key, value));
+        var value = Value;
+        using var buffer = new ValueBuffer(stackalloc byte[ValueBuffer.StackBytesOf(value.Length)], value.Length);
+        if (sink.ReadsValues)
+            value.Decompress(buffer.Span);
+        return sink.TryAdd(ToFoundKey(key, buffer.Span));
     }
 
     private FoundKey ToFoundKey(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => new()

@@ -97,7 +97,7 @@ internal sealed class SnapshotEntryRules(SnapshotHeader header)
         Require(
             !found.IsTombstone && found.CreateRevision >= 1 && found.CreateRevision <= found.ModRevision && found.Version >= 1,
             "a key has inconsistent revisions");
-        found.Value.Decode();
+        found.Value.Verify();
     }
 
     private void Remember(ReadOnlySpan<byte> key)

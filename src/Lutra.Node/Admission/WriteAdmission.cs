@@ -34,8 +34,7 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
         var envelope = new CommandEnvelope(new ProposalId(origin, number), clock.WallMillis, idempotencyKey, EncodableCaller(caller, command));
         if (CommandRules.Check(envelope, command, options.OperationsMax) is { } refused)
             throw new LutraException(refused.Error, refused.Message);
-        var compresses = loop.Replica is { Keyspace.FeatureLevel: >= KeyspaceLimits.CompressionFeatureLevel };
-        var encoded = CommandCodec.Encode(envelope, command, compresses, out var uncompressedBytes);
+        var encoded = CommandCodec.Encode(envelope, command, loop.Replica?.Keyspace.FeatureLevel ?? 0, out var uncompressedBytes);
         if (CommandRules.CheckSize(uncompressedBytes, commandBytesMax) is { } tooLarge)
             throw new LutraException(tooLarge.Error, tooLarge.Message);
         if (loop.Replica is not { Keyspace.FeatureLevel: >= KeyspaceLimits.LargeRequestsFeatureLevel })

@@ -24,6 +24,8 @@ public sealed class ByteWriter(int capacityBytes = 256, bool isPooled = false) :
     /// <summary>For fields that are known only once the rest is written, such as a length or a checksum.</summary>
     public Span<byte> WrittenMutable => buffer.AsSpan(0, Length);
 
+    private bool IsRented => isPooled && buffer.Length is > 0 and <= PooledBytesMax;
+
     public void Clear() => Length = 0;
 
     /// <summary>Drops everything after the first <paramref name="length"/> bytes.</summary>
@@ -34,7 +36,7 @@ public sealed class ByteWriter(int capacityBytes = 256, bool isPooled = false) :
     }
 
     /// <summary>The written bytes, without a copy where the capacity was exact. The writer must not be used afterwards.</summary>
-    public byte[] Detach() => !isPooled && Length == buffer.Length ? buffer : Written.ToArray();
+    public byte[] Detach() => !IsRented && Length == buffer.Length ? buffer : Written.ToArray();
 
     /// <summary>Returns a pooled buffer. The writer must not be used afterwards.</summary>
     public void Release()
@@ -133,7 +135,7 @@ public sealed class ByteWriter(int capacityBytes = 256, bool isPooled = false) :
 
     private void ReturnBuffer()
     {
-        if (isPooled && buffer.Length is > 0 and <= PooledBytesMax)
+        if (IsRented)
             ArrayPool<byte>.Shared.Return(buffer);
     }
 }

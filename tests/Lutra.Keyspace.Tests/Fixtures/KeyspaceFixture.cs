@@ -67,7 +67,7 @@ internal sealed class KeyspaceFixture : IDisposable
         new CommandEnvelope(new ProposalId(7, (ulong)Log.Count), TimeMillis, IdempotencyKey: key, Caller: caller), command));
 
     public byte[] Encode(Command command, string? key = null) => CommandCodec.Encode(
-        new CommandEnvelope(new ProposalId(7, (ulong)Log.Count), TimeMillis, key), command, Compresses, out _);
+        new CommandEnvelope(new ProposalId(7, (ulong)Log.Count), TimeMillis, key), command, Compresses ? KeyspaceLimits.FeatureLevel : 0, out _);
 
     /// <summary>Appends, applies and publishes the next entry.</summary>
     public AppliedEntry Append(ReadOnlyMemory<byte> payload, EntryKind kind = EntryKind.Command, bool wantResult = true, bool publish = true)
