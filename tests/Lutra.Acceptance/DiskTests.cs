@@ -51,7 +51,7 @@ public sealed class DiskTests
         await using var client = new Client.LutraClient(new Client.LutraClientOptions { Endpoints = [new Uri($"http://localhost:{port}")], Timeout = TimeSpan.FromSeconds(20) });
         await client.PutAsync("first", "otter");
 
-        var value = Encoding.UTF8.GetBytes(new string('x', 64 * 1024));
+        var value = Incompressible.Bytes(64 * 1024);
         LutraException? refused = null;
         for (var number = 0; refused is null && number < 2000; number++)
         {

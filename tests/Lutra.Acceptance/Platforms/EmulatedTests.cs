@@ -55,7 +55,7 @@ public abstract class EmulatedTests(string system, params string[] runnerOptions
         await LutraProcess.SucceedAsync([.. LutraProcess.Program, "snapshot", "inspect", snapshot]);
     }
 
-    private static string ValueOf(string key) => key.PadRight(100_000, key[^1]);
+    private static string ValueOf(string key) => key + Incompressible.Text(100_000);
 
     private static async Task WriteAsync(RealCluster cluster, List<string> written)
     {

@@ -19,7 +19,7 @@ public sealed class InMemoryTests(RunningStore running)
     public async Task Data_survives_flushes_merges_and_new_log_segments()
     {
         await using var node = await LutraNode.StartAsync(new LutraNodeOptions { InMemory = true, MemtableBytes = 256 * 1024 });
-        var values = Enumerable.Range(0, 200).Select(number => $"{number}".PadRight(64 * 1024, 'x')).ToArray();
+        var values = Enumerable.Range(0, 200).Select(number => Incompressible.Text((64 * 1024) + number)).ToArray();
         foreach (var (at, value) in values.Index())
             await node.PutAsync($"keys/{at}", value);
         foreach (var (at, value) in values.Index())

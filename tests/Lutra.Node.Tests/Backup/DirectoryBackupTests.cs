@@ -17,7 +17,7 @@ public sealed class DirectoryBackupTests : IDisposable
     [Fact]
     public async Task A_restore_has_the_last_write_before_a_stop_with_leases_and_users_and_may_exceed_its_memtables()
     {
-        var value = new byte[1_000_000];
+        var value = Incompressible.Bytes(1_000_000);
         long lease;
         await using (var node = await StartAsync("old", new BackupOptions(Destination)))
         {

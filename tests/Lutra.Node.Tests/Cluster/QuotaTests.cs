@@ -66,7 +66,7 @@ public sealed class QuotaTests
         var cluster = Started(seed: 5, nodes: 1, options => options with { QuotaBytes = QuotaBytes });
         var keyspace = cluster.Leader!.Loop!.Replica!.Keyspace;
         Assert.True(cluster.Scheduler.RunUntil(() => keyspace.FeatureLevel >= KeyspaceLimits.FeatureLevel, Long));
-        var large = new WriteCommand(new PutOperation(Bytes("large"), new byte[700_000]));
+        var large = new WriteCommand(new PutOperation(Bytes("large"), Incompressible.Bytes(700_000)));
         Assert.Equal(LutraError.NoSpace, Write(cluster, cluster.Leader!, large).Error);
         Assert.False(cluster.Leader!.Loop!.Replica!.Maintenance.Space.HasRoom);
         cluster.MustPut(cluster.Leader!, "small", "x");

@@ -62,7 +62,7 @@ public sealed class RealNodeTests : IDisposable
         var key = new byte[LutraLimits.KeySizeBytesMax];
 
         // The longest key with the longest possible value.
-        var value = new byte[LutraLimits.RequestSizeBytesMax];
+        var value = Incompressible.Bytes(LutraLimits.RequestSizeBytesMax);
         await client.PutAsync(new PutOperation(key, value));
         Assert.Equal(value.Length, (await client.GetAsync(key))!.Value.Length);
         var tooLarge = new PutOperation(key, new byte[LutraLimits.RequestSizeBytesMax + 1]);

@@ -36,7 +36,9 @@ public sealed class BlockedPoolTests : IAsyncDisposable
             var (term, revision) = (nodes.Max(node => node.Standing!.Term), nodes[0].Revision.Value);
             nodes.ForEach(node => node.HangUpPeers());
             Repeat(() => nodes[0].MoveLeaderAsync().AsTask(), until: () => nodes.TrueForAll(node => node.Standing!.Term > term));
-            Repeat(() => nodes[0].PutAsync("name", new string('x', 1_000_000)).AsTask(), until: () => nodes.TrueForAll(node => node.Revision.Value > revision));
+            Repeat(
+                () => nodes[0].PutAsync("name", Incompressible.Text(1_000_000)).AsTask(),
+                until: () => nodes.TrueForAll(node => node.Revision.Value > revision));
         });
     }
 
