@@ -9,15 +9,14 @@ return args switch
     ["commit", ..] => await CommitBench.RunAsync(),
     ["caches", ..] => await CacheBench.RunAsync(),
     ["rest", var lutra] => await RestBench.RunAsync(lutra),
-    ["restart", var lutra] => await RestartBench.RunAsync(lutra),
     ["idle", var lutra] => await IdleBench.RunAsync(lutra),
     ["watchers", var lutra, .. var rest] => await WatchersLoad.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["leases", var lutra, .. var rest] => await LeasesLoad.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["users", var lutra, .. var rest] => await UsersBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["compare", var lutra, .. var rest] => await CompareBench.RunAsync(lutra, rest),
+    ["kubernetes", var lutra, ("etcd" or "lutra") and var store, .. var rest] => await KubernetesBench.RunAsync(lutra, store, rest),
     ["recovery", var lutra, .. var rest] => await RecoveryBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["scale", var lutra, .. var rest] => await ScaleBench.RunAsync(lutra, LoadOptions.Parse(rest)),
-    ["curve", var lutra, .. var rest] => await LatencyCurve.RunAsync(lutra, rest),
     ["backup", var lutra, .. var rest] => await BackupBench.RunAsync(lutra, rest),
     ["noisy-neighbours", var lutra, .. var rest] => await NoisyNeighbours.RunAsync(lutra, NoiseOptions.Parse(rest)),
     ["noise", var endpoints, .. var rest] => await new Generator(endpoints.Split(','), NoiseOptions.Parse(rest)).RunAsync(),
@@ -27,7 +26,7 @@ return args switch
 
 static int Usage()
 {
-    Console.Error.WriteLine("bench/run commit | caches | rest | restart | idle | watchers | leases | users | compare | recovery | scale | "
-        + "curve | backup | noisy-neighbours");
+    Console.Error.WriteLine("bench/run compare | kubernetes etcd | kubernetes lutra | recovery | scale | backup | noisy-neighbours | "
+        + "commit | caches | rest | idle | watchers | leases | users");
     return 2;
 }

@@ -26,7 +26,7 @@ import (
 )
 
 var (
-	op        = flag.String("op", "put", "put|range|scan|txn-cas|mixed|kube-fill|kube|preload|watch|lease-grant|lease-keepalive|first-read|failover|leader|wait")
+	op        = flag.String("op", "put", "put|range|scan|txn-cas|mixed|kube-fill|kube|preload|watch|lease-grant|lease-keepalive|first-read|failover|leader|wait|delay")
 	endpoints = flag.String("endpoints", "127.0.0.1:2379", "comma separated host:port")
 	conns     = flag.Int("conns", 1, "TCP connections (spread over the endpoints)")
 	clients   = flag.Int("clients", 1, "concurrent closed-loop clients (spread over the connections)")
@@ -36,6 +36,7 @@ var (
 	rate      = flag.Float64("rate", 0, "open loop: operations per second; latency counts from the intended start")
 	keySize   = flag.Int("key-size", 24, "bytes")
 	valSize   = flag.Int("val-size", 256, "bytes")
+	asText    = flag.Bool("text", false, "values that compress to about half (default: random bytes)")
 	keySpace  = flag.Int64("keyspace", 100000, "distinct keys")
 	prefix    = flag.String("prefix", "k/", "key prefix")
 	serial    = flag.Bool("serializable", false, "serializable reads")
@@ -68,7 +69,7 @@ func (rawCodec) Unmarshal(b []byte, v interface{}) error {
 }
 
 func dial(ep string) *grpc.ClientConn {
-	c, err := grpc.Dial(ep, grpc.WithInsecure(),
+	c, err := grpc.Dial(ep, transportSecurity(),
 		grpc.WithInitialWindowSize(2<<20), grpc.WithInitialConnWindowSize(8<<20),
 		grpc.WithReadBufferSize(64<<10), grpc.WithWriteBufferSize(64<<10),
 		grpc.WithConnectParams(grpc.ConnectParams{
@@ -253,6 +254,8 @@ func main() {
 		runFailover(ctx)
 	case "leader":
 		runLeader(ctx)
+	case "delay":
+		delayLinks()
 	default:
 		die(fmt.Errorf("unknown -op %q", *op))
 	}

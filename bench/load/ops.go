@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand"
+	"sync"
 
 	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
 	"google.golang.org/grpc"
@@ -20,10 +21,19 @@ func key(n int64) []byte {
 	return b
 }
 
-// values are incompressible; a small pool keeps the generator's own cost low.
+var (
+	textOnce   sync.Once
+	sharedText []byte
+)
+
+// Values are incompressible unless -text is set; a small pool keeps the generator's own cost low.
 func valuePool(rnd *rand.Rand) func() []byte {
 	pool := make([]byte, *valSize+4096)
 	rnd.Read(pool)
+	if *asText {
+		textOnce.Do(func() { sharedText = objectText() })
+		copy(pool, sharedText[rnd.Intn(len(sharedText)-len(pool)):])
+	}
 	return func() []byte {
 		o := rnd.Intn(4096)
 		return pool[o : o+*valSize : o+*valSize]

@@ -9,13 +9,13 @@ internal static class CompareBench
     /// <summary>If other programs used more of a core than this, the row is marked.</summary>
     private const double OthersMax = 0.4;
 
-    /// <param name="rest">Workloads (all), then <c>--pairs</c> (5) and <c>--nodes</c> (one, then three).</param>
+    /// <param name="rest">Workloads (all), then <c>--pairs</c> (5) and <c>--nodes</c> (3).</param>
     public static async Task<int> RunAsync(string lutra, string[] rest)
     {
         string[] names = [.. rest.TakeWhile(word => !word.StartsWith('-'))];
         var options = LoadOptions.Parse(rest.AsSpan(names.Length));
         var pairs = Math.Max(1, options.Number("pairs", 5));
-        int[] sizes = options.Number("nodes", 0) is > 0 and var only ? [only] : [1, 3];
+        var nodes = Math.Max(1, options.Number("nodes", 3));
         options.RefuseUnknown();
         if (names.Except(ComparedWorkload.All.Select(workload => workload.Name)).FirstOrDefault() is { } unknown)
         {
@@ -23,12 +23,13 @@ internal static class CompareBench
             return 2;
         }
 
-        Console.WriteLine("| workload | nodes | Lutra's operations/s | operations | p99 | CPU | memory | bytes written | disk space |");
-        Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- | --- | --- |");
+        Console.WriteLine("| workload | Lutra's operations/s | operations | p99 | CPU | memory | bytes written | disk space |");
+        Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- | --- |");
         foreach (var workload in ComparedWorkload.All.Where(workload => names.Length == 0 || names.Contains(workload.Name)))
         {
-            foreach (var nodes in sizes)
-                await CompareAsync(lutra, workload, nodes, pairs);
+            // One node has no follower to call.
+            if (nodes > 1 || workload.RoundTripMillis == 0)
+                await CompareAsync(lutra, workload, new Deployment(nodes, workload.RoundTripMillis), pairs);
         }
 
         return 0;
@@ -37,13 +38,13 @@ internal static class CompareBench
     public static int Number(string[] words, int at, int otherwise) =>
         words.Length > at && int.TryParse(words[at], NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : otherwise;
 
-    private static async Task CompareAsync(string lutra, ComparedWorkload workload, int nodes, int pairs)
+    private static async Task CompareAsync(string lutra, ComparedWorkload workload, Deployment deployment, int pairs)
     {
         var (ours, ratios) = (new List<Measurement>(), new List<Measurement>());
         for (var pair = 1; pair <= pairs; pair++)
         {
-            var etcd = await workload.MeasureAsync(directory => ComparedCluster.EtcdAsync(directory, nodes));
-            ours.Add(await workload.MeasureAsync(directory => ComparedCluster.LutraAsync(lutra, directory, nodes)));
+            var etcd = await workload.MeasureAsync(deployment.StartEtcdAsync);
+            ours.Add(await workload.MeasureAsync(directory => deployment.StartLutraAsync(lutra, directory)));
             ratios.Add(ours[^1].DividedBy(etcd));
             await Console.Error.WriteLineAsync(string.Create(
                 CultureInfo.InvariantCulture,
@@ -53,7 +54,7 @@ internal static class CompareBench
         var ratio = Measurement.Median(ratios);
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"| {workload.Name}{(ratio.OtherCores > OthersMax ? " (busy machine)" : "")} | {nodes} | {Measurement.Median(ours).PerSecond:0} | {ratio.PerSecond:0.00} "
+            $"| {workload.Name}{(ratio.OtherCores > OthersMax ? " (busy machine)" : "")} | {Measurement.Median(ours).PerSecond:0} | {ratio.PerSecond:0.00} "
             + $"| {ratio.P99Micros:0.00} | {ratio.CpuMicros:0.00} | {ratio.PeakBytes:0.00} | {ratio.DeviceBytes:0.00} | {ratio.DiskBytes:0.00} |"));
     }
 }

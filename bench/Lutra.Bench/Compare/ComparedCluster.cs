@@ -5,7 +5,16 @@ namespace Lutra.Bench.Compare;
 /// <summary>A running cluster of either system, and what its processes use.</summary>
 internal sealed class ComparedCluster(ChildProcess[] processes, int[] ports) : IDisposable
 {
-    public string Endpoints => string.Join(',', ports.Select(port => $"localhost:{port}"));
+    /// <summary>The etcd that ETCD_BIN names, or the installed one.</summary>
+    public static string Etcd => Environment.GetEnvironmentVariable("ETCD_BIN") ?? "etcd";
+
+    public string Endpoints => string.Join(',', ports.Select(port => $"{(TlsFolder is null ? "localhost" : "127.0.0.1")}:{port}"));
+
+    /// <summary>The directory with the certificates that clients need; null without TLS.</summary>
+    public string? TlsFolder { get; init; }
+
+    /// <summary>Delays the links between the nodes.</summary>
+    public ChildProcess? Proxy { get; init; }
 
     public IReadOnlyList<ChildProcess> Processes => processes;
 
@@ -33,14 +42,14 @@ internal sealed class ComparedCluster(ChildProcess[] processes, int[] ports) : I
         return new ComparedCluster(processes, ports);
     }
 
-    /// <summary>Starts the etcd that ETCD_BIN names, or the installed one, with its defaults, which sync every write too.</summary>
+    /// <summary>Starts <see cref="Etcd"/> with its defaults, which sync every write too.</summary>
     public static async Task<ComparedCluster> EtcdAsync(string folder, int nodes)
     {
         int[] ports = [.. Enumerable.Range(0, nodes).Select(_ => ChildProcess.FreePort())];
         int[] peers = [.. Enumerable.Range(0, nodes).Select(_ => ChildProcess.FreePort())];
         var cluster = string.Join(',', peers.Select((port, at) => string.Create(CultureInfo.InvariantCulture, $"n{at}=http://localhost:{port}")));
         ChildProcess[] processes = [.. ports.Select((port, at) => new ChildProcess(
-            Environment.GetEnvironmentVariable("ETCD_BIN") ?? "etcd", "--name", $"n{at}", "--data-dir", Path.Combine(folder, $"n{at}"), "--log-level", "error",
+            Etcd, "--name", $"n{at}", "--data-dir", Path.Combine(folder, $"n{at}"), "--log-level", "error",
             "--listen-client-urls", $"http://localhost:{port}", "--advertise-client-urls", $"http://localhost:{port}",
             "--listen-peer-urls", $"http://localhost:{peers[at]}", "--initial-advertise-peer-urls", $"http://localhost:{peers[at]}",
             "--initial-cluster", cluster, "--quota-backend-bytes", "8589934592"))];
@@ -53,5 +62,6 @@ internal sealed class ComparedCluster(ChildProcess[] processes, int[] ports) : I
     {
         foreach (var one in processes)
             one.Dispose();
+        Proxy?.Dispose();
     }
 }

@@ -10,15 +10,24 @@ internal static class LoadGenerator
     private static readonly string Program = Path.Combine(AppContext.BaseDirectory, "load");
 
     /// <param name="flags">Separated by spaces.</param>
-    public static Task<JsonElement> RunAsync(ComparedCluster cluster, string flags) => RunAsync(cluster.Endpoints, flags);
-
-    /// <inheritdoc cref="RunAsync(ComparedCluster, string)"/>
-    public static async Task<JsonElement> RunAsync(string endpoints, string flags)
+    /// <param name="endpoints">Null for all nodes.</param>
+    public static async Task<JsonElement> RunAsync(ComparedCluster cluster, string flags, string? endpoints = null)
     {
-        using var load = Process.Start(new ProcessStartInfo(Program, [$"-endpoints={endpoints}", .. flags.Split(' ')]) { RedirectStandardOutput = true })!;
+        string[] arguments = [$"-endpoints={endpoints ?? cluster.Endpoints}", $"-tls={cluster.TlsFolder}", .. flags.Split(' ')];
+        using var load = Process.Start(new ProcessStartInfo(Program, arguments) { RedirectStandardOutput = true })!;
         var output = await load.StandardOutput.ReadToEndAsync();
         await load.WaitForExitAsync();
         return load.ExitCode == 0 ? JsonElement.Parse(output) : throw new InvalidOperationException($"'load {flags}' exited with code {load.ExitCode}.");
+    }
+
+    /// <summary>Starts a run that the caller ends.</summary>
+    public static ChildProcess Start(string endpoints, string flags) => new(Program, [$"-endpoints={endpoints}", .. flags.Split(' ')]);
+
+    /// <summary>The position of the leader among the nodes, and the endpoints of the others.</summary>
+    public static async Task<(int Leader, string Followers)> FindLeaderAsync(ComparedCluster cluster)
+    {
+        var leader = (int)(await RunAsync(cluster, "-op=leader")).Figure("leader");
+        return (leader, string.Join(',', cluster.Endpoints.Split(',').Where((_, node) => node != leader)));
     }
 
     /// <summary>0 if the result has no such figure.</summary>

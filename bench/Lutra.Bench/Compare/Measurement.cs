@@ -7,14 +7,14 @@ namespace Lutra.Bench.Compare;
 /// <param name="DiskBytes">The space that all nodes take at the end.</param>
 /// <param name="OtherCores">How many cores other programs used meanwhile.</param>
 internal sealed record Measurement(
-    double PerSecond, double P50Micros, double P99Micros, double CpuMicros, double PeakBytes, double DeviceBytes, double DiskBytes, double OtherCores)
+    double PerSecond, double P99Micros, double CpuMicros, double PeakBytes, double DeviceBytes, double DiskBytes, double OtherCores)
 {
     /// <summary>The median of each figure on its own.</summary>
     public static Measurement Median(IReadOnlyList<Measurement> rounds)
     {
         double Middle(Func<Measurement, double> figure) => MedianOf(rounds.Select(figure));
         return new Measurement(
-            Middle(one => one.PerSecond), Middle(one => one.P50Micros), Middle(one => one.P99Micros), Middle(one => one.CpuMicros),
+            Middle(one => one.PerSecond), Middle(one => one.P99Micros), Middle(one => one.CpuMicros),
             Middle(one => one.PeakBytes), Middle(one => one.DeviceBytes), Middle(one => one.DiskBytes), Middle(one => one.OtherCores));
     }
 
@@ -25,6 +25,6 @@ internal sealed record Measurement(
     }
 
     public Measurement DividedBy(Measurement peer) => new(
-        PerSecond / peer.PerSecond, P50Micros / peer.P50Micros, P99Micros / peer.P99Micros, CpuMicros / peer.CpuMicros, PeakBytes / peer.PeakBytes,
+        PerSecond / peer.PerSecond, P99Micros / peer.P99Micros, CpuMicros / peer.CpuMicros, PeakBytes / peer.PeakBytes,
         DeviceBytes / peer.DeviceBytes, DiskBytes / peer.DiskBytes, Math.Max(OtherCores, peer.OtherCores));
 }

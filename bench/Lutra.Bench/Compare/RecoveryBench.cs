@@ -49,9 +49,9 @@ internal static class RecoveryBench
 
     private static async Task<double> FailOverAsync(ComparedCluster cluster)
     {
-        var leader = (int)(await LoadGenerator.RunAsync(cluster, "-op=leader")).Figure("leader");
-        var others = string.Join(',', cluster.Endpoints.Split(',').Where((_, node) => node != leader));
-        return (await LoadGenerator.RunAsync(others, $"-op=failover -kill-pid={cluster.Processes[leader].Process.Id}")).Figure("gap_ms");
+        var (leader, followers) = await LoadGenerator.FindLeaderAsync(cluster);
+        var flags = $"-op=failover -kill-pid={cluster.Processes[leader].Process.Id}";
+        return (await LoadGenerator.RunAsync(cluster, flags, followers)).Figure("gap_ms");
     }
 
     private static async Task<double> FillAndRestartAsync(ComparedCluster cluster)
