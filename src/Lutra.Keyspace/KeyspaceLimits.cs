@@ -32,6 +32,9 @@ public static class KeyspaceLimits
     /// <summary>From this level on values above 64 KiB may be compressed too.</summary>
     internal const uint LongCompressionFeatureLevel = 5;
 
+    /// <summary>From this level on tables have format 4, and large values are in blob tables.</summary>
+    internal const uint BlobsFeatureLevel = 5;
+
     /// <summary>From this level on commands may exceed <see cref="CommandBytesMax"/> and <see cref="OperationsMax"/>.</summary>
     internal const uint LargeRequestsFeatureLevel = 5;
 

@@ -39,6 +39,10 @@ internal static class CoveragePoints
 
     public static readonly Mark CacheHeldByReaders = new(MarkClass.Rare);
     public static readonly Mark DeadSpaceFound = new(MarkClass.Rare);
+    public static readonly Mark BlobWritten = new(MarkClass.Rare);
+    public static readonly Mark BlobRead = new(MarkClass.Rare);
+    public static readonly Mark DeadBlobsFound = new(MarkClass.Rare);
+    public static readonly Mark SmallBlobTablesMerged = new(MarkClass.Rare);
     public static readonly Mark AllTablesMerged = new(MarkClass.Rare);
     public static readonly Mark ScrubFoundDamage = new(MarkClass.Rare);
     public static readonly Mark ScrubEndedRound = new(MarkClass.Common);

@@ -33,6 +33,9 @@ public sealed class KeyspaceMergeRule : IMergeRule
     public bool IsDeletion(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         key[0] == TableKeys.User ? KeyVersion.IsTombstoneRecord(value) : KeyspaceMergePass.IsEnded(key[0], value);
 
+    /// <summary>The first byte of a client's value tells whether it is a tombstone, and nothing else matters.</summary>
+    bool IMergeRule.AllowsBlob(ReadOnlySpan<byte> key) => key[0] == TableKeys.User;
+
     private static bool IsNewest(TableView view, ReadOnlySpan<byte> key, ulong version, ulong versionMax) =>
         view.TryGetVersion(key, versionMax, out var newest) && newest == version;
 }

@@ -20,7 +20,12 @@ internal readonly record struct StateRecord(
         new(Revision: 1, Floor: -1, FeatureLevel: 0, TimeMillis: 0, IdempotencyNumber: 0, Leases: 0, Keys: 0);
 
     /// <summary>The newest format that every member reads.</summary>
-    public TableFormat TableFormat => FeatureLevel >= KeyspaceLimits.CompressionFeatureLevel ? TableFormat.Version3 : TableFormat.Version2;
+    public TableFormat TableFormat => FeatureLevel switch
+    {
+        >= KeyspaceLimits.BlobsFeatureLevel => TableFormat.Version4,
+        >= KeyspaceLimits.CompressionFeatureLevel => TableFormat.Version3,
+        _ => TableFormat.Version2,
+    };
 
     /// <summary>The state was restored, and its revision jumps ahead when its new cluster is created.</summary>
     public bool AwaitsJump { get; init; }

@@ -86,6 +86,9 @@ internal static class RandomNodeOptions
         var tuning = drawn.Tuning with { ScrubBytesPerSecond = Or(random, 8 * 1024 * 1024, 2 * 1024 * 1024, 8 * 1024 * 1024) };
         // So small that transactions and deletions of a few keys take several slices and are spilled.
         tuning = tuning with { Tables = tuning.Tables with { SpillBytes = Or(random, 8 * 1024 * 1024, 200, 2048) } };
+        // So small that most values are blobs, and that a few flushes leave too many blob tables.
+        var (inlineBytesMax, smallTablesMax) = (Or(random, 8 * 1024, 4, 64), Or(random, 200, 1, 4));
+        tuning = tuning with { Tables = tuning.Tables with { InlineValueBytesMax = inlineBytesMax, SmallBlobTablesMax = smallTablesMax } };
         // So small that a few watches are left behind by the live scan.
         tuning = tuning with { Watches = tuning.Watches with { StepMatches = 16 * tuning.Watches.StepChanges } };
         return drawn with { Tuning = tuning };

@@ -13,6 +13,12 @@ public interface IMergeRule
 
     /// <summary>Whether the entry hides older ones, so that only a merge that includes the oldest table may drop it.</summary>
     bool IsDeletion(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => true;
+
+    /// <summary>
+    /// Whether a large value of this key may be stored in a blob table, which merges do not read. The rule and its passes may then get only
+    /// the first four bytes of the value.
+    /// </summary>
+    bool AllowsBlob(ReadOnlySpan<byte> key) => false;
 }
 
 /// <summary>

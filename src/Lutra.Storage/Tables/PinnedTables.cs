@@ -24,7 +24,7 @@ public sealed class PinnedTables : IDisposable
 
     public LogPosition Applied { get; }
 
-    /// <summary>Newest first, as <see cref="TableStore.Install"/> expects them.</summary>
+    /// <summary>Newest first, then the blob tables, as <see cref="TableStore.Install"/> expects them.</summary>
     public IReadOnlyList<TableFile> Files { get; }
 
     /// <summary>Reads raw bytes; fewer than requested only at the end of the file. The receiver verifies them.</summary>

@@ -8,4 +8,7 @@ public enum TableFormat
 
     /// <summary>Since 0.3.0. Keys are read without their values from 2 KiB on, instead of 8 KiB.</summary>
     Version3 = 3,
+
+    /// <summary>Since 0.4.0. Values above 8 KiB may be in blob tables, so that merges do not rewrite them.</summary>
+    Version4 = 4,
 }

@@ -14,4 +14,10 @@ public sealed record TableOptions(
 {
     /// <summary>A batch of this size is spilled to tables of this size instead of growing in memory.</summary>
     public long SpillBytes { get; init; } = 8 * 1024 * 1024;
+
+    /// <summary>A flush writes longer values to a blob table.</summary>
+    internal int InlineValueBytesMax { get; init; } = 8 * 1024;
+
+    /// <summary>The number of small blob tables above which some are merged. Each costs an open file.</summary>
+    internal int SmallBlobTablesMax { get; init; } = 200;
 }

@@ -136,7 +136,7 @@ public sealed class TableStore : IDisposable
 
     /// <summary>The free space needed for merging all tables, which frees the space of deleted data. Thread-safe.</summary>
     public long MergeRoomBytes => MergePolicy.RoomBytes(
-        [.. current.Latest.TableVersion.Runs.Select(run => (run.LengthBytes, run.Tables.Max(table => table.Record.LengthBytes)))],
+        [.. current.Latest.TableVersion.AllRuns.Select(run => (run.LengthBytes, run.Tables.Max(table => table.Record.LengthBytes)))],
         options.TableBytes);
 
     /// <summary>Why the last table could not be written; null if nothing is wrong. Writes are retried.</summary>
@@ -241,8 +241,8 @@ public sealed class TableStore : IDisposable
     }
 
     /// <summary>
-    /// Flushes the published state, then merges all tables into one, which drops every dead entry. It rewrites the whole store.
-    /// Thread-safe.
+    /// Flushes the published state, then merges all tables into one, which drops every dead entry. It rewrites the whole store,
+    /// except for blob tables that have nothing to drop. Thread-safe.
     /// </summary>
     public void MergeAll() => maintenance.MergeAll();
 

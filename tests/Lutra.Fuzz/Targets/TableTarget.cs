@@ -16,9 +16,16 @@ internal sealed class TableTarget : FuzzTarget
     public override byte[] Example(Random random)
     {
         var count = random.Next(1, 60);
-        var writer = new TableWriter(random.Next(64, 600), count, random.Next(2) == 0 ? TableFormat.Version2 : TableFormat.Version3);
+        var (blockBytes, format) = (random.Next(64, 600), (TableFormat)random.Next(2, 5));
+        var hasBlobs = format == TableFormat.Version4 && random.Next(2) == 0;
+        var writer = hasBlobs ? TableWriter.ForBlobs(blockBytes) : new TableWriter(blockBytes, count, format);
         for (var number = 0; number < count; number++)
-            writer.Append([1, (byte)number, (byte)random.Next(3)], (ulong)random.Next(1, 1000), new byte[random.Next(30) == 0 ? TreeWriter.SharedValueBytesMax + 1 : random.Next(40)]);
+        {
+            byte[] key = [.. new byte[hasBlobs ? BlobReference.GroupBytes : 0], 1, (byte)number, (byte)random.Next(3)];
+            var isReference = format == TableFormat.Version4 && !hasBlobs && random.Next(2) == 0;
+            var valueBytes = random.Next(30) == 0 ? TreeWriter.SharedValueBytesMax + 1 : random.Next(hasBlobs ? 1 : 0, 40);
+            writer.Append(key, (ulong)random.Next(1, 1000), new byte[isReference ? BlobReference.SizeBytes : valueBytes], isReference);
+        }
         writer.Finish();
         return writer.Pending.ToArray();
     }
@@ -52,7 +59,7 @@ internal sealed class TableTarget : FuzzTarget
         var record = new ManifestTable(0, input.Length, 0, new byte[] { 0 }, new byte[] { 255 });
         var table = Table.Open(files, Path, record, new BlockCache(0), _ => { });
         for (byte key = 0; key < 8; key++)
-            table.TryGet([1, key, 1], KeyHash.Of([1, key, 1]), ulong.MaxValue, skipsLarge: false, out _, out _);
+            table.TryGet([1, key, 1], KeyHash.Of([1, key, 1]), ulong.MaxValue, skipsLarge: false, out _);
         table.Release();
     }
 

@@ -77,17 +77,17 @@ public sealed class CompressionTests
         CommandCodec.Decode(Convert.FromHexString("0101" + level + new string('0', 50) + "0110016b9102" + LongCompressed(length))));
 
     [Fact]
-    public void Tables_have_format_3_only_from_feature_level_4_on()
+    public void Tables_have_format_3_from_feature_level_4_on_and_format_4_from_level_5_on()
     {
         using var fixture = new KeyspaceFixture();
-        Assert.Equal([2, 3], ((uint[])[3, 4]).Select(level =>
+        Assert.Equal([2, 3, 4], ((uint[])[3, 4, 5]).Select(level =>
         {
             fixture.Do(new SetFeatureLevelCommand(level));
             fixture.Flush();
             return (int)fixture.Disk.ReadAll(fixture.Disk.Paths.Where(path => path.EndsWith(".table", StringComparison.Ordinal)).Max()!)[8];
         }).ToArray());
         fixture.ReopenTables();
-        Assert.Equal(TableFormat.Version3, fixture.Tables.Format);
+        Assert.Equal(TableFormat.Version4, fixture.Tables.Format);
     }
 
     [Fact]

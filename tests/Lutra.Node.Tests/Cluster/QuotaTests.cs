@@ -93,6 +93,10 @@ public sealed class QuotaTests
             foreach (var key in Enumerable.Range(0, keys).Where(key => key % 4 != 3))
                 Assert.True(Write(cluster, Leader(), new WriteCommand(new DeleteOperation(KeyRange.Single(Bytes($"key{key}"))))).IsDone);
             Assert.True(Write(cluster, Leader(), new CompactCommand(Leader().Loop!.Replica!.Keyspace.Revision)).IsDone);
+            // Room is checked once a tick, and may be reported before the space has returned.
+            var isSmall = cluster.Scheduler.RunUntil(() => cluster.Nodes.All(node => node.Disk.UsedBytes < 4 * 1024 * 1024), Long);
+            Assert.True(isSmall, $"Round {round} does not return its space.");
+            cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
             var hasRoom = cluster.Scheduler.RunUntil(() => cluster.Nodes.All(node => node.Loop!.Replica!.Maintenance.Space.HasRoom), Long);
             Assert.True(hasRoom, $"Round {round} ends without room.");
             Assert.Equal(Value, cluster.Get(Leader(), "key3"));

@@ -39,6 +39,22 @@ public sealed class TableRepairTests
     }
 
     [Fact]
+    public void A_damaged_blob_is_found_and_heals()
+    {
+        var cluster = Filled(seed: 2);
+        var large = Incompressible.Text(20_000);
+        cluster.MustPut(cluster.Leader!, "large", large);
+        var node = cluster.Nodes.First(each => each != cluster.Leader);
+        string? BlobTable() => node.Disk.Paths.FirstOrDefault(path => node.Disk.ReadAll(path).AsSpan().StartsWith("LutraBlb"u8));
+        Assert.True(cluster.Converge(Long));
+        Assert.True(cluster.Scheduler.RunUntil(() => node.Loop!.Replica!.Tables.Sizes.MemtableBytes < large.Length / 2, Long));
+        node.Disk.Corrupt(BlobTable()!, 10_000, 1);
+        AssertHeals(cluster, node);
+        Assert.Equal(large, cluster.Get(node, "large"));
+        Assert.NotNull(BlobTable());
+    }
+
+    [Fact]
     public void D14_a_node_that_dies_while_it_heals_begins_again()
     {
         for (var crashIn = 1; crashIn < 200; crashIn += 7)

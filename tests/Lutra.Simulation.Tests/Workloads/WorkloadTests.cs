@@ -11,7 +11,7 @@ public sealed class WorkloadTests
     public void Each_workload_does_something_and_sees_nothing_wrong_while_nodes_die(string workload)
     {
         // Backups make few requests, so they need more time.
-        var seconds = workload is "backups" or "point-in-time" ? 40 : Tier.Pick(10, full: 30);
+        var seconds = workload is "backups" or "point-in-time" ? 60 : Tier.Pick(10, full: 30);
         var report = SimulationRun.Run(RandomScenario.Draw(9, TimeSpan.FromSeconds(seconds)) with { Voters = 3, Clients = 5, Faults = ["kill", "partition"], Workloads = [workload], BeyondBudget = false });
         Assert.True(report.Violation is null, $"{report.Scenario.ReproLine}: {report.Violation}");
         Assert.True(report.RequestsDone > 100, $"Only {report.RequestsDone} requests were done.");

@@ -32,9 +32,32 @@ public sealed class CrashTests
     }
 
     [Fact]
-    public void S02_S07_a_power_cut_at_any_operation_of_an_installation_leaves_the_old_state_or_the_new_one()
+    public void A_power_cut_at_any_operation_of_writing_and_merging_blob_tables_leaves_a_published_state()
     {
-        using var source = new TableFixture(99);
+        var crashes = Sweep(
+            TableFixture.WithBlobs,
+            prepare: _ => { },
+            run: (fixture, random) =>
+            {
+                fixture.Open();
+                for (var i = 0; i < 5; i++)
+                {
+                    fixture.Batch(random, puts: 3, valueBytesMax: 200);
+                    fixture.FlushAll();
+                }
+                Assert.InRange(fixture.BlobPaths.Count, 1, 4);
+            },
+            check: (fixture, _) => Assert.True(fixture.Store.Durable.Index >= fixture.Flushed.LastOrDefault().Index));
+        Assert.True(crashes > 70, $"{crashes} operations");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void S02_S07_a_power_cut_at_any_operation_of_an_installation_leaves_the_old_state_or_the_new_one(bool withBlobs)
+    {
+        var options = withBlobs ? TableFixture.WithBlobs : TableFixture.Small;
+        using var source = new TableFixture(99, options);
         source.Open();
         source.LastVersion = 500;
         for (var i = 0; i < 3; i++)
@@ -49,7 +72,7 @@ public sealed class CrashTests
         var oldSeen = 0;
         var newSeen = 0;
         Sweep(
-            TableFixture.Small,
+            options,
             prepare: fixture =>
             {
                 fixture.Open();

@@ -25,6 +25,8 @@ internal sealed class DropBelowFloorRule : IMergeRule
 
     public bool IsDeletion(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => value.IsEmpty;
 
+    public bool AllowsBlob(ReadOnlySpan<byte> key) => true;
+
     private sealed class Pass(DropBelowFloorRule rule, ulong floor, bool includesOldest) : IMergePass
     {
         private byte[]? keyBelowFloor;

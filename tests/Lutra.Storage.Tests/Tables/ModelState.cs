@@ -48,6 +48,22 @@ internal sealed class ModelState
         AssertKeys(view, [], ulong.MaxValue);
     }
 
+    /// <inheritdoc cref="TableFixture.AssertShownAbove"/>
+    public void AssertShownAbove(ulong floor, TableView view)
+    {
+        using var scan = view.OpenScan();
+        for (var valid = scan.Seek([], ulong.MaxValue); valid; valid = scan.Next())
+            Assert.True(scan.Value.Span.SequenceEqual(entries[(scan.Key.ToArray(), scan.Version)]));
+        byte[]? covered = null;
+        foreach (var ((key, version), value) in entries)
+        {
+            if (covered is not null && covered.AsSpan().SequenceEqual(key))
+                continue;
+            covered = version <= floor ? key : null;
+            Assert.True(view.TryGet(key, Math.Max(version, floor), out _, out var found) ? found.Span.SequenceEqual(value) : value is []);
+        }
+    }
+
     public void AssertGet(TableView view, byte[] key, ulong versionMax)
     {
         var found = view.TryGet(key, versionMax, out var version, out var value);

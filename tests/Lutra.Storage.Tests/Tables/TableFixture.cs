@@ -14,6 +14,9 @@ internal sealed class TableFixture : IDisposable
     /// <summary>The same with merges that write many small tables.</summary>
     public static readonly TableOptions SmallTables = Small with { TableBytes = 300 };
 
+    /// <summary>The same with format 4, in which about half of the values of <see cref="Batch"/> are blobs.</summary>
+    public static readonly TableOptions WithBlobs = Small with { TableBytes = 2_000, InlineValueBytesMax = 30, SmallBlobTablesMax = 2 };
+
     private readonly TableOptions options;
     private readonly IMergeRule rule;
     private TableStore? store;
@@ -68,6 +71,8 @@ internal sealed class TableFixture : IDisposable
     {
         var events = new TableEvents(Flushed.Add, () => RoomAgainCount++, Failures.Add, OutOfSpace.Add) { Damaged = TakesDamage ? Damages.Add : null };
         store = TableStore.Open(Files, Process, options, rule, events);
+        if (options.InlineValueBytesMax < Small.InlineValueBytesMax)
+            store.Format = TableFormat.Version4;
         Assert.True(States.ContainsKey(store.Applied), $"Nothing was published at {store.Applied}.");
         Assert.Equal(store.Durable, store.Applied);
         GoOnFrom(store.Applied);
@@ -137,7 +142,16 @@ internal sealed class TableFixture : IDisposable
         States[view.Applied].AssertShownBy(view, random);
     }
 
+    /// <summary>Each entry that merges have left has its value, and none is missing from the floor on.</summary>
+    public void AssertShownAbove(ulong floor)
+    {
+        using var view = Store.Pin();
+        States[view.Applied].AssertShownAbove(floor, view);
+    }
+
     public IReadOnlyList<string> TablePaths => [.. Disk.Paths.Where(path => path.EndsWith(".table", StringComparison.Ordinal))];
+
+    public IReadOnlyList<string> BlobPaths => [.. TablePaths.Where(path => Disk.ReadAll(path).AsSpan().StartsWith("LutraBlb"u8))];
 
     public void Dispose() => store?.Dispose();
 
@@ -146,6 +160,8 @@ internal sealed class TableFixture : IDisposable
         public IMergePass Begin(bool includesOldest) => this;
 
         public bool IsReadable(TableView view, ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value) => true;
+
+        public bool AllowsBlob(ReadOnlySpan<byte> key) => true;
 
         public bool Keep(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value) => true;
     }

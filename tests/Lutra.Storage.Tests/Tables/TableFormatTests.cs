@@ -39,6 +39,27 @@ public sealed class TableFormatTests
     }
 
     [Fact]
+    public void Format_4_has_a_reference_in_place_of_a_blob()
+    {
+        using var fixture = new TableFixture(options: TableFixture.WithBlobs with { InlineValueBytesMax = 5 });
+        fixture.Open();
+        fixture.Put("a"u8.ToArray(), "short"u8.ToArray());
+        fixture.Put("b"u8.ToArray(), "longer"u8.ToArray());
+        fixture.Publish();
+        fixture.FlushAll();
+        var (blobs, table) = (fixture.Disk.ReadAll(fixture.TablePaths[0]), fixture.Disk.ReadAll(fixture.TablePaths[1]));
+        Assert.Equal("4C75747261426C6204000000", Convert.ToHexString(blobs, 0, 12));
+        Assert.Equal(
+            "09000000" + "06000000" + "0100000000000000" + "000000000000000162" + "6C6F6E676572" + "00000000" + "01000000",
+            Convert.ToHexString(blobs, 16, 39));
+        Assert.Equal("4C7574726154626C04000000", Convert.ToHexString(table, 0, 12));
+        Assert.Equal(
+            "01000000" + "05000000" + "0100000000000000" + "61" + "73686F7274" +
+            "01000000" + "10000080" + "0100000000000000" + "62" + "0100000000000000" + "06000000" + "6C6F6E67",
+            Convert.ToHexString(table, 16, 55));
+    }
+
+    [Fact]
     public void The_bytes_of_a_manifest_are_fixed()
     {
         var table = new ManifestTable(3, 400, 0x01020304, "a"u8.ToArray(), "bc"u8.ToArray());

@@ -6,12 +6,14 @@ namespace Lutra.Storage.Tests.Tables;
 
 public sealed class TableModelTests
 {
-    [Fact]
-    public void The_store_is_a_sorted_map_through_flushes_merges_kills_and_power_cuts() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_store_is_a_sorted_map_through_flushes_merges_kills_and_power_cuts(bool withBlobs) =>
         Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed =>
         {
             var random = new Random(seed);
-            var options = random.Next(2) == 0 ? TableFixture.Small : TableFixture.SmallTables;
+            var options = OptionsOf(withBlobs, random);
             using var fixture = new TableFixture((ulong)seed, options);
             fixture.Open();
             List<TableView> views = [];
@@ -44,7 +46,8 @@ public sealed class TableModelTests
                             fixture.Scheduler.RunOne();
                         break;
                     default:
-                        fixture.Store.Format = seed % 2 == 0 && step > 20 ? TableFormat.Version3 : TableFormat.Version2;
+                        var raised = withBlobs ? TableFormat.Version4 : seed % 2 == 0 ? TableFormat.Version3 : TableFormat.Version2;
+                        fixture.Store.Format = step > 20 ? raised : TableFormat.Version2;
                         fixture.Batch(random, puts: random.Next(12), valueBytesMax: random.Next(8) == 0 ? 3 * Block.SharedBytesMax : 60);
                         break;
                 }
@@ -59,18 +62,20 @@ public sealed class TableModelTests
             fixture.Restart();
             fixture.AssertShown(random);
             fixture.Settle();
-            Assert.True(options == TableFixture.SmallTables || fixture.TablePaths.Count <= options.TablesMax);
+            Assert.True(options != TableFixture.Small || fixture.TablePaths.Count <= options.TablesMax);
             Assert.Empty(fixture.Failures);
             Assert.Null(fixture.Crash);
         }).Check(Seeded.Cases(Tier.Pick(15, 40, 400)));
 
-    [Fact]
-    public void A_merge_drops_what_its_rule_drops_and_readings_above_the_floor_do_not_notice() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_merge_drops_what_its_rule_drops_and_readings_above_the_floor_do_not_notice(bool withBlobs) =>
         Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed =>
         {
             var random = new Random(seed);
             var rule = new DropBelowFloorRule();
-            using var fixture = new TableFixture((ulong)seed, random.Next(2) == 0 ? TableFixture.Small : TableFixture.SmallTables, rule);
+            using var fixture = new TableFixture((ulong)seed, OptionsOf(withBlobs, random), rule);
             fixture.Open();
             for (var batch = 0; batch < 60; batch++)
             {
@@ -92,4 +97,42 @@ public sealed class TableModelTests
             }
             Assert.True(rule.Dropped > 0);
         }).Check(Seeded.Cases(Tier.Pick(15, 40, 400)));
+
+    [Fact]
+    public void Every_reference_has_its_blob_through_sweeps_interrupted_merges_and_power_cuts() =>
+        Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed =>
+        {
+            var random = new Random(seed);
+            var rule = new DropBelowFloorRule();
+            var options = TableFixture.WithBlobs with { TableBytes = random.Next(100, 3_000), StepBytes = random.Next(100, 10_000) };
+            using var fixture = new TableFixture((ulong)seed, options, rule);
+            fixture.Open();
+            for (var step = 0; step < 100; step++)
+            {
+                if (fixture.Store.HasRoom)
+                    fixture.Batch(random, valueBytesMax: 200);
+                rule.Floor = random.Next(4) == 0 ? fixture.Store.Durable.Index.Value : rule.Floor;
+                switch (random.Next(12))
+                {
+                    case 0:
+                        fixture.Store.MergeAll();
+                        break;
+                    case 1:
+                        fixture.Store.Reclaim();
+                        break;
+                    case 2:
+                        fixture.Restart(powerCut: random);
+                        break;
+                }
+                for (var events = random.Next(60); events > 0; events--)
+                    fixture.Scheduler.RunOne();
+                fixture.AssertShownAbove(rule.Floor);
+            }
+            fixture.Settle();
+            Assert.Empty(fixture.Failures);
+            Assert.Null(fixture.Crash);
+        }).Check(Seeded.Cases(Tier.Pick(10, 30, 400)));
+
+    private static TableOptions OptionsOf(bool withBlobs, Random random) =>
+        withBlobs ? TableFixture.WithBlobs : random.Next(2) == 0 ? TableFixture.Small : TableFixture.SmallTables;
 }

@@ -14,6 +14,10 @@ namespace Lutra.Storage.Tables;
 internal sealed class Block
 {
     public const int EntryHeaderBytes = 16;
+
+    /// <summary>The value length of an entry that has a <see cref="BlobReference"/>: its size, and the highest bit.</summary>
+    public const int ReferenceMark = int.MinValue | BlobReference.SizeBytes;
+
     public const int TrailerBytes = sizeof(int) + BlockChecksum.SizeBytes;
 
     /// <summary>A block of several entries is not larger than this, so the index above a larger one has its only key.</summary>
@@ -68,6 +72,13 @@ internal sealed class Block
 
     public ulong Version(int entry) => Version(Bytes, entry);
 
+    /// <summary>Whether the value is a <see cref="BlobReference"/>.</summary>
+    public bool IsReference(int entry)
+    {
+        var bytes = Bytes;
+        return Int(bytes, Place(bytes, entry) + 4) == ReferenceMark;
+    }
+
     public ReadOnlyMemory<byte> Value(int entry)
     {
         var (start, length) = ValueExtent(Bytes, entry);
@@ -119,6 +130,8 @@ internal sealed class Block
             if (Place(bytes, entry) != end || end + EntryHeaderBytes > placesAt)
                 return false;
             var (keyBytes, valueBytes) = (Int(bytes, (int)end), Int(bytes, (int)end + 4));
+            if (valueBytes == ReferenceMark && keyBytes <= BlobReference.KeyBytesMax)
+                valueBytes = BlobReference.SizeBytes;
             if (keyBytes < 0 || valueBytes < 0)
                 return false;
             end += EntryHeaderBytes + (long)keyBytes + valueBytes;
@@ -137,7 +150,7 @@ internal sealed class Block
     private (int Start, int Length) ValueExtent(ReadOnlySpan<byte> bytes, int entry)
     {
         var place = Place(bytes, entry);
-        return (place + EntryHeaderBytes + Int(bytes, place), Int(bytes, place + 4));
+        return (place + EntryHeaderBytes + Int(bytes, place), Int(bytes, place + 4) & int.MaxValue);
     }
 
     private ulong Version(ReadOnlySpan<byte> bytes, int entry) => BinaryPrimitives.ReadUInt64LittleEndian(bytes[(Place(bytes, entry) + 8)..]);

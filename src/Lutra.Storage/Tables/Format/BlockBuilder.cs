@@ -16,21 +16,28 @@ internal sealed class BlockBuilder
 
     public ulong LastVersion => BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(places[^1] + 8));
 
+    /// <summary>The size of a block with one entry.</summary>
+    public static int SizeOfSingle(int keyBytes, int valueBytes) =>
+        Block.EntryHeaderBytes + keyBytes + valueBytes + sizeof(int) + Block.TrailerBytes;
+
+    /// <summary>Fills <paramref name="target"/> with a block of one entry, so that a large value is copied only once.</summary>
+    public static void WriteSingle(Span<byte> target, long fileOffset, ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
+    {
+        var rest = target[WriteEntry(target, key, version, value, isReference: false)..];
+        BinaryPrimitives.WriteInt32LittleEndian(rest, 0);
+        BinaryPrimitives.WriteInt32LittleEndian(rest[sizeof(int)..], 1);
+        BlockChecksum.Seal(target, fileOffset);
+    }
+
     /// <summary>The size of the block with one more entry.</summary>
     public long SizeWith(int keyBytes, int valueBytes) =>
         (long)length + Block.EntryHeaderBytes + keyBytes + valueBytes + ((Count + 1) * sizeof(int)) + Block.TrailerBytes;
 
-    public void Add(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
+    public void Add(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value, bool isReference = false)
     {
         Reserve(Block.EntryHeaderBytes + key.Length + value.Length);
         places.Add(length);
-        var target = bytes.AsSpan(length);
-        BinaryPrimitives.WriteInt32LittleEndian(target, key.Length);
-        BinaryPrimitives.WriteInt32LittleEndian(target[4..], value.Length);
-        BinaryPrimitives.WriteUInt64LittleEndian(target[8..], version);
-        key.CopyTo(target[Block.EntryHeaderBytes..]);
-        value.CopyTo(target[(Block.EntryHeaderBytes + key.Length)..]);
-        length += Block.EntryHeaderBytes + key.Length + value.Length;
+        length += WriteEntry(bytes.AsSpan(length), key, version, value, isReference);
     }
 
     /// <summary>The finished block for <paramref name="fileOffset"/>; valid until the next call.</summary>
@@ -49,6 +56,16 @@ internal sealed class BlockBuilder
     {
         places.Clear();
         length = 0;
+    }
+
+    private static int WriteEntry(Span<byte> target, ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value, bool isReference)
+    {
+        BinaryPrimitives.WriteInt32LittleEndian(target, key.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(target[4..], isReference ? Block.ReferenceMark : value.Length);
+        BinaryPrimitives.WriteUInt64LittleEndian(target[8..], version);
+        key.CopyTo(target[Block.EntryHeaderBytes..]);
+        value.CopyTo(target[(Block.EntryHeaderBytes + key.Length)..]);
+        return Block.EntryHeaderBytes + key.Length + value.Length;
     }
 
     private void AppendInt(int value)

@@ -20,16 +20,16 @@ internal sealed class Table
     private int holders = 1;
     private TableFilter? filter;
 
-    private Table(string path, ManifestTable record, IFile file, TableFooter footer, BlockCache cache, Action<Table> unused)
+    private Table(string path, ManifestTable record, IFile file, BlockCache cache, Action<Table> unused)
     {
         Path = path;
         Record = record;
         this.file = file;
         this.cache = cache;
         this.unused = unused;
-        Footer = footer;
-        Newest = new TableTree(this, footer.Newest);
-        Older = footer.Older == default ? null : new TableTree(this, footer.Older);
+        (HasBlobs, Footer) = ReadEnds(file);
+        Newest = new TableTree(this, Footer.Newest);
+        Older = Footer.Older == default ? null : new TableTree(this, Footer.Older);
     }
 
     public string Path { get; }
@@ -37,6 +37,9 @@ internal sealed class Table
     public ManifestTable Record { get; }
 
     public TableFooter Footer { get; }
+
+    /// <summary>It is one of the <see cref="BlobTables"/>, and belongs to no run.</summary>
+    public bool HasBlobs { get; }
 
     /// <summary>The newest version of each key in the table.</summary>
     public TableTree Newest { get; }
@@ -65,7 +68,7 @@ internal sealed class Table
             var length = file.Length;
             if (length != record.LengthBytes)
                 throw new DamagedFileException(path, length, $"the table has {length} bytes, but the manifest lists {record.LengthBytes}");
-            return new Table(path, record, file, ReadFooter(file), cache, unused);
+            return new Table(path, record, file, cache, unused);
         }
         catch
         {
@@ -74,17 +77,17 @@ internal sealed class Table
         }
     }
 
-    public static TableFooter ReadFooter(IFile file)
+    private static (bool HasBlobs, TableFooter Footer) ReadEnds(IFile file)
     {
         var length = file.Length;
         if (length < TableHeader.SizeBytes + TableFooter.SizeBytes)
             throw new DamagedFileException(file.Path, length, "too short for a table");
         Span<byte> header = stackalloc byte[TableHeader.SizeBytes];
         file.Read(header, 0);
-        TableHeader.Check(header, file.Path);
+        var hasBlobs = TableHeader.Check(header, file.Path);
         Span<byte> footer = stackalloc byte[TableFooter.SizeBytes];
         file.Read(footer, length - TableFooter.SizeBytes);
-        return TableFooter.Read(footer, file.Path, length - TableFooter.SizeBytes);
+        return (hasBlobs, TableFooter.Read(footer, file.Path, length - TableFooter.SizeBytes));
     }
 
     public void Hold() => Interlocked.Increment(ref holders);
@@ -103,26 +106,25 @@ internal sealed class Table
     /// <summary>The newest version at or below <paramref name="versionMax"/>.</summary>
     /// <param name="hash">The <see cref="KeyHash"/> of <paramref name="key"/>.</param>
     /// <param name="skipsLarge">Leaves out a large value instead of reading it.</param>
-    public bool TryGet(
-        ReadOnlySpan<byte> key, ulong hash, ulong versionMax, bool skipsLarge, out ulong version, out ReadOnlyMemory<byte> value)
+    public bool TryGet(ReadOnlySpan<byte> key, ulong hash, ulong versionMax, bool skipsLarge, out StoredEntry found)
     {
-        (version, value) = (0, default);
+        found = default;
         if (key.SequenceCompareTo(Record.SmallestKey.Span) < 0 || key.SequenceCompareTo(Record.LargestKey.Span) > 0)
             return false;
         if (Record.Lowest?.AreAllAbove(key, versionMax) == true)
             return false;
-        if (!Filter().MayContain(hash) || !Newest.TryGet(key, ulong.MaxValue, skipsLarge, out version, out value))
+        if (!Filter().MayContain(hash) || !Newest.TryGet(key, ulong.MaxValue, skipsLarge, out found))
             return false;
-        return version <= versionMax || TryGetOlder(key, versionMax, skipsLarge, out version, out value);
+        return found.Version <= versionMax || TryGetOlder(key, versionMax, skipsLarge, out found);
     }
 
     /// <summary>The same among the versions that are not the newest.</summary>
-    public bool TryGetOlder(ReadOnlySpan<byte> key, ulong versionMax, bool skipsLarge, out ulong version, out ReadOnlyMemory<byte> value)
+    public bool TryGetOlder(ReadOnlySpan<byte> key, ulong versionMax, bool skipsLarge, out StoredEntry found)
     {
         CoveragePoints.OlderVersionRead.Hit();
         if (Older is { } older)
-            return older.TryGet(key, versionMax, skipsLarge, out version, out value);
-        (version, value) = (0, default);
+            return older.TryGet(key, versionMax, skipsLarge, out found);
+        found = default;
         return false;
     }
 

@@ -2,7 +2,8 @@ namespace Lutra.Storage.Tables;
 
 /// <summary>Walks one tree of a table. A large value is read from the file when it is first asked for, not to find its key.</summary>
 /// <param name="scan">For a scan, whose keys and values are valid until it moves; null: the cache has the blocks.</param>
-internal sealed class TableFileCursor(TableTree tree, ScanMemory? scan) : EntryCursor
+/// <param name="blobs">Has the values that references stand for; null: a reference is returned as the value.</param>
+internal sealed class TableFileCursor(TableTree tree, ScanMemory? scan, BlobTables? blobs = null) : EntryCursor
 {
     // The path from the root to the block of the current entry: an index block of each level, and the position in it.
     private readonly Block[] index = new Block[tree.IndexLevels];
@@ -13,15 +14,32 @@ internal sealed class TableFileCursor(TableTree tree, ScanMemory? scan) : EntryC
     private int place;
     private bool isValid;
 
+    // The blob of the current entry, once it was read.
+    private Block? blob;
+
     public override bool IsValid => isValid;
 
     public override ReadOnlySpan<byte> Key => block is not null ? block.Key(place) : index[^1].Key(places[^1]);
 
     public override ulong Version => block is not null ? block.Version(place) : index[^1].Version(places[^1]);
 
-    public override ReadOnlyMemory<byte> Value => (block ??= tree.LargeChild(index[^1], places[^1], scan)).Value(place);
+    public override ReadOnlyMemory<byte> Value
+    {
+        get
+        {
+            block ??= tree.LargeChild(index[^1], places[^1], scan);
+            return blobs is not null && block.IsReference(place)
+                ? (blob ??= blobs.Read(Key, Version, block.ValueSpan(place), keeps: false, scan)).Value(0)
+                : block.Value(place);
+        }
+    }
 
-    public override int UnreadBytes => block is null ? tree.LargeValueBytes(index[^1], places[^1]) : 0;
+    public override bool IsReference => block is not null && block.IsReference(place);
+
+    public override int UnreadBytes =>
+        block is null ? tree.LargeValueBytes(index[^1], places[^1])
+        : blobs is not null && blob is null && block.IsReference(place) ? BlobReference.Read(block.ValueSpan(place)).LengthBytes
+        : 0;
 
     public override void Seek(ReadOnlySpan<byte> key, ulong version)
     {
@@ -63,6 +81,7 @@ internal sealed class TableFileCursor(TableTree tree, ScanMemory? scan) : EntryC
     {
         if (block is not null && place < block.Count - 1)
         {
+            Leave(ref blob);
             place++;
             return;
         }
@@ -80,6 +99,7 @@ internal sealed class TableFileCursor(TableTree tree, ScanMemory? scan) : EntryC
     {
         if (place > 0)
         {
+            Leave(ref blob);
             place--;
             return;
         }
@@ -113,6 +133,7 @@ internal sealed class TableFileCursor(TableTree tree, ScanMemory? scan) : EntryC
 
     private void EnterBlock()
     {
+        Leave(ref blob);
         Leave(ref block);
         var isLarge = tree.IsLarge(index[^1], places[^1]);
         CoveragePoints.LargeValueReadLater.HitIf(isLarge);

@@ -3,30 +3,38 @@ using Lutra.Storage.Files;
 
 namespace Lutra.Storage.Tables;
 
-/// <summary>The first bytes of a table: 8 bytes "LutraTbl", u32 format version, u32 <see cref="BlockChecksum"/>; little-endian.</summary>
+/// <summary>
+/// The first bytes of a table: 8 bytes "LutraTbl", or "LutraBlb" in a blob table, u32 format version, u32 <see cref="BlockChecksum"/>;
+/// little-endian.
+/// </summary>
 internal static class TableHeader
 {
     public const int SizeBytes = 16;
 
     private static ReadOnlySpan<byte> Magic => "LutraTbl"u8;
 
-    public static void Write(Span<byte> target, TableFormat format = TableFormat.Version2)
+    private static ReadOnlySpan<byte> BlobMagic => "LutraBlb"u8;
+
+    public static void Write(Span<byte> target, TableFormat format = TableFormat.Version2, bool hasBlobs = false)
     {
-        Magic.CopyTo(target);
+        (hasBlobs ? BlobMagic : Magic).CopyTo(target);
         BinaryPrimitives.WriteUInt32LittleEndian(target[8..], (uint)format);
         BlockChecksum.Seal(target[..SizeBytes], 0);
     }
 
     /// <summary>Throws unless the bytes begin a table that this build can read.</summary>
-    public static void Check(ReadOnlySpan<byte> source, string path)
+    /// <returns>Whether it is a blob table.</returns>
+    public static bool Check(ReadOnlySpan<byte> source, string path)
     {
-        if (source.Length < SizeBytes || !source.StartsWith(Magic))
+        var hasBlobs = source.StartsWith(BlobMagic);
+        if (source.Length < SizeBytes || !(hasBlobs || source.StartsWith(Magic)))
             throw new DamagedFileException(path, 0, "not a table file");
         if (!BlockChecksum.IsSealed(source[..SizeBytes], 0))
             throw new DamagedFileException(path, 0, "header checksum mismatch");
         var version = BinaryPrimitives.ReadUInt32LittleEndian(source[8..]);
         if (!Enum.IsDefined((TableFormat)version))
             throw new DiskException(
-                path, "read", $"the table has format version {version}, this build reads 2 and 3; upgrade Lutra");
+                path, "read", $"the table has format version {version}, this build reads 2 to 4; upgrade Lutra");
+        return hasBlobs;
     }
 }

@@ -33,17 +33,31 @@ internal sealed class TableTree(Table table, TreeRoot start)
         Handle(parent, entry).LengthBytes - Block.EntryHeaderBytes - parent.Key(entry).Length - sizeof(int) - Block.TrailerBytes;
 
     /// <inheritdoc cref="Child"/>
-    public Block LargeChild(Block parent, int entry, ScanMemory? scan)
+    public Block LargeChild(Block parent, int entry, ScanMemory? scan) => ExpectLarge(Child(parent, entry, scan));
+
+    /// <summary>The large block with exactly this entry; null if there is none.</summary>
+    /// <param name="keeps">Whether to add it to the cache.</param>
+    /// <param name="scan">Memory for the blocks; null: the cache has them.</param>
+    public Block? FindLarge(ReadOnlySpan<byte> key, ulong version, bool keeps, ScanMemory? scan)
     {
-        var block = Child(parent, entry, scan);
-        return block.Count == 1 ? block : throw Damaged("a large block has more than one entry");
+        var block = Root();
+        for (var level = 1; level <= IndexLevels; level++)
+        {
+            var (parent, entry, isLowest) = (block, block.FirstFrom(key, version), level == IndexLevels);
+            if (entry == parent.Count || (isLowest && EntryOrder.Compare(parent.Key(entry), parent.Version(entry), key, version) != 0))
+                return null;
+            block = isLowest && keeps ? table.ReadChild(Handle(parent, entry), key, version) : Child(parent, entry, scan);
+            if (level > 1)
+                scan?.Return(parent);
+        }
+        return ExpectLarge(block);
     }
 
     /// <summary>Finds the newest version of <paramref name="key"/> at or below <paramref name="versionMax"/> in this tree.</summary>
     /// <param name="skipsLarge">Leaves out a large value instead of reading it.</param>
-    public bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, bool skipsLarge, out ulong version, out ReadOnlyMemory<byte> value)
+    public bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, bool skipsLarge, out StoredEntry found)
     {
-        (version, value) = (0, default);
+        found = default;
         var block = Root();
         for (var level = 0; level < IndexLevels; level++)
         {
@@ -58,7 +72,7 @@ internal sealed class TableTree(Table table, TreeRoot start)
                     return false;
                 if (skipsLarge)
                 {
-                    version = block.Version(child);
+                    found = new StoredEntry(block.Version(child));
                     return true;
                 }
             }
@@ -67,8 +81,7 @@ internal sealed class TableTree(Table table, TreeRoot start)
         var entry = block.FirstFrom(key, versionMax);
         if (entry == block.Count || !block.Key(entry).SequenceEqual(key))
             return false;
-        version = block.Version(entry);
-        value = block.Value(entry);
+        found = new StoredEntry(block.Version(entry), block.Value(entry), block.IsReference(entry));
         return true;
     }
 
@@ -95,6 +108,11 @@ internal sealed class TableTree(Table table, TreeRoot start)
     }
 
     public DamagedFileException Damaged(string reason) => new(table.Path, start.Block.Offset, reason);
+
+    private Block ExpectLarge(Block block) =>
+        block.Count > 1 ? throw Damaged("a large block has more than one entry")
+        : block.IsReference(0) ? throw Damaged("a large block has a blob reference")
+        : block;
 
     private BlockHandle Handle(Block index, int entry)
     {

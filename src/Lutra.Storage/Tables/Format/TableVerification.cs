@@ -43,6 +43,8 @@ public sealed class TableVerification : IDisposable
 
     internal TableSummary Summary => new(LengthBytes, checksum, smallestKey, lastKey);
 
+    internal bool HasBlobs => table.HasBlobs;
+
     public static TableVerification Begin(IFiles files, string path)
     {
         var record = new ManifestTable(0, files.Length(path), 0, ReadOnlyMemory<byte>.Empty, ReadOnlyMemory<byte>.Empty);
@@ -90,6 +92,8 @@ public sealed class TableVerification : IDisposable
         {
             var isOlder = older is { IsValid: true } && (!newest.IsValid || older.CompareTo(newest.Key, newest.Version) < 0);
             var cursor = isOlder ? older! : newest;
+            if (table.HasBlobs && (cursor.UnreadBytes <= 0 || cursor.Key.Length < BlobReference.GroupBytes))
+                throw Damaged($"entry {entryCount} is not a blob");
             Check(cursor.Key, cursor.Version, cursor.Value.Length, isOlder);
             takenBytes += Block.EntryHeaderBytes + cursor.Key.Length + cursor.Value.Length;
             cursor.Next();

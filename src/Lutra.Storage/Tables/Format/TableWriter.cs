@@ -1,5 +1,3 @@
-using Lutra.Storage.Checksums;
-
 namespace Lutra.Storage.Tables;
 
 /// <summary>
@@ -13,9 +11,9 @@ internal sealed class TableWriter
     private readonly TreeWriter older;
     private readonly TableFilter filter;
     private readonly TableFormat format;
+    private readonly bool hasBlobs;
     private readonly LowestVersions lowest = new();
-    private byte[] pending = new byte[64 * 1024];
-    private int pendingBytes;
+    private readonly TableBytes output = new();
     private byte[] lastKey = [];
     private int lastKeyBytes;
     private ulong lastVersion;
@@ -25,32 +23,43 @@ internal sealed class TableWriter
     /// <param name="blockBytes">The approximate size of a block; at most <see cref="Block.SharedBytesMax"/>.</param>
     /// <param name="keyCountMax">At least the number of distinct keys: it determines the size of the filter.</param>
     public TableWriter(int blockBytes, long keyCountMax, TableFormat format = TableFormat.Version2)
+        : this(blockBytes, keyCountMax, format, hasBlobs: false)
+    {
+    }
+
+    private TableWriter(int blockBytes, long keyCountMax, TableFormat format, bool hasBlobs)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(blockBytes, Block.SharedBytesMax);
-        newest = new TreeWriter(blockBytes, format, Emit);
-        older = new TreeWriter(blockBytes, format, Emit);
+        var sharedValueBytesMax = hasBlobs ? -1 : format >= TableFormat.Version3 ? TreeWriter.SharedValueBytesMax : int.MaxValue;
+        newest = new TreeWriter(blockBytes, sharedValueBytesMax, output);
+        older = new TreeWriter(blockBytes, sharedValueBytesMax, output);
+        this.hasBlobs = hasBlobs;
         this.format = format;
         filter = TableFilter.For(keyCountMax);
     }
 
     /// <summary>Encoded bytes that are not yet written to the file; valid until the next call.</summary>
-    public ReadOnlyMemory<byte> Pending => pending.AsMemory(0, pendingBytes);
+    public ReadOnlyMemory<byte> Pending => output.Pending;
 
     public long EntryCount { get; private set; }
 
-    public long LengthBytes { get; private set; }
+    public long LengthBytes => output.LengthBytes;
 
-    /// <summary>CRC32C of all bytes so far.</summary>
-    public uint Checksum { get; private set; }
+    /// <summary>
+    /// Each blob has a block of its own. Index blocks have half the usual size, because a scan reads one for each blob. The filter is as
+    /// small as possible, because readers ask only for blobs that exist.
+    /// </summary>
+    public static TableWriter ForBlobs(int blockBytes) => new(blockBytes / 2, keyCountMax: 0, TableFormat.Version4, hasBlobs: true);
 
-    public void Append(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
+    /// <param name="isReference">The value is a <see cref="BlobReference"/>.</param>
+    public void Append(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value, bool isReference = false)
     {
         var last = lastKey.AsSpan(0, lastKeyBytes);
         if (EntryCount == 0)
         {
             Span<byte> header = stackalloc byte[TableHeader.SizeBytes];
-            TableHeader.Write(header, format);
-            Emit(header);
+            TableHeader.Write(header, format, hasBlobs);
+            output.Append(header);
             smallestKey = key.ToArray();
         }
         else if (EntryOrder.Compare(last, lastVersion, key, version) >= 0)
@@ -62,11 +71,11 @@ internal sealed class TableWriter
             filter.Add(KeyHash.Of(key));
             keyCount++;
             Remember(key);
-            newest.Append(key, version, value);
+            newest.Append(key, version, value, isReference);
         }
         else
         {
-            older.Append(key, version, value);
+            older.Append(key, version, value, isReference);
         }
         lowest.Add(key, version);
         lastVersion = version;
@@ -77,37 +86,16 @@ internal sealed class TableWriter
     public TableSummary Finish()
     {
         var (newestRoot, olderRoot) = (newest.Finish(), older.Finish());
-        var filterAt = LengthBytes;
-        var filterBytes = filter.Finish(filterAt);
-        Emit(filterBytes);
-        var footer = new TableFooter(EntryCount, keyCount, newestRoot, olderRoot, new BlockHandle(filterAt, filterBytes.Length), Checksum);
+        var filterBlock = output.Append(filter.Finish(LengthBytes));
+        var footer = new TableFooter(EntryCount, keyCount, newestRoot, olderRoot, filterBlock, output.Checksum);
         Span<byte> footerBytes = stackalloc byte[TableFooter.SizeBytes];
         footer.Write(footerBytes, LengthBytes);
-        Emit(footerBytes);
-        return new TableSummary(LengthBytes, Checksum, smallestKey, lastKey.AsSpan(0, lastKeyBytes).ToArray(), lowest);
+        output.Append(footerBytes);
+        return new TableSummary(LengthBytes, output.Checksum, smallestKey, lastKey.AsSpan(0, lastKeyBytes).ToArray(), lowest);
     }
 
     /// <summary>The caller has written the pending bytes.</summary>
-    public void ClearPending() => pendingBytes = 0;
-
-    private BlockHandle Emit(BlockBuilder block)
-    {
-        var offset = LengthBytes;
-        var bytes = block.Finish(offset);
-        Emit(bytes);
-        block.Clear();
-        return new BlockHandle(offset, bytes.Length);
-    }
-
-    private void Emit(ReadOnlySpan<byte> bytes)
-    {
-        if (pending.Length - pendingBytes < bytes.Length)
-            Array.Resize(ref pending, Math.Max(checked(pendingBytes + bytes.Length), pending.Length * 2));
-        bytes.CopyTo(pending.AsSpan(pendingBytes));
-        pendingBytes += bytes.Length;
-        LengthBytes += bytes.Length;
-        Checksum = Crc32C.Extend(Checksum, bytes);
-    }
+    public void ClearPending() => output.ClearPending();
 
     private void Remember(ReadOnlySpan<byte> key)
     {

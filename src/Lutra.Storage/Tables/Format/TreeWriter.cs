@@ -2,10 +2,10 @@ namespace Lutra.Storage.Tables;
 
 /// <summary>Builds the blocks of sorted entries and the index blocks above them.</summary>
 /// <param name="blockBytes">At most <see cref="Block.SharedBytesMax"/>.</param>
-/// <param name="emit">Appends a finished block to the file, clears the builder, and returns the block's location.</param>
-internal sealed class TreeWriter(int blockBytes, TableFormat format, Func<BlockBuilder, BlockHandle> emit)
+/// <param name="sharedValueBytesMax">A longer value has a block of its own, which is marked in the index.</param>
+internal sealed class TreeWriter(int blockBytes, int sharedValueBytesMax, TableBytes output)
 {
-    /// <summary>A longer value has a block of its own, so that keys are counted without reading it.</summary>
+    /// <summary>Since format 3 a longer value has a block of its own, so that keys are counted without reading it.</summary>
     public const int SharedValueBytesMax = 2 * 1024;
 
     private readonly BlockBuilder entries = new();
@@ -13,14 +13,15 @@ internal sealed class TreeWriter(int blockBytes, TableFormat format, Func<BlockB
     // One builder per index level, the lowest first.
     private readonly List<BlockBuilder> index = [];
 
-    public void Append(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
+    public void Append(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value, bool isReference)
     {
-        var isLarge = format >= TableFormat.Version3 && value.Length > SharedValueBytesMax;
+        var isLarge = value.Length > sharedValueBytesMax;
         if (entries.Count > 0 && (isLarge || entries.SizeWith(key.Length, value.Length) > blockBytes))
             FinishBlock(entries, level: 0);
-        entries.Add(key, version, value);
         if (isLarge)
-            FinishBlock(entries, level: 0, isLarge);
+            AddToIndex(key, version, output.AppendLarge(key, version, value), level: 0);
+        else
+            entries.Add(key, version, value, isReference);
     }
 
     /// <summary>Writes the remaining blocks, the root last. Returns no root if there were no entries.</summary>
@@ -33,15 +34,19 @@ internal sealed class TreeWriter(int blockBytes, TableFormat format, Func<BlockB
         // Finishing a level adds an entry to the one above, which may create a new level. The top level is the root.
         for (var level = 0; level < index.Count - 1; level++)
             FinishBlock(index[level], level + 1);
-        return new TreeRoot(emit(index[^1]), index.Count);
+        return new TreeRoot(output.Append(index[^1]), index.Count);
     }
 
     /// <summary>Writes a block and adds its last key to the index above.</summary>
-    private void FinishBlock(BlockBuilder block, int level, bool isLarge = false)
+    private void FinishBlock(BlockBuilder block, int level)
     {
         var key = block.LastKey.ToArray();
         var version = block.LastVersion;
-        var handle = emit(block) with { IsMarkedLarge = isLarge };
+        AddToIndex(key, version, output.Append(block), level);
+    }
+
+    private void AddToIndex(ReadOnlySpan<byte> key, ulong version, BlockHandle handle, int level)
+    {
         Span<byte> value = stackalloc byte[BlockHandle.SizeBytes];
         handle.Write(value);
         if (level == index.Count)

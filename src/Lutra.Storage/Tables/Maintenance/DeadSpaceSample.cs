@@ -2,7 +2,7 @@ namespace Lutra.Storage.Tables;
 
 /// <summary>
 /// Estimates how much of each run a merge would drop, and how much are older versions that it would keep. It takes blocks
-/// that lie evenly over all tables, and asks whether their entries can still be read.
+/// that lie evenly over all tables, and asks whether their entries can still be read. A blob counts for the run that refers to it.
 /// </summary>
 /// <param name="isMerging">A merge is running, so copies of what it has merged will soon be gone. They are left out.</param>
 internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMerging)
@@ -24,6 +24,7 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
 
     // In blocks.
     private readonly RunSpace[] runs = new RunSpace[view.Runs.Length];
+    private RunSpace blobs;
     private int looks;
     private int blocks;
     private double oldBlocks;
@@ -33,7 +34,20 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
     private long LooksMax => Math.Clamp(Math.Min(LengthBytes / BlockBytes, entryCount / EntriesPerLook), BlocksMin, BlocksMax);
 
     /// <summary>Newest first. Valid after <see cref="Step"/> returned true.</summary>
-    public RunSpace[] Runs => blocks == 0 ? [] : [.. runs.Select(run => new RunSpace(run.LiveBytes * LengthBytes / blocks, run.DeadBytes * LengthBytes / blocks))];
+    public RunSpace[] Runs
+    {
+        get
+        {
+            RunSpace[] spaces = [.. runs.Select(InBytes)];
+            // A sweep may leave this much. The store is within its share again only once no run has anything to drop.
+            if (spaces.Length > 0)
+                spaces[^1].DeadBytes += Math.Min(Blobs.DeadBytes, Blobs.LiveBytes * MergePolicy.DeadShareMax);
+            return spaces;
+        }
+    }
+
+    /// <summary>The blobs with and without a reference.</summary>
+    public RunSpace Blobs => InBytes(blobs);
 
     /// <summary>The part that can be read, but has a newer version.</summary>
     public double OldShare => blocks == 0 ? 0 : oldBlocks / blocks;
@@ -48,18 +62,27 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
 
     public void Close() => view.Dispose();
 
+    private RunSpace InBytes(RunSpace space) =>
+        blocks == 0 ? default : new(space.LiveBytes * LengthBytes / blocks, space.DeadBytes * LengthBytes / blocks);
+
     private void LookAt(long place)
     {
         if (Table.FindBlockIn(tables, place) is not (var table, { } block))
             return;
+        var (hasBlobs, run) = (tables[table].HasBlobs, tables[table].HasBlobs ? RunOfBlob(block) : runOfTable[table]);
+        if (run is null)
+        {
+            blocks++;
+            return;
+        }
         var (bytes, deadBytes, deletionBytes, oldBytes) = (0L, 0L, 0L, 0L);
         for (var entry = 0; entry < block.Count; entry += 1 + (block.Count / EntriesPerBlock))
         {
-            var key = block.Key(entry);
+            var key = hasBlobs ? BlobReference.KeyOf(block.Key(entry)) : block.Key(entry);
             var version = block.Version(entry);
-            var value = block.ValueSpan(entry);
-            var entryBytes = Block.EntryHeaderBytes + key.Length + value.Length;
-            var isCopied = IsCopied(table, key, version);
+            var value = BlobReference.VisiblePart(block.ValueSpan(entry), block.IsReference(entry));
+            var entryBytes = Block.EntryHeaderBytes + key.Length + block.ValueSpan(entry).Length;
+            var isCopied = !hasBlobs && IsCopied(table, key, version);
             if (isCopied && isMerging)
                 continue;
             bytes += entryBytes;
@@ -75,9 +98,20 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
             return;
         blocks++;
         oldBlocks += oldBytes / (double)bytes;
-        runs[runOfTable[table]].LiveBytes += (bytes - deadBytes - deletionBytes) / (double)bytes;
-        runs[runOfTable[table]].DeadBytes += deadBytes / (double)bytes;
+        runs[run.Value].LiveBytes += (bytes - deadBytes - deletionBytes) / (double)bytes;
+        runs[run.Value].DeadBytes += deadBytes / (double)bytes;
         runs[^1].DeadBytes += deletionBytes / (double)bytes;
+    }
+
+    /// <summary>Counts a blob, and returns the run that refers to it.</summary>
+    private int? RunOfBlob(Block blob)
+    {
+        var run = view.FindReference(blob.Key(0), blob.Version(0));
+        if (run is null)
+            blobs.DeadBytes++;
+        else
+            blobs.LiveBytes++;
+        return run;
     }
 
     /// <summary>An interrupted merge leaves entries that a newer table has as well.</summary>
@@ -86,7 +120,7 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
         var hash = KeyHash.Of(key);
         for (var newer = 0; newer < table; newer++)
         {
-            if (tables[newer].TryGet(key, hash, version, skipsLarge: true, out var found, out _) && found == version)
+            if (tables[newer].TryGet(key, hash, version, skipsLarge: true, out var found) && found.Version == version)
                 return true;
         }
         return false;

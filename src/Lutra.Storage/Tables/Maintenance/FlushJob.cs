@@ -1,12 +1,17 @@
 namespace Lutra.Storage.Tables;
 
 /// <summary>Writes the oldest waiting memtable to a table. <paramref name="build"/> is null if the memtable is empty.</summary>
+/// <param name="blobs">Writes its large values first; null if it has none.</param>
 internal sealed class FlushJob(
-    Memtable memtable, TableBuild? build, Func<ManifestTable, Table> open, CurrentTableVersion current, TableEvents events) : TableJob
+    Memtable memtable, TableBuild? build, TableBuild? blobs, Func<ManifestTable, Table> open, CurrentTableVersion current,
+    TableEvents events) : TableJob
 {
-    public override bool IsBusy => build is { IsBusy: true };
+    public override bool IsBusy => build is { IsBusy: true } || blobs is { IsBusy: true };
 
-    public override bool Prepare() => build is null || build.Step();
+    /// <summary>The size of its tables, once they are prepared.</summary>
+    public long LengthBytes => (build?.Result?.LengthBytes ?? 0) + (blobs?.Result?.LengthBytes ?? 0);
+
+    public override bool Prepare() => (blobs is null || blobs.Step()) && (build is null || build.Step());
 
     public override Manifest Apply(Manifest manifest)
     {
@@ -17,20 +22,31 @@ internal sealed class FlushJob(
             return manifest;
         }
         var tables = build?.Result is { } table ? [table, .. manifest.Tables] : manifest.Tables;
+        tables = blobs?.Result is { } blobTable ? [.. tables, blobTable] : tables;
         return manifest with { Applied = memtable.Applied, Tables = tables };
     }
 
     public override void Finish()
     {
         var table = build?.Result is { } record ? open(record) : null;
-        var hasRoomAgain = current.ReplaceFlushed(memtable, table);
+        var blobTable = blobs?.Result is { } blobRecord ? open(blobRecord) : null;
+        var hasRoomAgain = current.ReplaceFlushed(memtable, table, blobTable);
         table?.Release();
+        blobTable?.Release();
         events.Flushed(memtable.Applied);
         if (hasRoomAgain)
             events.RoomAgain();
     }
 
-    public override void Close() => build?.Close();
+    public override void Close()
+    {
+        blobs?.Close();
+        build?.Close();
+    }
 
-    public override void Abandon() => build?.Discard();
+    public override void Abandon()
+    {
+        blobs?.Discard();
+        build?.Discard();
+    }
 }

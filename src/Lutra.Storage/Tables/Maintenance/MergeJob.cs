@@ -9,6 +9,8 @@ internal sealed class MergeJob(Merge merge, Func<TableBuild> begin, Func<Manifes
 
     public override bool IsBusy => build is { IsBusy: true };
 
+    public override bool IsMerge => true;
+
     public override bool Prepare()
     {
         if (!(build ??= begin()).Step())

@@ -8,7 +8,7 @@ internal static class MergePolicy
     // Skipping an entry takes about as long as merging 64 bytes. It counts four times, because a client waits for it.
     private const int SkippedEntryBytes = 256;
 
-    private const double DeadShareMax = 0.25;
+    public const double DeadShareMax = 0.25;
 
     /// <summary>
     /// The number of runs above which some are merged: one more each time the store doubles beyond four tables. With a fixed number, the
@@ -50,6 +50,30 @@ internal static class MergePolicy
                 (count, mostBytes) = (run + 1, excessBytes);
         }
         return excessBytes > memtableBytes / 4 ? count : 0;
+    }
+
+    /// <summary>Whether blob tables have so many unreferenced bytes that some of them must be worth rewriting.</summary>
+    public static bool IsWorthSweeping(RunSpace blobs, long memtableBytes) =>
+        blobs.DeadBytes - (blobs.LiveBytes * DeadShareMax) > memtableBytes / 4;
+
+    /// <summary>
+    /// The number of blob tables that would fit into one with the next. The others have half of <paramref name="tableBytes"/> on average.
+    /// </summary>
+    public static int CountSmallBlobTables(IReadOnlyList<long> lengthsBytes, long tableBytes) =>
+        lengthsBytes.Zip(lengthsBytes.Skip(1)).Count(pair => pair.First + pair.Second <= tableBytes);
+
+    /// <summary>The most adjacent blob tables that fit into one.</summary>
+    public static Range ChooseSmallBlobTables(IReadOnlyList<long> lengthsBytes, long tableBytes)
+    {
+        var (from, bytes, most) = (0, 0L, (From: 0, Count: 0));
+        for (var last = 0; last < lengthsBytes.Count; last++)
+        {
+            for (bytes += lengthsBytes[last]; bytes > tableBytes; from++)
+                bytes -= lengthsBytes[from];
+            if (last + 1 - from > most.Count)
+                most = (from, last + 1 - from);
+        }
+        return most.From..(most.From + most.Count);
     }
 
     /// <summary>Whether to merge everything because skipping dead entries has cost readers as much as the merge would.</summary>

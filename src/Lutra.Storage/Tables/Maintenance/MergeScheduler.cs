@@ -4,33 +4,34 @@ namespace Lutra.Storage.Tables;
 
 /// <summary>
 /// Chooses what to merge. The main merge may rewrite the whole store, which takes long. Meanwhile a second one merges the tables that were
-/// flushed since, so that readers do not have to check ever more of them.
+/// flushed since, so that readers do not have to check ever more of them. Blob tables are merged on their own.
 /// </summary>
 internal sealed class MergeScheduler(
     IFiles files, Action wake, TableOptions options, IMergeRule rule, CurrentTableVersion current, Func<ulong> nextNumber,
-    Func<ManifestTable, Table> open)
+    Func<ManifestTable, Table> open, Func<TableView> pin)
 {
+    private readonly BlobMerges blobs = new(files, wake, options, current, nextNumber, open, pin);
     private Merge? main;
     // It may outlast the main one; the next main one then waits for its end.
     private Merge? recent;
-    private bool recentIsNext;
+    private int turn;
     private readonly Lock requesting = new();
     private volatile MergeRequest? requested;
     // The request that the main merge serves.
     private MergeRequest? served;
 
     /// <summary>Nothing is merged or has to be.</summary>
-    public bool IsIdle => main is null && recent is null && !IsRequested;
+    public bool IsIdle => main is null && recent is null && blobs.Job is null && !IsRequested;
 
     /// <summary>A merge that frees space is running or due.</summary>
-    public bool IsRequested => requested is not null;
+    public bool IsRequested => requested is not null || blobs.IsSweeping;
 
     /// <summary>A disk request of a merge is in progress.</summary>
-    public bool IsBusy => main is { Job.IsBusy: true } || recent is { Job.IsBusy: true };
+    public bool IsBusy => main is { Job.IsBusy: true } || recent is { Job.IsBusy: true } || blobs.Job is { IsBusy: true };
 
     /// <summary>
-    /// How many steps of other work come before the next one of a flush. More than one only if there are too many recent runs: writes then
-    /// slow down, but never stop.
+    /// How many steps of other work come before the next one of a flush. More than one only if there are too many recent runs or small
+    /// blob tables: writes then slow down, but never stop.
     /// </summary>
     public int StepsBeforeFlush
     {
@@ -38,18 +39,25 @@ internal sealed class MergeScheduler(
         {
             var tooMany = Math.Max(0, RunsBefore(recent ?? main).Length - RecentRunsMax);
             CoveragePoints.TooManyTables.HitIf(tooMany > 0);
-            return 1 + tooMany;
+            return 1 + tooMany + blobs.TurnsBehind;
         }
     }
 
     private int RecentRunsMax => 2 * options.TablesMax;
 
     /// <summary>Merges all runs but the oldest <paramref name="keptRuns"/> once the tables contain the log up to this index. Thread-safe.</summary>
-    public void Request(ulong upTo, int keptRuns)
+    /// <param name="deadShareMax">Applies to the sweep of the blob tables that follows.</param>
+    public void Request(ulong upTo, int keptRuns, double deadShareMax)
     {
         lock (requesting)
-            requested = new MergeRequest(upTo, Math.Min(keptRuns, requested?.KeptRuns ?? keptRuns));
+        {
+            requested = new MergeRequest(
+                upTo, Math.Min(keptRuns, requested?.KeptRuns ?? keptRuns), Math.Min(deadShareMax, requested?.DeadShareMax ?? deadShareMax));
+        }
     }
+
+    /// <inheritdoc cref="BlobMerges.RequestSweep"/>
+    public void RequestSweep(double deadShareMax) => blobs.RequestSweep(deadShareMax);
 
     /// <summary>Begins merges that are due, and the next table of those that run.</summary>
     /// <param name="applied">The log index that the tables contain.</param>
@@ -64,30 +72,42 @@ internal sealed class MergeScheduler(
             main = BeginMain(due);
         BeginTable(main);
         BeginTable(recent);
+        blobs.Begin();
     }
 
-    /// <summary>The table to continue with; null if there is none. The two merges take turns.</summary>
-    public MergeJob? Next()
+    /// <summary>The table to continue with; null if there is none. The merges take turns.</summary>
+    public TableJob? Next()
     {
-        recentIsNext = recent?.Job is not null && (main?.Job is null || !recentIsNext);
-        return recentIsNext ? recent!.Job : main?.Job;
+        ReadOnlySpan<TableJob?> jobs = [main?.Job, recent?.Job, blobs.Job];
+        for (var tried = 0; tried < jobs.Length; tried++)
+        {
+            turn = (turn + 1) % jobs.Length;
+            if (jobs[turn] is { } job)
+                return job;
+        }
+        return null;
     }
 
     /// <summary>The table was completed or abandoned.</summary>
-    public void Forget(MergeJob job)
+    public void Forget(TableJob job)
     {
-        var merge = main?.Job == job ? main : recent!;
-        merge.Job = null;
+        if (job == blobs.Job)
+            blobs.Forget();
+        else
+            (main?.Job == job ? main : recent!).Job = null;
     }
 
     /// <summary>Forgets merges that have no sources left.</summary>
     public void RemoveEnded()
     {
+        blobs.RemoveEnded();
         if (recent is { Sources.Count: 0 })
             recent = null;
         if (main is not { Sources.Count: 0 })
             return;
         main = null;
+        if (served is not null)
+            blobs.RequestSweep(served.DeadShareMax);
         // A request made meanwhile still has to be done.
         lock (requesting)
             requested = requested == served ? null : requested;
@@ -98,6 +118,7 @@ internal sealed class MergeScheduler(
     {
         main?.Job?.Abandon();
         recent?.Job?.Abandon();
+        blobs.Abandon();
         (main, recent) = (null, null);
     }
 
@@ -105,6 +126,7 @@ internal sealed class MergeScheduler(
     {
         main?.Job?.Close();
         recent?.Job?.Close();
+        blobs.Job?.Close();
     }
 
     /// <summary>
@@ -154,19 +176,22 @@ internal sealed class MergeScheduler(
 
     private TableBuild BeginBuild(Merge merge)
     {
-        var writer = new TableWriter(options.BlockBytes, merge.KeyCount, current.Format);
+        // The sources may have references although the owner of the store has not set the format yet.
+        var format = current.Latest.TableVersion.Blobs.Tables.Length > 0 ? TableFormat.Version4 : current.Format;
+        var writer = new TableWriter(options.BlockBytes, merge.KeyCount, format);
         var pass = rule.Begin(merge.IncludesOldest);
         if (!merge.NextKey.IsEmpty)
             ShowFirstEntry(pass);
         return new TableBuild(
-            files, wake, nextNumber(), OpenScan(merge.Sources), pass, writer, options.StepBytes, merge.NextKey, merge.TableBytesMax);
+            files, wake, nextNumber(), TableRun.OpenScan(merge.Sources), TableBuild.Keeping(pass), writer, options.StepBytes, merge.NextKey,
+            merge.TableBytesMax);
     }
 
     private void ShowFirstEntry(IMergePass pass)
     {
-        var cursor = OpenScan(current.Latest.TableVersion.Tables);
+        var cursor = TableRun.OpenScan([.. current.Latest.TableVersion.Runs.SelectMany(run => run.Tables)]);
         if (cursor.Seek([], ulong.MaxValue))
-            pass.Keep(cursor.Key, cursor.Version, cursor.Value.Span);
+            pass.Keep(cursor.Key, cursor.Version, BlobReference.VisiblePart(cursor.Value.Span, cursor.IsReference));
     }
 
     /// <summary>The runs that are newer than those of a merge; all of them if there is none.</summary>
@@ -179,13 +204,5 @@ internal sealed class MergeScheduler(
 
     private static long[] LengthsOf(TableRun[] runs) => [.. runs.Select(run => run.LengthBytes)];
 
-    private static TableCursor OpenScan(IReadOnlyList<Table> tables)
-    {
-        var (cursors, scan) = (new List<EntryCursor>(), new ScanMemory());
-        foreach (var run in TableRun.Split(tables))
-            run.OpenCursors(cursors, scan);
-        return new TableCursor([.. cursors]);
-    }
-
-    private sealed record MergeRequest(ulong UpTo, int KeptRuns);
+    private sealed record MergeRequest(ulong UpTo, int KeptRuns, double DeadShareMax);
 }

@@ -6,11 +6,12 @@ namespace Lutra.Storage.Tables;
 /// Tables from another node that become the state. Verifies each of them, because the manifest stores their checksums and key ranges, then
 /// renames them into the folder of the tables.
 /// </summary>
-/// <param name="received">Newest first.</param>
+/// <param name="received">Newest first, then the blob tables.</param>
 internal sealed class ReceivedTables(IFiles files, IReadOnlyList<string> received)
 {
     private readonly List<TableSummary> verified = [];
     private TableVerification? verification;
+    private ReadOnlyMemory<byte>? lastBlobKey;
 
     /// <summary>Verifies a bounded part; true once all tables are verified.</summary>
     public bool Verify()
@@ -20,7 +21,12 @@ internal sealed class ReceivedTables(IFiles files, IReadOnlyList<string> receive
         verification ??= TableVerification.Begin(files, received[verified.Count]);
         if (!verification.Step())
             return false;
-        verified.Add(verification.Summary);
+        var table = verification.Summary;
+        if (lastBlobKey is { } last && (!verification.HasBlobs || table.SmallestKey.Span.SequenceCompareTo(last.Span) <= 0))
+            throw new DamagedFileException(received[verified.Count], 0, "the table is out of order among the blob tables");
+        if (verification.HasBlobs)
+            lastBlobKey = table.LargestKey;
+        verified.Add(table);
         Close();
         return false;
     }

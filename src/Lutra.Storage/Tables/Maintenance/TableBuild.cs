@@ -2,17 +2,20 @@ using Lutra.Storage.Files;
 
 namespace Lutra.Storage.Tables;
 
+/// <summary>Appends the current entry to a new table, or leaves it out.</summary>
+/// <returns>The work that its value took, in bytes.</returns>
+internal delegate int EntryCopy(TableCursor source, TableWriter writer);
+
 /// <summary>
 /// Writes the entries of a cursor to a new table in bounded steps. The table is not in the manifest yet, so nothing depends on it.
 /// </summary>
-/// <param name="pass">Decides which entries to keep; null keeps all.</param>
 /// <param name="from">The first key.</param>
 /// <param name="lengthBytesMax">
 /// The table ends after the key with which it reaches this size, or has read four times as much: where most is dropped, the old tables that
 /// it has passed should not wait for a full one.
 /// </param>
 internal sealed class TableBuild(
-    IFiles files, Action wake, ulong number, TableCursor source, IMergePass? pass, TableWriter writer, int stepBytes,
+    IFiles files, Action wake, ulong number, TableCursor source, EntryCopy copy, TableWriter writer, int stepBytes,
     ReadOnlyMemory<byte> from = default, long lengthBytesMax = long.MaxValue)
 {
     private readonly PendingDiskRequest disk = new(files, wake);
@@ -31,6 +34,18 @@ internal sealed class TableBuild(
 
     /// <summary>Where the next table begins; null at the end of the source.</summary>
     public byte[]? NextKey { get; private set; }
+
+    /// <summary>Copies entries as they are stored.</summary>
+    /// <param name="pass">Decides which to keep; null keeps all.</param>
+    public static EntryCopy Keeping(IMergePass? pass) => (source, writer) =>
+    {
+        var key = source.Key;
+        var value = source.Value.Span;
+        var (version, isReference) = (source.Version, source.IsReference);
+        if (pass is null || pass.Keep(key, version, BlobReference.VisiblePart(value, isReference)))
+            writer.Append(key, version, value, isReference);
+        return value.Length;
+    };
 
     /// <summary>True once the table is written and synced; the folder is not. After an exception call <see cref="Discard"/>.</summary>
     public bool Step()
@@ -88,12 +103,9 @@ internal sealed class TableBuild(
         for (var takenBytes = 0L; source.IsValid && takenBytes < stepBytes && writer.Pending.Length < stepBytes;)
         {
             var key = source.Key;
-            var value = source.Value.Span;
-            var entryBytes = Block.EntryHeaderBytes + key.Length + value.Length;
+            var entryBytes = Block.EntryHeaderBytes + key.Length + copy(source, writer);
             takenBytes += entryBytes;
             readBytes += entryBytes;
-            if (pass is null || pass.Keep(key, source.Version, value))
-                writer.Append(key, source.Version, value);
             var last = writer.LengthBytes >= lengthBytesMax || readBytes / 4 >= lengthBytesMax ? key.ToArray() : null;
             source.Next();
             if (last is null || !source.IsValid || source.Key.SequenceEqual(last))

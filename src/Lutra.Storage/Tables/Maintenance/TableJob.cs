@@ -9,6 +9,9 @@ internal abstract class TableJob
     /// <summary>A disk request of this job is in progress: do not step or abandon the job.</summary>
     public virtual bool IsBusy => false;
 
+    /// <summary>No write waits for it, so it is given up if it finds damage or no space.</summary>
+    public virtual bool IsMerge => false;
+
     /// <summary>Does a bounded part of the work; true once every new file is synced. The folder is not.</summary>
     public abstract bool Prepare();
 

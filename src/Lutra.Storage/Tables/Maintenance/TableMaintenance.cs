@@ -62,7 +62,7 @@ internal sealed class TableMaintenance : IStage
         this.open = open;
         this.retired = retired;
         retries = new WriteRetries(events with { OutOfSpace = OutOfSpace });
-        merges = new MergeScheduler(files, Wake, options, rule, current, TakeNumber, open);
+        merges = new MergeScheduler(files, Wake, options, rule, current, TakeNumber, open, pin);
     }
 
     public string Name => "tables";
@@ -84,11 +84,7 @@ internal sealed class TableMaintenance : IStage
     }
 
     /// <inheritdoc cref="TableStore.MergeAll"/>
-    public void MergeAll()
-    {
-        Volatile.Write(ref skippedEntries, 0);
-        RequestMerge(keptRuns: 0);
-    }
+    public void MergeAll() => RequestMerge(keptRuns: 0, deadShareMax: 0);
 
     /// <inheritdoc cref="TableStore.Reclaim"/>
     public void Reclaim()
@@ -104,7 +100,7 @@ internal sealed class TableMaintenance : IStage
             return;
         var skipped = Interlocked.Add(ref skippedEntries, entries);
         if (MergePolicy.IsWorthMergingForReaders(current.Latest.TableVersion.EstimatedBytes, skipped, options.MemtableBytes))
-            MergeAll();
+            RequestMerge(keptRuns: 0);
     }
 
     /// <summary>Older versions that can still be read, estimated after each compaction and when the tables have grown. Thread-safe.</summary>
@@ -207,7 +203,7 @@ internal sealed class TableMaintenance : IStage
         {
             CoveragePoints.ManifestFoundNoRoom.Hit();
             edit.BeginAgain();
-            if (job is not MergeJob)
+            if (!job.IsMerge)
             {
                 retries.Failed(full);
                 return false;
@@ -228,8 +224,8 @@ internal sealed class TableMaintenance : IStage
     {
         if (job is SpillJob)
             retries.Succeeded();
-        if (job is FlushJob && manifest.Tables.Count > 0)
-            flushedSinceSample += manifest.Tables[0].LengthBytes;
+        if (job is FlushJob flushed)
+            flushedSinceSample += flushed.LengthBytes;
         if (job == install)
             (sampleIsWanted, isDamaged) = (true, false);
         Forget(job);
@@ -276,7 +272,7 @@ internal sealed class TableMaintenance : IStage
         {
             return job.Prepare();
         }
-        catch (DamagedFileException damage) when (job is MergeJob && events.Damaged is { } report)
+        catch (DamagedFileException damage) when (job.IsMerge && events.Damaged is { } report)
         {
             CoveragePoints.MergeFoundDamage.Hit();
             merges.Abandon();
@@ -289,7 +285,7 @@ internal sealed class TableMaintenance : IStage
             // A failed table is deleted and written again with another number, because nothing depends on it yet.
             CoveragePoints.TableWriteRetried.Hit();
             job.Abandon();
-            if (job is MergeJob)
+            if (job.IsMerge)
                 retries.MergeFailed(failure);
             else
                 retries.Failed(failure);
@@ -299,9 +295,11 @@ internal sealed class TableMaintenance : IStage
     }
 
     /// <summary>Flushes first, because a merge judges by the state that its tables contain.</summary>
-    private void RequestMerge(int keptRuns)
+    private void RequestMerge(int keptRuns, double deadShareMax = MergePolicy.DeadShareMax)
     {
-        merges.Request(current.Latest.Applied.Index.Value, keptRuns);
+        if (keptRuns == 0)
+            Volatile.Write(ref skippedEntries, 0);
+        merges.Request(current.Latest.Applied.Index.Value, keptRuns, deadShareMax);
         current.RequestFlush();
         Wake();
     }
@@ -320,17 +318,30 @@ internal sealed class TableMaintenance : IStage
         // Read first: no memtable begins to wait during a spill, so those that are older than the batch are found below.
         var spilled = current.Spilled;
         if (current.Latest.TableVersion.Waiting is [.., var oldest])
-            return new FlushJob(oldest, oldest.Count == 0 ? null : BeginBuild(oldest), open, current, events);
+            return BeginFlush(oldest);
         if (spilled?.Unwritten is { } unwritten)
-            return new SpillJob(spilled, BeginBuild(unwritten), open, events);
+            return new SpillJob(spilled, BeginBuild(unwritten, TableBuild.Keeping(null)), open, events);
         return spilled?.Uncommitted is { } applied ? new SpillCommit(spilled, applied, events) : null;
     }
 
-    private TableBuild BeginBuild(Memtable memtable)
+    private FlushJob BeginFlush(Memtable memtable)
+    {
+        if (current.Format < TableFormat.Version4 || memtable.LongestValueBytes <= options.InlineValueBytesMax)
+        {
+            var build = memtable.Count == 0 ? null : BeginBuild(memtable, TableBuild.Keeping(null));
+            return new FlushJob(memtable, build, blobs: null, open, current, events);
+        }
+        var separation = new BlobSeparation(current.Latest.TableVersion.Blobs.NextGroup, options.InlineValueBytesMax, rule);
+        var blobs = BeginBuild(memtable, separation.CopyBlob, TableWriter.ForBlobs(options.BlockBytes));
+        var entries = BeginBuild(memtable, separation.CopyEntry, new TableWriter(options.BlockBytes, memtable.Count, TableFormat.Version4));
+        return new FlushJob(memtable, entries, blobs, open, current, events);
+    }
+
+    private TableBuild BeginBuild(Memtable memtable, EntryCopy copy, TableWriter? writer = null)
     {
         var source = new TableCursor([new MemtableCursor(memtable, uint.MaxValue)]);
-        var writer = new TableWriter(options.BlockBytes, memtable.Count, current.Format);
-        return new TableBuild(files, Wake, TakeNumber(), source, null, writer, options.StepBytes);
+        writer ??= new TableWriter(options.BlockBytes, memtable.Count, current.Format);
+        return new TableBuild(files, Wake, TakeNumber(), source, copy, writer, options.StepBytes);
     }
 
     /// <summary>Estimates the dead space, and requests a merge if that is worthwhile. False if there is nothing to check.</summary>
@@ -356,10 +367,11 @@ internal sealed class TableMaintenance : IStage
             if (MergePolicy.ChooseForSpace(runs, options.MemtableBytes) is > 0 and var count)
             {
                 CoveragePoints.DeadSpaceFound.Hit();
-                if (count == runs.Length)
-                    MergeAll();
-                else
-                    RequestMerge(keptRuns: runs.Length - count);
+                RequestMerge(keptRuns: runs.Length - count);
+            }
+            else if (MergePolicy.IsWorthSweeping(sample.Blobs, options.MemtableBytes))
+            {
+                merges.RequestSweep(MergePolicy.DeadShareMax);
             }
         }
         catch (DiskException)
@@ -404,8 +416,8 @@ internal sealed class TableMaintenance : IStage
     {
         if (job == flush)
             flush = null;
-        else if (job is MergeJob merge)
-            merges.Forget(merge);
+        else if (job.IsMerge)
+            merges.Forget(job);
         else if (job == install)
             (install, installRequest) = (null, null);
     }

@@ -6,9 +6,10 @@ using Lutra.Storage.Files;
 namespace Lutra.Storage.Tables;
 
 /// <summary>
-/// The list of tables, newest first, and the log position that they contain. Every edit writes the whole file again. Layout: 8 bytes
-/// "LutraMan", u32 format version, u32 number of tables, u64 applied index, u64 applied term, u64 next number; for each table u64 number,
-/// u64 length, u32 checksum, u32 and the smallest key, u32 and the largest key; u32 CRC32C of everything before; little-endian.
+/// The list of tables, newest first, then the blob tables, and the log position that they contain. Every edit writes the whole file again.
+/// Layout: 8 bytes "LutraMan", u32 format version, u32 number of tables, u64 applied index, u64 applied term, u64 next number; for each
+/// table u64 number, u64 length, u32 checksum, u32 and the smallest key, u32 and the largest key; u32 CRC32C of everything before;
+/// little-endian.
 /// </summary>
 /// <param name="NextNumber">Higher than the number of any table so far.</param>
 internal sealed record Manifest(LogPosition Applied, ulong NextNumber, IReadOnlyList<ManifestTable> Tables)

@@ -53,6 +53,8 @@ internal sealed class Memtable
     /// <summary>The size of the entries; writer only.</summary>
     public long EntryBytes { get; private set; }
 
+    public int LongestValueBytes { get; private set; }
+
     /// <summary>This memtable and all older data contain the log up to this position; set before the flush.</summary>
     public LogPosition Applied { get; set; }
 
@@ -92,6 +94,7 @@ internal sealed class Memtable
             Volatile.Write(ref levels, height);
         Count++;
         EntryBytes += size;
+        LongestValueBytes = Math.Max(LongestValueBytes, value.Length);
     }
 
     /// <summary>

@@ -115,8 +115,9 @@ internal sealed class CurrentTableVersion
     }
 
     /// <summary>Replaces the oldest waiting memtable by <paramref name="table"/>, which is null if the memtable was empty.</summary>
+    /// <param name="blobs">The blob table that it refers to, if any.</param>
     /// <returns>True if the applier can continue.</returns>
-    public bool ReplaceFlushed(Memtable flushed, Table? table)
+    public bool ReplaceFlushed(Memtable flushed, Table? table, Table? blobs)
     {
         lock (swap)
         {
@@ -124,6 +125,7 @@ internal sealed class CurrentTableVersion
             if (version.Waiting[^1] != flushed)
                 throw new InvalidOperationException("Memtables are flushed in the order in which they were filled.");
             Table[] tables = table is null ? version.Tables : [table, .. version.Tables];
+            tables = blobs is null ? tables : [.. tables, blobs];
             Replace(new TableVersion(version.Active, version.Waiting[..^1], tables, flushed.Applied));
             var hadRoom = hasRoom;
             RotateWhereDue();

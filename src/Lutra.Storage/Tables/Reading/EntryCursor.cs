@@ -13,6 +13,9 @@ internal abstract class EntryCursor
     /// <summary>Valid as long as the view; in a scan until the cursor moves.</summary>
     public abstract ReadOnlyMemory<byte> Value { get; }
 
+    /// <summary>The value is stored as a <see cref="BlobReference"/>.</summary>
+    public virtual bool IsReference => false;
+
     /// <summary>The length of the value if <see cref="Value"/> would read it from the disk now; otherwise 0.</summary>
     public virtual int UnreadBytes => 0;
 

@@ -1,7 +1,7 @@
 namespace Lutra.Storage.Tables;
 
 /// <summary>Reads the tables of a run one after another, in each the tree of the newest or of the older versions.</summary>
-internal sealed class RunCursor(TableRun run, bool ofOlder, ScanMemory? scan) : EntryCursor
+internal sealed class RunCursor(TableRun run, bool ofOlder, ScanMemory? scan, BlobTables? blobs) : EntryCursor
 {
     // −1 and the number of tables are the positions before the first and after the last.
     private int place = -1;
@@ -14,6 +14,8 @@ internal sealed class RunCursor(TableRun run, bool ofOlder, ScanMemory? scan) : 
     public override ulong Version => current!.Version;
 
     public override ReadOnlyMemory<byte> Value => current!.Value;
+
+    public override bool IsReference => current!.IsReference;
 
     public override int UnreadBytes => current!.UnreadBytes;
 
@@ -67,6 +69,6 @@ internal sealed class RunCursor(TableRun run, bool ofOlder, ScanMemory? scan) : 
             return;
         place = table;
         var tree = (uint)table >= (uint)run.Tables.Count ? null : ofOlder ? run.Tables[table].Older : run.Tables[table].Newest;
-        current = tree is null ? null : new TableFileCursor(tree, scan);
+        current = tree is null ? null : new TableFileCursor(tree, scan, blobs);
     }
 }

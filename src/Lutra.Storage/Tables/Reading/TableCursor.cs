@@ -31,6 +31,12 @@ public sealed class TableCursor : IDisposable
     /// <summary>Valid as long as the view; in a scan until the cursor moves.</summary>
     public ReadOnlyMemory<byte> Value => Current.Value;
 
+    /// <inheritdoc cref="EntryCursor.IsReference"/>
+    internal bool IsReference => Current.IsReference;
+
+    /// <inheritdoc cref="EntryCursor.UnreadBytes"/>
+    internal int UnreadBytes => Current.UnreadBytes;
+
     private EntryCursor Current =>
         nearestCount > 0 ? sources[nearest[0]] : throw new InvalidOperationException("The cursor is not positioned on an entry.");
 

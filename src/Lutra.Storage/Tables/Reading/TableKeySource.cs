@@ -1,9 +1,9 @@
 namespace Lutra.Storage.Tables;
 
 /// <summary>The distinct keys of a run, from the trees that have each key once.</summary>
-internal sealed class TableKeySource(TableRun run) : KeySource
+internal sealed class TableKeySource(TableRun run, BlobTables blobs) : KeySource
 {
-    private readonly EntryCursor cursor = run.OpenNewest(scan: null);
+    private readonly EntryCursor cursor = run.OpenNewest(scan: null, blobs);
 
     public override bool IsValid => cursor.IsValid;
 
@@ -17,7 +17,14 @@ internal sealed class TableKeySource(TableRun run) : KeySource
 
     public override bool TryGet(ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value)
     {
-        (version, value) = (cursor.Version, cursor.Value);
-        return version <= versionMax || run.TryGetOlder(cursor.Key, versionMax, out version, out value);
+        version = cursor.Version;
+        if (version <= versionMax)
+        {
+            value = cursor.Value;
+            return true;
+        }
+        var exists = run.TryGetOlder(cursor.Key, versionMax, out var older);
+        (version, value) = (older.Version, older.Resolve(cursor.Key, blobs));
+        return exists;
     }
 }

@@ -1,12 +1,8 @@
 namespace Lutra.Storage.Tables;
 
 /// <summary>Tables with disjoint keys in ascending order, as a merge writes them. A reader needs one of them for a key.</summary>
-internal sealed class TableRun
+internal sealed class TableRun(Table[] tables)
 {
-    private readonly Table[] tables;
-
-    private TableRun(Table[] tables) => this.tables = tables;
-
     public IReadOnlyList<Table> Tables => tables;
 
     public long LengthBytes => tables.Sum(table => table.Record.LengthBytes);
@@ -25,6 +21,15 @@ internal sealed class TableRun
         return [.. runs];
     }
 
+    /// <summary>Reads tables, newest first, without the block cache. A blob reference is returned as the value.</summary>
+    public static TableCursor OpenScan(IReadOnlyList<Table> tables)
+    {
+        var (cursors, scan) = (new List<EntryCursor>(), new ScanMemory());
+        foreach (var run in Split(tables))
+            run.OpenCursors(cursors, scan, blobs: null);
+        return new TableCursor([.. cursors]);
+    }
+
     /// <summary>The index of the first table with a key at or after this one; the number of tables if there is none.</summary>
     public int FirstFrom(ReadOnlySpan<byte> key)
     {
@@ -41,31 +46,30 @@ internal sealed class TableRun
     }
 
     /// <inheritdoc cref="Table.TryGet"/>
-    public bool TryGet(
-        ReadOnlySpan<byte> key, ulong hash, ulong versionMax, bool skipsLarge, out ulong version, out ReadOnlyMemory<byte> value)
+    public bool TryGet(ReadOnlySpan<byte> key, ulong hash, ulong versionMax, bool skipsLarge, out StoredEntry found)
     {
         var place = FirstFrom(key);
         if (place < tables.Length)
-            return tables[place].TryGet(key, hash, versionMax, skipsLarge, out version, out value);
-        (version, value) = (0, default);
+            return tables[place].TryGet(key, hash, versionMax, skipsLarge, out found);
+        found = default;
         return false;
     }
 
     /// <inheritdoc cref="Table.TryGetOlder"/>
-    public bool TryGetOlder(ReadOnlySpan<byte> key, ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value) =>
-        tables[FirstFrom(key)].TryGetOlder(key, versionMax, skipsLarge: false, out version, out value);
+    public bool TryGetOlder(ReadOnlySpan<byte> key, ulong versionMax, out StoredEntry found) =>
+        tables[FirstFrom(key)].TryGetOlder(key, versionMax, skipsLarge: false, out found);
 
     /// <summary>Walks the newest version of each key.</summary>
-    public EntryCursor OpenNewest(ScanMemory? scan) =>
-        tables.Length == 1 ? new TableFileCursor(tables[0].Newest, scan) : new RunCursor(this, ofOlder: false, scan);
+    public EntryCursor OpenNewest(ScanMemory? scan, BlobTables? blobs) =>
+        tables.Length == 1 ? new TableFileCursor(tables[0].Newest, scan, blobs) : new RunCursor(this, ofOlder: false, scan, blobs);
 
     /// <summary>Adds cursors that together return each entry once.</summary>
-    public void OpenCursors(List<EntryCursor> cursors, ScanMemory? scan)
+    public void OpenCursors(List<EntryCursor> cursors, ScanMemory? scan, BlobTables? blobs)
     {
-        cursors.Add(OpenNewest(scan));
+        cursors.Add(OpenNewest(scan, blobs));
         if (tables.Length > 1)
-            cursors.Add(new RunCursor(this, ofOlder: true, scan));
+            cursors.Add(new RunCursor(this, ofOlder: true, scan, blobs));
         else if (tables[0].Older is { } older)
-            cursors.Add(new TableFileCursor(older, scan));
+            cursors.Add(new TableFileCursor(older, scan, blobs));
     }
 }

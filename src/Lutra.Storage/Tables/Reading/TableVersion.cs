@@ -12,7 +12,7 @@ internal sealed class TableVersion
 
     /// <summary>The creator holds the first reference.</summary>
     /// <param name="waiting">Newest first.</param>
-    /// <param name="tables">Newest first; the caller holds them during the call.</param>
+    /// <param name="tables">Newest first, then the blob tables; the caller holds them during the call.</param>
     /// <param name="durable">The log position that the tables contain.</param>
     public TableVersion(Memtable active, Memtable[] waiting, Table[] tables, LogPosition durable)
     {
@@ -20,7 +20,9 @@ internal sealed class TableVersion
         Waiting = waiting;
         Tables = tables;
         Durable = durable;
-        Runs = TableRun.Split(tables);
+        var blobsAt = Array.FindLastIndex(tables, table => !table.HasBlobs) + 1;
+        Runs = TableRun.Split(new ArraySegment<Table>(tables, 0, blobsAt));
+        Blobs = new BlobTables(tables[blobsAt..]);
         foreach (var table in tables)
             table.Hold();
     }
@@ -31,8 +33,13 @@ internal sealed class TableVersion
 
     public Table[] Tables { get; }
 
-    /// <summary>The same tables, newest first.</summary>
+    /// <summary>The same tables without the blob tables, newest first.</summary>
     public TableRun[] Runs { get; }
+
+    public BlobTables Blobs { get; }
+
+    /// <summary>The runs, and the blob tables as one more.</summary>
+    public TableRun[] AllRuns => Blobs.Tables.Length == 0 ? Runs : [.. Runs, new TableRun(Blobs.Tables)];
 
     public LogPosition Durable { get; }
 
@@ -78,10 +85,29 @@ internal sealed class TableVersion
         var hash = KeyHash.Of(key);
         foreach (var run in Runs)
         {
-            if (run.TryGet(key, hash, versionMax, skipsLarge, out version, out value))
-                return true;
+            if (!run.TryGet(key, hash, versionMax, skipsLarge, out var found))
+                continue;
+            (version, value) = (found.Version, skipsLarge ? default : found.Resolve(key, Blobs));
+            return true;
         }
         return false;
+    }
+
+    /// <summary>
+    /// The index of the newest run that refers to a blob; null if none does. A reference counts even if a newer table hides it, because a
+    /// merge may uncover it again. References are only ever copied, so a blob without one never gets one.
+    /// </summary>
+    public int? FindReference(ReadOnlySpan<byte> blobKey, ulong version)
+    {
+        var key = BlobReference.KeyOf(blobKey);
+        var hash = KeyHash.Of(key);
+        for (var run = 0; run < Runs.Length; run++)
+        {
+            if (Runs[run].TryGet(key, hash, version, skipsLarge: true, out var found) && found.IsReference && found.Version == version
+                && BlobReference.Read(found.Value.Span).Group == BlobReference.GroupOf(blobKey))
+                return run;
+        }
+        return null;
     }
 
     /// <summary>The size of tables and memtables.</summary>
@@ -94,7 +120,7 @@ internal sealed class TableVersion
         foreach (var memtable in Waiting)
             cursors.Add(new MemtableCursor(memtable, uint.MaxValue));
         foreach (var run in Runs)
-            run.OpenCursors(cursors, scan);
+            run.OpenCursors(cursors, scan, Blobs);
         return [.. cursors];
     }
 
@@ -107,7 +133,7 @@ internal sealed class TableVersion
         foreach (var memtable in Waiting)
             sources[place++] = new MemtableKeySource(memtable, uint.MaxValue);
         foreach (var run in Runs)
-            sources[place++] = new TableKeySource(run);
+            sources[place++] = new TableKeySource(run, Blobs);
         return sources;
     }
 }

@@ -43,6 +43,9 @@ public sealed class TableView : IDisposable
     public bool TryGetVersion(ReadOnlySpan<byte> key, ulong versionMax, out ulong version) =>
         Held.TryGet(key, versionMax, visible, out version, out _, skipsLarge: true);
 
+    /// <inheritdoc cref="TableVersion.FindReference"/>
+    internal int? FindReference(ReadOnlySpan<byte> blobKey, ulong version) => Held.FindReference(blobKey, version);
+
     /// <summary>A cursor over every version of every key, without a position until it seeks.</summary>
     public TableCursor OpenCursor() => new(Held.OpenCursors(visible, scan: null));
 

@@ -1,0 +1,138 @@
+using Lutra.Storage.Files;
+
+namespace Lutra.Storage.Tables;
+
+/// <summary>
+/// Chooses which blob tables to rewrite: those with many unreferenced blobs, which a sweep finds from the oldest table to the newest, and
+/// small ones if there are too many. Only adjacent tables are merged, and always into one.
+/// </summary>
+internal sealed class BlobMerges(
+    IFiles files, Action wake, TableOptions options, CurrentTableVersion current, Func<ulong> nextNumber, Func<ManifestTable, Table> open,
+    Func<TableView> pin)
+{
+    // Each so many small tables above the limit give merges one more turn before a flush.
+    private const int SmallTablesPerTurn = 16;
+
+    // Looking for a reference costs about as much as copying so many bytes.
+    private const int LookupBytes = 4096;
+
+    private volatile Sweep? sweep;
+    // Begins after the current one, which may have passed tables that have more to drop now.
+    private double? nextDeadShareMax;
+    private BlobSurvey? survey;
+    private Merge? merge;
+    private (BlobTables? Of, int Count) smallTables;
+
+    /// <summary>Thread-safe.</summary>
+    public bool IsSweeping => sweep is not null;
+
+    public TableJob? Job => (TableJob?)survey ?? merge?.Job;
+
+    /// <summary>How many more turns merges need before a flush, so that the number of files stays bounded.</summary>
+    public int TurnsBehind => Math.Max(0, SmallTables - options.SmallBlobTablesMax) / SmallTablesPerTurn;
+
+    private BlobTables Blobs => current.Latest.TableVersion.Blobs;
+
+    private long TableBytes => MergePolicy.TableBytes(Blobs.LengthBytes, options.TableBytes);
+
+    /// <summary>The number of tables that would fit into one with the next.</summary>
+    private int SmallTables
+    {
+        get
+        {
+            if (Blobs is var blobs && smallTables.Of != blobs)
+                smallTables = (blobs, MergePolicy.CountSmallBlobTables(LengthsOf(blobs), TableBytes));
+            return smallTables.Count;
+        }
+    }
+
+    /// <summary>Rewrites the tables that have more unreferenced bytes than this share of the others.</summary>
+    public void RequestSweep(double deadShareMax)
+    {
+        if (sweep is null)
+            BeginSweep(deadShareMax);
+        else
+            nextDeadShareMax = Math.Min(deadShareMax, nextDeadShareMax ?? deadShareMax);
+    }
+
+    /// <summary>Begins the next job, unless there is one.</summary>
+    public void Begin()
+    {
+        if (survey is not null)
+            return;
+        if (merge is null && SmallTables > options.SmallBlobTablesMax)
+        {
+            CoveragePoints.SmallBlobTablesMerged.Hit();
+            merge = MergeOf(Blobs.Tables[MergePolicy.ChooseSmallBlobTables(LengthsOf(Blobs), TableBytes)]);
+        }
+        if (merge is not null)
+            merge.Job ??= new MergeJob(merge, BeginBuild, open, current);
+        while (merge is null && survey is null && sweep is { } running)
+            ContinueSweep(running);
+    }
+
+    /// <summary>The job was completed or abandoned.</summary>
+    public void Forget()
+    {
+        survey = null;
+        merge?.Job = null;
+    }
+
+    public void RemoveEnded()
+    {
+        if (merge is { Sources.Count: 0 })
+            merge = null;
+    }
+
+    public void Abandon()
+    {
+        Job?.Abandon();
+        (sweep, nextDeadShareMax, survey, merge) = (null, null, null, null);
+    }
+
+    private void BeginSweep(double? deadShareMax)
+    {
+        nextDeadShareMax = null;
+        sweep = deadShareMax is { } share && Blobs.Tables is [.., var last] ? new Sweep(share, default, last.Record.LargestKey) : null;
+    }
+
+    private void ContinueSweep(Sweep running)
+    {
+        var blobs = Blobs;
+        var first = blobs.FirstFrom(running.From.Span);
+        if (first == blobs.Tables.Length || blobs.Tables[first].Record.SmallestKey.Span.SequenceCompareTo(running.Last.Span) > 0)
+        {
+            BeginSweep(nextDeadShareMax);
+            return;
+        }
+        var rest = new ArraySegment<Table>(blobs.Tables)[first..];
+        survey = new BlobSurvey(rest, running.DeadShareMax, TableBytes, pin, (passed, chosen) =>
+        {
+            CoveragePoints.DeadBlobsFound.HitIf(chosen.Length > 0);
+            sweep = running with { From = (byte[])[.. passed.Record.LargestKey.Span, 0] };
+            merge = chosen.Length == 0 ? null : MergeOf(chosen);
+        });
+    }
+
+    private TableBuild BeginBuild() => new(
+        files, wake, nextNumber(), TableRun.OpenScan(merge!.Sources), CopyReferenced, TableWriter.ForBlobs(options.BlockBytes),
+        options.StepBytes);
+
+    /// <summary>An <see cref="EntryCopy"/>. The references are those of the durable manifest, so a crash brings none back.</summary>
+    private int CopyReferenced(TableCursor source, TableWriter writer)
+    {
+        using var view = pin();
+        if (view.FindReference(source.Key, source.Version) is null)
+            return LookupBytes;
+        writer.Append(source.Key, source.Version, source.Value.Span);
+        return source.Value.Length;
+    }
+
+    private static Merge MergeOf(Table[] tables) => new(tables, includesOldest: false, tableBytesMax: long.MaxValue);
+
+    private static long[] LengthsOf(BlobTables blobs) => [.. blobs.Tables.Select(table => table.Record.LengthBytes)];
+
+    /// <param name="From">The least blob key that was not surveyed yet.</param>
+    /// <param name="Last">The greatest blob key when it began.</param>
+    private sealed record Sweep(double DeadShareMax, ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Last);
+}

@@ -1,0 +1,10 @@
+namespace Lutra.Storage.Tables;
+
+/// <summary>What a table has for a key.</summary>
+/// <param name="IsReference">The value is a <see cref="BlobReference"/>.</param>
+internal readonly record struct StoredEntry(ulong Version, ReadOnlyMemory<byte> Value = default, bool IsReference = false)
+{
+    /// <summary>The value, which is read from its blob table if necessary.</summary>
+    public ReadOnlyMemory<byte> Resolve(ReadOnlySpan<byte> key, BlobTables blobs) =>
+        IsReference ? blobs.Read(key, Version, Value.Span, keeps: true).Value(0) : Value;
+}

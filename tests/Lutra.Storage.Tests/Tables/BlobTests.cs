@@ -1,0 +1,142 @@
+using Lutra.Storage.Files;
+using Lutra.Storage.Tables;
+
+namespace Lutra.Storage.Tests.Tables;
+
+/// <summary>How blob tables are written, read, damaged and sent.</summary>
+public sealed class BlobTests
+{
+    private static readonly TableOptions Options = TableFixture.WithBlobs with { SmallBlobTablesMax = 100 };
+
+    [Fact]
+    public void Merges_neither_read_nor_write_blobs()
+    {
+        using var fixture = WithFlushes(2);
+        var blobs = fixture.BlobPaths;
+        var tables = fixture.TablePaths.Except(blobs).ToArray();
+        fixture.Disk.Corrupt(blobs[0], 60, 1);
+        fixture.Store.MergeAll();
+        fixture.Settle();
+        Assert.Empty(fixture.TablePaths.Intersect(tables));
+        Assert.Equal(blobs, fixture.BlobPaths);
+        Assert.Empty(fixture.Damages);
+        Assert.Equal(fixture.TablePaths.Sum(path => fixture.Disk.ReadAll(path).Length), fixture.Store.Sizes.TableBytes);
+    }
+
+    [Theory]
+    [InlineData(TableFormat.Version3, 1, 0)]
+    [InlineData(TableFormat.Version4, BlobReference.KeyBytesMax, 1)]
+    [InlineData(TableFormat.Version4, BlobReference.KeyBytesMax + 1, 0)]
+    public void A_blob_needs_format_4_and_a_short_key(TableFormat format, int keyBytes, int blobTables)
+    {
+        using var fixture = new TableFixture(options: Options);
+        fixture.Open().Format = format;
+        fixture.Put(new byte[keyBytes], new byte[20_000]);
+        fixture.Publish();
+        fixture.FlushAll();
+        Assert.Equal((blobTables, 1 + blobTables), (fixture.BlobPaths.Count, fixture.TablePaths.Count));
+        fixture.AssertShown(new Random(1));
+    }
+
+    [Fact]
+    public void A_merge_that_begins_before_the_format_is_set_writes_format_4_for_its_references()
+    {
+        using var fixture = WithFlushes(2);
+        fixture.Restart().Format = TableFormat.Version2;
+        fixture.Store.MergeAll();
+        fixture.Settle();
+        Assert.Equal(4, fixture.Disk.ReadAll(Assert.Single(fixture.TablePaths.Except(fixture.BlobPaths)))[8]);
+        fixture.AssertShown(new Random(1));
+    }
+
+    [Fact]
+    public void Keys_are_found_without_their_blobs_and_a_damaged_blob_is_reported_by_readers_and_the_scrubber()
+    {
+        using var fixture = WithFlushes(1);
+        var damaged = Assert.Single(fixture.BlobPaths);
+        fixture.Disk.Corrupt(damaged, 60, 1);
+        fixture.Restart();
+        using var view = fixture.Store.Pin();
+        var keys = view.OpenKeys();
+        Assert.True(keys.Seek([]));
+        Assert.Equal(300, keys.UnreadBytes(ulong.MaxValue));
+        Assert.True(view.TryGetVersion([0, 0], ulong.MaxValue, out _));
+        Assert.Equal(damaged, Assert.Throws<DamagedFileException>(() => view.TryGet([0, 0], ulong.MaxValue, out _, out _)).Path);
+        var inspected = Assert.Single(TableInspection.Run(fixture.Files), table => table.Fault is not null);
+        Assert.EndsWith(damaged, inspected.Path, StringComparison.Ordinal);
+
+        fixture.Store.Scrub(1 << 20);
+        fixture.Settle();
+        var found = Assert.Single(fixture.Damages);
+        Assert.Equal(damaged, found.Path);
+        Assert.True(TableStore.Owns(found));
+    }
+
+    [Fact]
+    public void The_space_of_a_blob_counts_for_its_key()
+    {
+        using var fixture = new TableFixture(options: Options);
+        fixture.Open();
+        fixture.Put("key"u8.ToArray(), new byte[100_000]);
+        fixture.Publish();
+        fixture.FlushAll();
+        using var view = fixture.Store.Pin();
+        var bytes = view.SampleSpace().Where(sample => sample.Key.AsSpan().SequenceEqual("key"u8)).Sum(sample => sample.Bytes);
+        Assert.InRange(bytes, 90_000, 110_000);
+    }
+
+    [Fact]
+    public void Received_blob_tables_get_new_numbers_and_later_flushes_follow_them()
+    {
+        using var target = Install(received => received);
+        Assert.Empty(target.Failures);
+        target.GoOnFrom(target.Store.Applied);
+        target.Batch(new Random(1), valueBytesMax: 300);
+        target.FlushAll();
+        target.Restart();
+        target.AssertShown(new Random(1));
+    }
+
+    [Theory]
+    [InlineData(new[] { 0, 1, 3, 2 })]
+    [InlineData(new[] { 0, 2, 3, 1 })]
+    public void Received_blob_tables_out_of_order_are_refused(int[] order)
+    {
+        using var target = Install(received => [.. order.Select(place => received[place])]);
+        Assert.Contains("out of order", Assert.Single(target.Failures).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_reference_without_its_blob_is_damage_that_a_repair_can_replace()
+    {
+        using var target = Install(received => received[..^1]);
+        using var view = target.Store.Pin();
+        Assert.True(TableStore.Owns(Assert.Throws<DamagedFileException>(() => view.TryGet([0, 1], ulong.MaxValue, out _, out _))));
+    }
+
+    private static TableFixture Install(Func<string[], string[]> change)
+    {
+        using var source = WithFlushes(2);
+        using var set = source.Store.PinTables();
+        var target = WithFlushes(1);
+        target.States[set.Applied] = source.Model;
+        target.Store.Install(change(CrashTests.Received(target, source.Disk, set)), set.Applied, () => { });
+        target.Settle();
+        return target;
+    }
+
+    private static TableFixture WithFlushes(int count)
+    {
+        var fixture = new TableFixture(options: Options) { TakesDamage = true };
+        fixture.Open();
+        for (byte flush = 0; flush < count; flush++)
+        {
+            for (byte key = 0; key < 5; key++)
+                fixture.Put([key, flush], [.. Enumerable.Repeat((byte)(key + (10 * flush)), 300)]);
+            fixture.Publish();
+            fixture.FlushAll();
+        }
+        Assert.Equal(count, fixture.BlobPaths.Count);
+        return fixture;
+    }
+}
