@@ -1,3 +1,4 @@
+using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Tests.Model;
 
