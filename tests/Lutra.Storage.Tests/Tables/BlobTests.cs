@@ -73,6 +73,30 @@ public sealed class BlobTests
     }
 
     [Fact]
+    public void A_reference_that_a_newer_table_hides_still_keeps_its_blob()
+    {
+        using var fixture = new TableFixture(options: Options);
+        fixture.Open();
+        for (var flush = 0; flush < 2; flush++)
+        {
+            fixture.Store.Put("k"u8, version: 1, new byte[300 + flush]);
+            fixture.Publish();
+            fixture.FlushAll();
+        }
+        Assert.Equal([1, 0], RunsThatRefer());
+        fixture.Store.MergeAll();
+        fixture.Settle();
+        Assert.Equal([null, 0], RunsThatRefer());
+        Assert.Single(fixture.BlobPaths);
+
+        int?[] RunsThatRefer()
+        {
+            using var view = fixture.Store.Pin();
+            return [.. ((byte[])[1, 2]).Select(group => view.FindReference([0, 0, 0, 0, 0, 0, 0, group, (byte)'k'], version: 1))];
+        }
+    }
+
+    [Fact]
     public void The_space_of_a_blob_counts_for_its_key()
     {
         using var fixture = new TableFixture(options: Options);
