@@ -148,7 +148,7 @@ public sealed class TransportTests : IAsyncLifetime
         var status = await client.StatusAsync(Stop);
         Assert.Equal(("1", NodeRole.Leader, 1), (status.Label, status.Role, status.Members));
         Assert.Equal((await node!.Node.MembersAsync(Stop)).Members.ToArray(), (await client.MembersAsync(Stop)).Members.ToArray());
-        await client.PutAsync("a", new string('x', 100_000), cancellationToken: Stop);
+        await client.PutAsync("a", Incompressible.Text(100_000), cancellationToken: Stop);
         var bytes = 0L;
         await foreach (var piece in client.SnapshotAsync(cancellationToken: Stop))
             bytes += piece.Length;

@@ -1,5 +1,3 @@
-using Lutra.Storage.Log.Segments;
-
 namespace Lutra.Storage.Log.Writing;
 
 /// <summary>
