@@ -21,6 +21,9 @@ internal sealed class ThreadScheduler(Action<IStage, Exception> failed) : ISched
 
     public void Defer(IStage stage) => TurnOf(stage).Defer();
 
+    public void After(TimeSpan delay, Action action) => _ = Task.Delay(delay).ContinueWith(
+        _ => action(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+
     /// <summary>After this returns no stage runs any more.</summary>
     public void Dispose()
     {

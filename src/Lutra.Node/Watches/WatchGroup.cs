@@ -21,6 +21,9 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
 
     public int Count => members.Count;
 
+    /// <summary>The batches that it has queued for watches so far.</summary>
+    public long Deliveries { get; private set; }
+
     public void Add(Watcher watcher)
     {
         members.Add(watcher);
@@ -183,6 +186,7 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
             watcher.Collected = null;
             if (events is null)
                 continue;
+            Deliveries++;
             var isQueued = watcher.TryEnqueue(events.ToBatch(new Revision(Position.Revision - 1)), out var queuedBytes);
             if (isQueued && queuedBytes < tuning.QueueBytesMax)
                 continue;

@@ -26,6 +26,7 @@ internal sealed class WatchHub : IStage
     private readonly WatchGroup live;
     private readonly CatchUpScans behind;
     private long dispatched;
+    private volatile bool isPaused;
 
     private readonly Lock gate = new();
     private readonly HashSet<Watcher> open = [];
@@ -138,14 +139,14 @@ internal sealed class WatchHub : IStage
             live.Position = end;
         for (var left = Math.Max(NotifiedPerStepMin, notified.Count / 2); left > 0 && notified.TryDequeue(out var watcher); left--)
             Place(watcher);
-        for (var left = LiveStepsMax; left > 0 && live.Position.IsBefore(end); left--)
-            live.Step(view, end, behind.Add);
+        if (!isPaused)
+            StepLive(view, end);
         Volatile.Write(ref dispatched, live.Position.Revision - 1);
         behind.Step(view);
         live.AdvanceHistory(keyspace);
         if (!RecentParts.IsEmpty && Behind == 0)
             RecentParts.Clear();
-        return live.Position.IsBefore(end) || !behind.IsEmpty || !notified.IsEmpty;
+        return (live.Position.IsBefore(end) && !isPaused) || !behind.IsEmpty || !notified.IsEmpty;
     }
 
     /// <summary>The node stops: ends all watches.</summary>
@@ -157,6 +158,26 @@ internal sealed class WatchHub : IStage
             foreach (var watcher in open)
                 watcher.End();
         }
+    }
+
+    /// <summary>
+    /// After many deliveries the scan pauses, unless changes are waiting. The next changes then share a batch and a message, which cost
+    /// node and client far more than an event.
+    /// </summary>
+    private void StepLive(KeyspaceView view, ChangePosition end)
+    {
+        var before = live.Deliveries;
+        for (var left = LiveStepsMax; left > 0 && live.Position.IsBefore(end); left--)
+            live.Step(view, end, behind.Add);
+        var pauseMillis = Math.Min((live.Deliveries - before) / Tuning.DeliveriesPerMilli, Tuning.PauseMillisMax);
+        if (pauseMillis == 0 || live.Position.IsBefore(end))
+            return;
+        isPaused = true;
+        scheduler.After(TimeSpan.FromMilliseconds(pauseMillis), () =>
+        {
+            isPaused = false;
+            scheduler.Ready(this);
+        });
     }
 
     private void Place(Watcher watcher)

@@ -43,4 +43,10 @@ public interface IScheduler
     /// not delay other steps of the stage.
     /// </summary>
     void Defer(IStage stage) => Ready(stage);
+
+    /// <summary>
+    /// Runs a short action on any thread after about <paramref name="delay"/>, or at once if this scheduler has no clock. It lets work
+    /// gather; nothing may depend on the delay.
+    /// </summary>
+    void After(TimeSpan delay, Action action) => action?.Invoke();
 }

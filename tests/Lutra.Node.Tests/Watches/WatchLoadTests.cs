@@ -4,6 +4,7 @@ using Lutra.Node.Repair;
 using Lutra.Node.Tests.Cluster;
 using Lutra.Node.Watches;
 using Lutra.Simulation.Cluster;
+using Lutra.Storage.Scheduling;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Watches;
@@ -39,6 +40,50 @@ public sealed class WatchLoadTests
         Assert.InRange(RunHub(), 1, 2 * changes / small.StepChanges);
         Assert.All(resumed, watcher => Assert.Single(watcher.TryTake()!.Events));
         Assert.Equal(0, hub.Behind);
+    }
+
+    [Theory]
+    [InlineData(3, 0)]
+    [InlineData(8, 2)]
+    [InlineData(100, 5)]
+    public void After_many_deliveries_the_next_changes_wait_briefly_and_share_a_batch(int watches, int pauseMillis)
+    {
+        var pauses = new Pauses();
+        hub = new WatchHub(cluster.Nodes[0].Loop!.Replica!.Keyspace, pauses, 1000, new() { DeliveriesPerMilli = 4, PauseMillisMax = 5 });
+        var watchers = Enumerable.Range(0, watches).Select(_ => Open(KeyRange.All, from: 0)).ToArray();
+        RunHub();
+        Fill("first", 1);
+        RunHub();
+        Assert.All(watchers, watcher => Assert.Single(watcher.TryTake()!.Events));
+        Assert.Equal(TimeSpan.FromMilliseconds(pauseMillis), pauses.Delay);
+        if (pauses.End is not { } end)
+            return;
+
+        var dispatched = hub.Revision;
+        for (var key = 0; key < 3; key++)
+        {
+            Fill("next", 1);
+            Assert.False(hub.Step());
+        }
+
+        Assert.All(watchers, watcher => Assert.Equal((null, dispatched), (watcher.TryTake(), watcher.Progress().Value)));
+        pauses.IsReady = false;
+        end();
+        Assert.True(pauses.IsReady);
+        RunHub();
+        Assert.All(watchers, watcher => Assert.Equal(3, watcher.TryTake()!.Events.Length));
+    }
+
+    [Fact]
+    public void The_scan_does_not_pause_while_it_has_a_backlog()
+    {
+        var pauses = new Pauses();
+        hub = new WatchHub(cluster.Nodes[0].Loop!.Replica!.Keyspace, pauses, 1000, new() { DeliveriesPerMilli = 1, StepChanges = 2 });
+        var watcher = Open(KeyRange.All, from: 0);
+        RunHub();
+        Fill("k", 100);
+        RunHub();
+        Assert.Equal(100, TakeAll(watcher).Sum(batch => batch.Events.Length));
     }
 
     [Fact]
@@ -315,6 +360,20 @@ public sealed class WatchLoadTests
 
         Assert.Equal(hub.Revision, watcher.Progress().Value);
         return batches;
+    }
+
+    /// <summary>The test ends the pauses.</summary>
+    private sealed class Pauses : IScheduler
+    {
+        public bool IsReady { get; set; }
+
+        public TimeSpan Delay { get; private set; }
+
+        public Action? End { get; private set; }
+
+        public void Ready(IStage stage) => IsReady = true;
+
+        public void After(TimeSpan delay, Action action) => (Delay, End) = (delay, action);
     }
 
     private sealed class Account(long capacityBytes) : IWatchMemory

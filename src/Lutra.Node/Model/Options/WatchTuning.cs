@@ -14,6 +14,12 @@ internal sealed record WatchTuning
     /// <summary>The matches of a change with a watch in one step: about a millisecond. A revision with four times as many is large.</summary>
     public int StepMatches { get; init; } = 65_536;
 
+    /// <summary>The scan of the watches that have caught up pauses for a millisecond for this many deliveries in a step.</summary>
+    public int DeliveriesPerMilli { get; init; } = 64;
+
+    /// <summary>The longest of these pauses.</summary>
+    public int PauseMillisMax { get; init; } = 8;
+
     /// <summary>The size of the events that one step reads.</summary>
     public int StepBytes { get; init; } = 128 * 1024;
 
