@@ -8,8 +8,11 @@ namespace Lutra.Node.Peers.Frames;
 /// </summary>
 internal sealed class FrameParser
 {
-    /// <summary>The initial allocation for a body.</summary>
-    private const int AtOnceBytes = 64 * 1024;
+    /// <summary>A body up to this size is allocated at once, so that an ordinary append is not copied again as it grows.</summary>
+    private const int AtOnceBytes = 256 * 1024;
+
+    /// <summary>The initial allocation for a longer body.</summary>
+    private const int FirstBytes = 64 * 1024;
 
     private readonly byte[] headerBytes = new byte[FrameHeader.SizeBytes];
     private int headerFilled;
@@ -78,7 +81,8 @@ internal sealed class FrameParser
         if (bodyFilled < body.Length)
             return;
 
-        var target = Math.Min(header.BodyLengthBytes, Math.Max(AtOnceBytes, body.Length * 2L));
+        var length = header.BodyLengthBytes;
+        var target = length <= AtOnceBytes ? length : Math.Min(length, Math.Max(FirstBytes, body.Length * 2L));
         var larger = GC.AllocateUninitializedArray<byte>((int)target);
         body.AsSpan(0, bodyFilled).CopyTo(larger);
         body = larger;

@@ -16,6 +16,9 @@ internal sealed class SocketStream : DuplexStream
     private readonly Lock gate = new();
     private readonly Queue<byte[]> unsent = new();
     private int sentOfFirst;
+
+    // The last read filled its buffer, so the next one probably needs no wait.
+    private bool mayHaveMore;
     private volatile bool isAborted;
 
     public SocketStream(Socket socket)
@@ -38,13 +41,17 @@ internal sealed class SocketStream : DuplexStream
 
     public override int Read(Span<byte> buffer)
     {
+        // SslStream waits for data with an empty buffer before it takes one from its pool. The next read waits instead.
+        if (buffer.IsEmpty)
+            return 0;
         while (true)
         {
-            Wait(SelectMode.SelectRead);
-            // SslStream waits for data with an empty buffer.
-            if (buffer.IsEmpty)
-                return 0;
+            if (mayHaveMore)
+                ThrowIfCancelled();
+            else
+                Wait(SelectMode.SelectRead);
             var count = socket.Receive(buffer, SocketFlags.None, out var error);
+            mayHaveMore = count == buffer.Length;
             if (error == SocketError.Success)
                 return count;
             ThrowIfFailed(error);
@@ -138,9 +145,14 @@ internal sealed class SocketStream : DuplexStream
         do
         {
             isReady = !isAborted && (socket.Poll(PollInterval, mode) || socket.Poll(0, SelectMode.SelectError));
-            if (isAborted || Environment.TickCount64 >= DeadlineMillis)
-                throw new OperationCanceledException();
+            ThrowIfCancelled();
         }
         while (!isReady);
+    }
+
+    private void ThrowIfCancelled()
+    {
+        if (isAborted || Environment.TickCount64 >= DeadlineMillis)
+            throw new OperationCanceledException();
     }
 }
