@@ -1,4 +1,3 @@
-using Lutra.Node.Admission;
 using Lutra.Node.Platform;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
@@ -26,7 +25,6 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -83,21 +81,16 @@ public sealed class LutraServer : IAsyncDisposable
         AspNetServer.Register(builder.Services);
         var connectionsMax = options.EffectiveConnectionsMax;
         ServerTls? serverTls = null;
-        builder.Services.AddSingleton(services =>
-            new BoundedSockets(new SharedPortTransport(services, options, addresses, node as LutraNode, () => serverTls), connectionsMax + OpenFileLimit.RefusedMax));
+        var own = options.EtcdNode ?? (() => node as LutraNode);
+        var accounts = new ConnectionAccounts(own);
+        var unreadBytesMax = (int)accounts.All.Limits.ReadBufferBytes;
+        builder.Services.AddSingleton(services => new BoundedSockets(
+            new SharedPortTransport(services, options, addresses, node as LutraNode, () => serverTls, unreadBytesMax),
+            connectionsMax + OpenFileLimit.RefusedMax));
         builder.Services.AddSingleton<IConnectionListenerFactory>(static services => services.GetRequiredService<BoundedSockets>());
         builder.Services.AddSingleton(services =>
             new ServerDrain(services.GetRequiredService<BoundedSockets>(), addresses, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
-        var own = options.EtcdNode ?? (() => node as LutraNode);
         var hosts = new HostCheck(options.AllowedHosts, own, names);
-        var accounts = new ConnectionAccounts(own);
-        builder.Services.Configure<SocketTransportOptions>(sockets =>
-        {
-            sockets.CreateBoundListenSocket = BoundedSockets.Listen;
-            sockets.MaxReadBufferSize = accounts.All.Limits.ReadBufferBytes;
-            // A connection may still hold this much when a flush has completed and its reservation ends.
-            sockets.MaxWriteBufferSize = AdmissionLimits.SmallBytes;
-        });
         builder.Services.AddSingleton<IHostLifetime, SilentLifetime>();
         builder.Services.AddSingleton(services => new ClusterReports(
             own, options, () => serverTls?.Credentials, services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Node")));

@@ -18,6 +18,7 @@ internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, Stage
 
     private int state;
     private int isDeferred;
+    private Deferred? deferred;
     private volatile bool ended;
 
     public void Ready()
@@ -49,19 +50,13 @@ internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, Stage
     public void Defer()
     {
         if (Interlocked.Exchange(ref isDeferred, 1) == 0)
-            ThreadPool.UnsafeQueueUserWorkItem(static runner => runner.OfferDeferred(), this, preferLocal: false);
+            DeferredWork.Queue(deferred ??= new Deferred(this));
     }
 
     public void Execute()
     {
         Interlocked.Exchange(ref state, Running);
         Run();
-    }
-
-    private void OfferDeferred()
-    {
-        Interlocked.Exchange(ref isDeferred, 0);
-        Offer();
     }
 
     private void Run()
@@ -108,5 +103,14 @@ internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, Stage
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         else
             thread.Enqueue(this);
+    }
+
+    private sealed class Deferred(StageRunner runner) : IThreadPoolWorkItem
+    {
+        public void Execute()
+        {
+            Interlocked.Exchange(ref runner.isDeferred, 0);
+            runner.Offer();
+        }
     }
 }

@@ -5,9 +5,9 @@ internal sealed class StageThread : IDisposable
 {
     private readonly Lock gate = new();
     private readonly Queue<StageRunner> queue = new();
-    // Unlike the slim primitives it does not spin. Left to the finalizer, because a stage may be enqueued after the thread has ended.
-    private readonly AutoResetEvent wake = new(false);
+    private readonly Wakeup wake = new();
     private readonly Thread thread;
+    private bool isSleeping;
     private volatile bool stopped;
 
     public StageThread(string name)
@@ -19,15 +19,21 @@ internal sealed class StageThread : IDisposable
     public void Enqueue(StageRunner turn)
     {
         lock (gate)
+        {
             queue.Enqueue(turn);
-        wake.Set();
+            if (!isSleeping)
+                return;
+            isSleeping = false;
+        }
+
+        wake.Signal();
     }
 
     /// <summary>Waits for the running stage, then ends the thread.</summary>
     public void Dispose()
     {
         stopped = true;
-        wake.Set();
+        wake.Signal();
         if (Thread.CurrentThread != thread)
             thread.Join();
     }
@@ -38,9 +44,9 @@ internal sealed class StageThread : IDisposable
         {
             StageRunner? turn;
             lock (gate)
-                queue.TryDequeue(out turn);
+                isSleeping = !queue.TryDequeue(out turn);
             if (turn is null)
-                wake.WaitOne();
+                wake.Wait();
             else
                 turn.Execute();
         }

@@ -18,6 +18,8 @@ internal sealed class GrpcStream(GrpcServer server, Http2Connection connection, 
 
     public override bool IsLongRunning => Method is { IsShort: false };
 
+    protected override bool ReturnsAfterResponse => true;
+
     protected override bool StartsInline => Method is { BeginsAtOnce: true };
 
     /// <inheritdoc cref="RequestHead.Find"/>

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Lutra.Node.Admission;
 using Lutra.Server.Transport.Http2.Hpack;
+using Lutra.Server.Transport.Sockets;
 
 namespace Lutra.Server.Transport.Http2;
 
@@ -11,7 +12,9 @@ namespace Lutra.Server.Transport.Http2;
 /// share a packet. Guarded by the connection's lock.
 /// </summary>
 /// <param name="becameWritable">Called under the lock after each flush.</param>
-internal sealed class FrameOutput(PipeWriter transport, Lock gate, ClientAccount client, Action becameWritable) : IThreadPoolWorkItem
+/// <param name="socket">The transport, or what lies below its TLS layer; null if there is no socket.</param>
+internal sealed class FrameOutput(PipeWriter transport, SocketWriter? socket, Lock gate, ClientAccount client, Action becameWritable)
+    : IThreadPoolWorkItem
 {
     // After a pause. The next ones depend on the memory that is free by then.
     private const int FirstFlushBytes = AdmissionLimits.ChunkBytes / 4;
@@ -72,7 +75,18 @@ internal sealed class FrameOutput(PipeWriter transport, Lock gate, ClientAccount
         return isFlushQueued ? (flushed = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task : Task.CompletedTask;
     }
 
-    void IThreadPoolWorkItem.Execute() => _ = FlushAsync();
+    /// <summary>Takes over the next flush from the thread pool. If true, the caller must call <see cref="Flush"/> soon.</summary>
+    public bool TryTakeFlush()
+    {
+        var isFree = !isFlushQueued;
+        isFlushQueued = true;
+        return isFree;
+    }
+
+    /// <summary>Called without the lock.</summary>
+    public void Flush() => _ = FlushAsync();
+
+    void IThreadPoolWorkItem.Execute() => Flush();
 
     private void WriteNumbers(FrameType type, int stream, params ReadOnlySpan<int> numbers)
     {
@@ -150,7 +164,7 @@ internal sealed class FrameOutput(PipeWriter transport, Lock gate, ClientAccount
         var isBlocked = false;
         try
         {
-            var flushing = transport.FlushAsync();
+            var flushing = socket?.SendNowAsync(transport) ?? transport.FlushAsync();
             isBlocked = !flushing.IsCompleted;
             if (isBlocked)
                 client.Charge(blockedBytes);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Lutra.Node.Platform;
 using Lutra.Server.Transport.Http2.Hpack;
 
 namespace Lutra.Server.Transport.Http2;
@@ -37,8 +38,12 @@ internal sealed class FrameReceiver(Http2Connection connection, Func<Http2Connec
         finally
         {
             // Only now, because by then most requests are complete.
-            foreach (var stream in opened)
-                stream.Start();
+            using (DeferredWork.RunHere(isAlone: opened.Count == 1))
+            {
+                foreach (var stream in opened)
+                    stream.Start();
+            }
+
             opened.Clear();
         }
     }

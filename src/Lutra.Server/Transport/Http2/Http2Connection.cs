@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Lutra.Node.Admission;
+using Lutra.Server.Transport.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -31,7 +32,7 @@ internal sealed class Http2Connection
         ConnectionContext transport, ClientAccount client, ConnectionLimits limits, Func<Http2Connection, RequestHead, Http2Stream> create, TimeProvider time)
     {
         (Transport, Client, Limits, this.create, this.time) = (transport, client, limits, create, time);
-        Output = new FrameOutput(transport.Transport.Output, Gate, client, () => Queue!.Resume());
+        Output = new FrameOutput(transport.Transport.Output, transport.Features.Get<SocketWriter>(), Gate, client, () => Queue!.Resume());
         Flow = new FlowControl(Output, limits.StreamWindowBytes);
         Streams = new StreamTable(this, time);
         Queue = new SendQueue(Output, Flow, Streams.ResponseEnded);

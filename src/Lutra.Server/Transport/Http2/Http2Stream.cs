@@ -15,6 +15,7 @@ internal abstract class Http2Stream : IThreadPoolWorkItem
     private const int OverheadBytes = 4 * 1024;
 
     private readonly CancellationTokenSource aborted = new();
+    private bool hasTakenFlush;
 
     protected Http2Stream(Http2Connection connection, RequestHead head)
     {
@@ -51,6 +52,9 @@ internal abstract class Http2Stream : IThreadPoolWorkItem
 
     public bool HasHandlerEnded { get; set; }
 
+    /// <summary>Whether the handler returns as soon as it has ended its response, so that its thread can then send that.</summary>
+    protected virtual bool ReturnsAfterResponse => false;
+
     /// <summary>Whether the handler does so little before it waits that it may start on the thread that reads the connection.</summary>
     protected virtual bool StartsInline => false;
 
@@ -82,6 +86,9 @@ internal abstract class Http2Stream : IThreadPoolWorkItem
     {
         lock (Connection.Gate)
         {
+            // No other response could share the packet, so waking a thread to send it would gain nothing.
+            if (ReturnsAfterResponse && Connection.Streams.Count - Connection.Streams.LongRunning == 1)
+                hasTakenFlush |= Connection.Output.TryTakeFlush();
             (Response.Trailers, Response.IsComplete) = (trailers, true);
             Send(headers, data);
         }
@@ -124,6 +131,8 @@ internal abstract class Http2Stream : IThreadPoolWorkItem
         {
             lock (Connection.Gate)
                 Connection.Streams.HandlerEnded(this);
+            if (hasTakenFlush)
+                Connection.Output.Flush();
         }
     }
 

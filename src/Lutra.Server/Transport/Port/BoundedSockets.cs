@@ -12,7 +12,7 @@ namespace Lutra.Server.Transport.Port;
 /// Accepts sockets only up to a limit. Connections above the <see cref="ConnectionLimit"/> are accepted and then closed; in a burst on a busy
 /// machine they could use up the process's file descriptors first. Here the surplus waits in the system's backlog.
 /// </summary>
-/// <param name="sockets">Kestrel's own transport.</param>
+/// <param name="sockets">Binds the addresses.</param>
 /// <param name="openMax">The limit for all addresses together, including connections that are being refused.</param>
 [SuppressMessage(
     "Design", "CA1001", Justification = "Connections may still release the semaphore after the server was disposed of, and without a wait handle it holds no system resource.")]

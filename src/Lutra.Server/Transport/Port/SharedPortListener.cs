@@ -1,11 +1,8 @@
 using System.Buffers;
-using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Lutra.Node.Platform;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Lutra.Server.Transport.Sockets;
 
 namespace Lutra.Server.Transport.Port;
 
@@ -13,7 +10,7 @@ namespace Lutra.Server.Transport.Port;
 /// Separates peers from clients before Kestrel reads their sockets, because Kestrel's connections depend on the thread pool. One thread
 /// accepts connections and peeks at their first bytes. A peer that it does not recognise is upgraded by Kestrel.
 /// </summary>
-internal sealed class SharedPortListener : IConnectionListener, IMemoryPoolFeature
+internal sealed class SharedPortListener : ClientListener
 {
     // Both count against the files that OpenFileLimit keeps free.
     private const int SilentMax = 32;
@@ -21,75 +18,40 @@ internal sealed class SharedPortListener : IConnectionListener, IMemoryPoolFeatu
 
     private const int SilentMillisMax = 1000;
 
-    private readonly Socket listening;
     private readonly PeerAcceptor peers;
-    private readonly SocketConnectionContextFactory clients;
     private readonly List<(Socket Socket, long SinceMillis)> silent = [];
     private readonly Channel<Socket> queued = Channel.CreateBounded<Socket>(QueuedMax);
-    private volatile bool isUnbound;
 
-    public SharedPortListener(Socket listening, PeerAcceptor peers, SocketConnectionContextFactory clients, MemoryPool<byte> memory)
+    public SharedPortListener(Socket listening, PeerAcceptor peers, MemoryPool<byte> memory, int unreadBytesMax)
+        : base(listening, memory, unreadBytesMax)
     {
-        (this.listening, this.peers, this.clients) = (listening, peers, clients);
-        (EndPoint, MemoryPool) = (listening.LocalEndPoint!, memory);
+        this.peers = peers;
         listening.Blocking = false;
         PeerSockets.StartThread("lutra accept", Run);
     }
 
-    public EndPoint EndPoint { get; }
-
-    /// <summary>Kestrel's own pool. Its HTTP layer cannot use the factory's default, which returns empty buffers for a size of 0.</summary>
-    public MemoryPool<byte> MemoryPool { get; }
-
-    public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
+    public override async ValueTask DisposeAsync()
     {
-        while (await queued.Reader.WaitToReadAsync(cancellationToken) && queued.Reader.TryRead(out var socket))
-        {
-            try
-            {
-                socket.NoDelay = true;
-                var connection = clients.Create(socket);
-                connection.Features.Set<IMemoryPoolFeature>(this);
-                return connection;
-            }
-            catch (SocketException)
-            {
-                socket.Dispose(); // Reset while it was queued.
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>Connections that were accepted are still served, and peers stay connected.</summary>
-    public ValueTask UnbindAsync(CancellationToken cancellationToken = default)
-    {
-        isUnbound = true;
-        listening.Dispose();
-        return ValueTask.CompletedTask;
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await UnbindAsync();
+        await base.DisposeAsync();
         queued.Writer.TryComplete();
         peers.Dispose();
         while (queued.Reader.TryRead(out var socket))
             socket.Dispose();
-        clients.Dispose();
-        MemoryPool.Dispose();
     }
+
+    protected override async ValueTask<Socket?> NextAsync(CancellationToken cancellationToken) =>
+        await queued.Reader.WaitToReadAsync(cancellationToken) && queued.Reader.TryRead(out var socket) ? socket : null;
 
     private void Run()
     {
-        PeerSockets.AcceptUntil(() => isUnbound, Step);
+        PeerSockets.AcceptUntil(() => IsUnbound, Step);
         silent.ForEach(waiting => PassToKestrel(waiting.Socket));
         queued.Writer.TryComplete();
     }
 
     private void Step()
     {
-        List<Socket> readable = [listening, .. silent.Select(waiting => waiting.Socket)];
+        List<Socket> readable = [Listening, .. silent.Select(waiting => waiting.Socket)];
         Socket.Select(readable, null, null, TimeSpan.FromMilliseconds(SilentMillisMax));
         foreach (var waiting in silent.ToArray())
         {
@@ -103,8 +65,8 @@ internal sealed class SharedPortListener : IConnectionListener, IMemoryPoolFeatu
                 PassToKestrel(waiting.Socket);
         }
 
-        if (readable.Contains(listening))
-            silent.Add((listening.Accept(), Environment.TickCount64));
+        if (readable.Contains(Listening))
+            silent.Add((Listening.Accept(), Environment.TickCount64));
     }
 
     /// <summary>Only selects who performs the handshake; certificates are checked either way.</summary>

@@ -2,31 +2,33 @@ using System.Net;
 using System.Net.Sockets;
 using Lutra.Node.Platform;
 using Lutra.Server.Logging;
+using Lutra.Server.Transport.Sockets;
 using Lutra.Server.Transport.Tls;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace Lutra.Server.Transport.Port;
 
-/// <summary>Binds a <see cref="SharedPortListener"/> where peers and clients share an address, and Kestrel's own listener elsewhere.</summary>
+/// <summary>Binds a <see cref="SharedPortListener"/> where peers and clients share an address, and a plain listener elsewhere.</summary>
 /// <param name="node">Null if the store is not a node of this process.</param>
 /// <param name="tls">Null without TLS.</param>
-internal sealed class SharedPortTransport(IServiceProvider services, LutraServerOptions options, ServerAddresses addresses, LutraNode? node, Func<ServerTls?> tls)
-    : IConnectionListenerFactory
+/// <param name="unreadBytesMax">What a client may send before it is read.</param>
+internal sealed class SharedPortTransport(
+    IServiceProvider services, LutraServerOptions options, ServerAddresses addresses, LutraNode? node, Func<ServerTls?> tls,
+    int unreadBytesMax) : IConnectionListenerFactory
 {
+    private const int Backlog = 512;
+
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
+        var listening = Listen(endpoint);
+        var memory = services.GetRequiredService<IMemoryPoolFactory<byte>>().Create();
         var detachesPeers = node?.Options.PeerSecret is not null || options is { DetachesPeers: true, Tls: null or { Peers: not null } };
         if (!detachesPeers || options.Rest.PeerDoor is not { } accept || endpoint is not IPEndPoint local || !IsForPeers(local))
-            return ActivatorUtilities.CreateInstance<SocketTransportFactory>(services).BindAsync(endpoint, cancellationToken);
+            return new(new ClientListener(listening, memory, unreadBytesMax));
 
-        var sockets = services.GetRequiredService<IOptions<SocketTransportOptions>>().Value;
-        var loggers = services.GetRequiredService<ILoggerFactory>();
-        var logger = loggers.CreateLogger("Lutra.Server");
-        var listening = Listen(endpoint, sockets);
+        var logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server");
         var secret = node is null ? null : SecretTls.Of(node.Options);
         var peers = new PeerAcceptor(accept, secret is not null ? secret.Answer : tls() is { } secured ? secured.ForPeer : null, line => logger.TlsStatus(line), options.PeerConnectionsMax)
         {
@@ -34,22 +36,19 @@ internal sealed class SharedPortTransport(IServiceProvider services, LutraServer
             PeerFailed = host => node?.Lifecycle.CalledByUnidentified(host),
             Reports = node?.Reporter.OverHttp,
         };
-        var clients = new SocketConnectionContextFactory(
-            new SocketConnectionFactoryOptions { MaxReadBufferSize = sockets.MaxReadBufferSize, MaxWriteBufferSize = sockets.MaxWriteBufferSize },
-            loggers.CreateLogger(typeof(SocketTransportFactory).Namespace!));
-        return new(new SharedPortListener(listening, peers, clients, services.GetRequiredService<IMemoryPoolFactory<byte>>().Create()));
+        return new(new SharedPortListener(listening, peers, memory, unreadBytesMax));
     }
 
     // Beside TLS, a cleartext address is only for clients.
     private bool IsForPeers(IPEndPoint local) => !addresses.IsForMetrics(local.Address, local.Port)
         && (options.Tls is null || addresses.Clients.Any(listener => listener.AcceptsTls && listener.Covers(local.Address, local.Port)));
 
-    private static Socket Listen(EndPoint endpoint, SocketTransportOptions sockets)
+    private static Socket Listen(EndPoint endpoint)
     {
         try
         {
-            var socket = sockets.CreateBoundListenSocket(endpoint);
-            socket.Listen(sockets.Backlog);
+            var socket = BoundedSockets.Listen(endpoint);
+            socket.Listen(Backlog);
             return socket;
         }
         catch (SocketException fault) when (fault.SocketErrorCode == SocketError.AddressAlreadyInUse)
