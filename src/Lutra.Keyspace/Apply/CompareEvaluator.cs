@@ -13,7 +13,10 @@ internal static class CompareEvaluator
     }
 
     public static bool HoldsFor(Compare compare, in KeyVersion version) =>
-        HoldsFor(compare, version.Live, compare.Target == CompareTarget.Value ? version.Value.Decode().Span : []);
+        HoldsFor(compare, version.Live, compare.Target == CompareTarget.Value ? version.Value.DecodeStart(BytesRead(compare)).Span : []);
+
+    /// <summary>How many bytes of a value decide the compare. So a short request cannot make every member decompress long values.</summary>
+    public static int BytesRead(Compare compare) => compare.Target == CompareTarget.Value ? compare.Value.Length + 1 : 0;
 
     public static bool HoldsFor(Compare compare, in LiveKey live, ReadOnlySpan<byte> value) => Stands(compare.Result, compare.Target switch
     {

@@ -57,12 +57,12 @@ internal sealed class RangeCompares
 
     private void Walk(LiveKeyCursor walk, Check[] open)
     {
-        var comparesValues = Array.Exists(open, static check => check.Compare.Target == CompareTarget.Value);
+        var valueBytes = open.Max(static check => CompareEvaluator.BytesRead(check.Compare));
         while (open.Length > 0 && walk.MoveNext())
         {
             keys.ReportProgress();
             var (live, failedBefore) = (walk.Version.Live, failed.Count);
-            var value = comparesValues ? walk.Version.Value.Decode().Span : [];
+            var value = valueBytes > 0 ? walk.Version.Value.DecodeStart(valueBytes).Span : [];
             foreach (var check in open)
             {
                 check.HasKeys = true;

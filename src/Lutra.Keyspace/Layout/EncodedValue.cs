@@ -31,6 +31,8 @@ internal readonly struct EncodedValue
 
     public bool IsCompressed { get; }
 
+    private ReadOnlySpan<byte> Block => Bytes.Span[LengthBytesOf(Length)..];
+
     public static EncodedValue Plain(ReadOnlyMemory<byte> value) => new(value, value.Length, isCompressed: false);
 
     /// <summary>Reads only the length: the block is verified when it is decompressed.</summary>
@@ -71,6 +73,15 @@ internal readonly struct EncodedValue
     /// <summary>The client's value. It is copied only if it was compressed.</summary>
     public ReadOnlyMemory<byte> Decode() => IsCompressed ? ToArray() : Bytes;
 
+    /// <summary>The client's value, or at least its first <paramref name="count"/> bytes. No more than those are decompressed.</summary>
+    public ReadOnlyMemory<byte> DecodeStart(int count)
+    {
+        if (!IsCompressed || count >= Length)
+            return Decode();
+        var start = new byte[count];
+        return LZ4Codec.PartialDecode(Block, start) == count ? start : throw Corrupt();
+    }
+
     public byte[] ToArray()
     {
         if (!IsCompressed)
@@ -83,8 +94,8 @@ internal readonly struct EncodedValue
     /// <param name="target">Exactly <see cref="Length"/> bytes.</param>
     public void Decompress(Span<byte> target)
     {
-        if (LZ4Codec.Decode(Bytes.Span[LengthBytesOf(Length)..], target) != Length)
-            throw new FormatException($"a compressed value of {Bytes.Length} bytes is corrupt");
+        if (LZ4Codec.Decode(Block, target) != Length)
+            throw Corrupt();
     }
 
     /// <summary>Throws <see cref="FormatException"/> unless the value can be decompressed.</summary>
@@ -96,6 +107,8 @@ internal readonly struct EncodedValue
         using var buffer = new ValueBuffer(stackalloc byte[ValueBuffer.StackBytesOf(Length)], Length);
         Decompress(buffer.Span);
     }
+
+    private FormatException Corrupt() => new($"a compressed value of {Bytes.Length} bytes is corrupt");
 
     private static int LengthBytesOf(int length) => length > ShortLengthMax ? sizeof(ushort) + sizeof(int) : sizeof(ushort);
 

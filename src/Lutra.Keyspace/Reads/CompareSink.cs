@@ -9,6 +9,8 @@ internal sealed class CompareSink(Compare compare) : IKeySink
 
     public bool Holds => !HasFailed && (hasKeys || CompareEvaluator.HoldsForAbsent(compare));
 
+    public bool ReadsValues => compare.Target == CompareTarget.Value;
+
     public bool TryAdd(in FoundKey found)
     {
         hasKeys = true;

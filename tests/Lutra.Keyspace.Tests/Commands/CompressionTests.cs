@@ -68,6 +68,31 @@ public sealed class CompressionTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_compare_decompresses_only_the_bytes_that_decide_it(bool isRange)
+    {
+        var value = string.Concat(Enumerable.Repeat("otter", 200_000));
+        using var fixture = new KeyspaceFixture { Compresses = true };
+        fixture.Do(new WriteCommand(Text.Put("k", value)));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        Assert.All(Enumerable.Range(0, 40), length => Assert.True(Holds(CompareResult.Greater, value[..length])));
+        Assert.True(Holds(CompareResult.Less, "ottes"));
+        Assert.False(Holds(CompareResult.Equal, value[..1000]));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10 * value.Length);
+        Assert.True(Holds(CompareResult.Greater, value[..^2]) && Holds(CompareResult.Greater, value[..^1]));
+        Assert.True(Holds(CompareResult.Equal, value) && Holds(CompareResult.Less, value + "o"));
+
+        bool Holds(CompareResult result, string other)
+        {
+            var range = isRange ? KeyRange.Prefix(Text.Bytes("k")) : KeyRange.Single(Text.Bytes("k"));
+            var transaction = new TransactionOperation([new Compare(range, CompareTarget.Value, result, Value: Text.Bytes(other))], [], []);
+            return ((TransactionResult)fixture.Do(new WriteCommand(transaction)).Result!).Succeeded;
+        }
+    }
+
+    [Theory]
     [InlineData("0400", "00000100")]
     [InlineData("0500", "01000100")] // longer than the block
     [InlineData("0500", "ffff0000")] // fits into a u16
