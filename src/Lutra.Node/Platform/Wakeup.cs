@@ -17,7 +17,7 @@ internal sealed partial class Wakeup
 
     public Wakeup()
     {
-        if (!OperatingSystem.IsLinux() || Init(native, isShared: 0, count: 0) != 0)
+        if (!OperatingSystem.IsLinux() || !TryInit())
             portable = new Semaphore(0, int.MaxValue);
     }
 
@@ -36,6 +36,19 @@ internal sealed partial class Wakeup
             portable.WaitOne();
         else
             _ = Wait(native);
+    }
+
+    private bool TryInit()
+    {
+        try
+        {
+            return Init(native, isShared: 0, count: 0) == 0;
+        }
+        catch (EntryPointNotFoundException)
+        {
+            // Before glibc 2.34 the semaphores are in another library.
+            return false;
+        }
     }
 
     [LibraryImport("libc", EntryPoint = "sem_init")]
