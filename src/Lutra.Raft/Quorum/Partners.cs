@@ -48,8 +48,8 @@ internal sealed class Partners(RaftState state, Followers followers)
         if (state.Configurations.ActiveIndex > state.Commit)
             return LogIndex.Zero;
 
-        // If the partner died now, reads would wait until the other voter had the entry.
-        if (HasLaggingVoter(follower, index))
+        // If the partner has died, or died now, reads would wait until the other voter had the entry.
+        if (!IsLive(follower) || HasLaggingVoter(follower, index))
             return LogIndex.Zero;
 
         if (follower.Offered < index)
@@ -71,13 +71,14 @@ internal sealed class Partners(RaftState state, Followers followers)
         return true;
     }
 
+    private bool IsLive(Progress follower) => state.NowTick - follower.LastHeardTick < state.Options.ElectionTicks;
+
     private bool HasLaggingVoter(Progress except, LogIndex index)
     {
         foreach (var follower in followers.All)
         {
-            var isLive = state.NowTick - follower.LastHeardTick < state.Options.ElectionTicks;
             var lags = follower.State != ProgressState.Replicate || follower.Next <= index;
-            if (follower != except && isLive && lags && state.Configuration.IsVoter(follower.Node))
+            if (follower != except && IsLive(follower) && lags && state.Configuration.IsVoter(follower.Node))
                 return true;
         }
 

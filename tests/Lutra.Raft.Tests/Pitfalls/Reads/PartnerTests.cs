@@ -140,6 +140,53 @@ public sealed class PartnerTests
     }
 
     [Fact]
+    public void An_entry_of_an_older_term_is_not_offered()
+    {
+        var cluster = Led();
+        cluster.SupportsOffers = _ => false;
+        ProposeWithoutReplies(cluster);
+        cluster.Kill(1);
+        cluster.Heal();
+        cluster.SupportsOffers = _ => true;
+        cluster.ExpireElectionTimeouts(3);
+        cluster.Campaign(2);
+        cluster.SettleOnly(message => message is not VoteReply);
+
+        // The disk of the new leader has entry 2, but not the first one of its own term.
+        cluster[2].IsDiskPaused = true;
+        cluster.Run(cluster.Options.ElectionTicks + 2);
+        Assert.Equal((RoleName.Leader, Index(1)), (cluster[2].Status.Role, cluster[3].Status.Commit));
+    }
+
+    [Fact]
+    public void A_silent_follower_gets_no_offer_that_reads_would_wait_for()
+    {
+        var cluster = Led();
+        cluster.Cut(3, 1);
+        cluster.Run(cluster.Options.ElectionTicks);
+        cluster[2].IsDiskPaused = true;
+        cluster.ProposeAll(1, "x=1");
+        cluster.Settle();
+        var read = cluster.Read(1);
+        cluster.Run(2);
+        Assert.Equal((Index(1), Index(1)), (cluster[3].Status.Commit, cluster[1].Reads.GetValueOrDefault(read)));
+    }
+
+    [Fact]
+    public void A_request_of_a_later_term_does_not_confirm_a_deposed_leader()
+    {
+        var cluster = Led();
+        cluster.Isolate(1);
+        cluster.ExpireElectionTimeouts(3);
+        cluster.Campaign(2);
+        cluster.Settle();
+        Assert.Equal((RoleName.Leader, RoleName.Leader), (cluster[1].Status.Role, cluster[2].Status.Role));
+
+        cluster[1].Feed(core => core.Receive(new ReadIndexRequest(cluster[3].Id, cluster[1].Id, cluster[3].Status.Term, Read: 1)));
+        Assert.Equal(RoleName.Follower, cluster[1].Status.Role);
+    }
+
+    [Fact]
     public void A_follower_without_offers_gets_the_commit_index_and_a_committed_read_index()
     {
         var cluster = Led();
