@@ -140,7 +140,7 @@ public sealed class ClientSocketTests : IAsyncLifetime
             pipe.Writer.Write("x"u8);
             lock (gate)
                 wake();
-            return reading;
+            return reading.WaitAsync(TimeSpan.FromMinutes(2));
         }
 
         async Task<bool> ReadAsync()
