@@ -13,6 +13,9 @@ internal sealed class Partners(RaftState state, Followers followers)
     // An offer, and since when the leader has waited for its commit.
     private (LogIndex Index, long Tick) awaited;
 
+    // The commit index at the last two half election timeouts. A voter that lacks the older one has a stalled disk.
+    private (LogIndex Older, LogIndex Newer) commits;
+
     /// <summary>The highest index that any node may have committed: a partner commits an offer before the leader knows.</summary>
     public LogIndex ReadIndex => highestOffer > state.Commit ? highestOffer : state.Commit;
 
@@ -23,6 +26,8 @@ internal sealed class Partners(RaftState state, Followers followers)
     {
         if (awaited.Index <= state.Commit)
             awaited = (highestOffer, state.NowTick);
+        if (state.NowTick % Math.Max(1, state.Options.ElectionTicks / 2) == 0)
+            commits = (commits.Newer, state.Commit);
     }
 
     public bool Contains(NodeId follower)
@@ -77,7 +82,7 @@ internal sealed class Partners(RaftState state, Followers followers)
     {
         foreach (var follower in followers.All)
         {
-            var lags = follower.State != ProgressState.Replicate || follower.Next <= index;
+            var lags = follower.State != ProgressState.Replicate || follower.Next <= index || follower.Matched < commits.Older;
             if (follower != except && IsLive(follower) && lags && state.Configuration.IsVoter(follower.Node))
                 return true;
         }

@@ -173,6 +173,21 @@ public sealed class PartnerTests
     }
 
     [Fact]
+    public void Reads_continue_if_a_follower_fails_after_the_disk_of_the_other_has_stalled()
+    {
+        var cluster = Led();
+        cluster[3].IsDiskPaused = true;
+        cluster.ProposeAll(1, "x=1");
+        cluster.Run(cluster.Options.ElectionTicks + 1);
+        cluster.Kill(2);
+        cluster.ProposeAll(1, "x=2");
+        cluster.Settle();
+        var read = cluster.Read(1);
+        cluster.Run(2);
+        Assert.Equal(Index(2), cluster[1].Reads.GetValueOrDefault(read));
+    }
+
+    [Fact]
     public void A_request_of_a_later_term_does_not_confirm_a_deposed_leader()
     {
         var cluster = Led();
