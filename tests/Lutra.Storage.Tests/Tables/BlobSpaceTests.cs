@@ -79,7 +79,7 @@ public sealed class BlobSpaceTests
     }
 
     [Fact]
-    public void A_sweep_that_found_no_space_goes_on_when_there_is_some()
+    public void A_sweep_that_found_no_space_for_several_tables_rewrites_single_ones()
     {
         using var fixture = Filled(Options);
         Delete(fixture, key => key % 2 != 0);
@@ -87,7 +87,6 @@ public sealed class BlobSpaceTests
         var old = fixture.BlobPaths;
         Compact(fixture);
         Assert.Equal(old, fixture.BlobPaths);
-        fixture.Disk.Faults.QuotaBytes = null;
         for (var second = 0; second < 100; second++)
         {
             fixture.Store.RetryWrites();

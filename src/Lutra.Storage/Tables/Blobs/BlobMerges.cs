@@ -19,12 +19,14 @@ internal sealed class BlobMerges(
     private volatile Sweep? sweep;
     // Begins after the current one, which may have passed tables that have more to drop now.
     private double? nextDeadShareMax;
+    // A rewrite has failed, probably for lack of space. Until a whole sweep has succeeded, tables are rewritten one at a time.
+    private volatile bool isRetrying;
     private BlobSurvey? survey;
     private Merge? merge;
     private (BlobTables? Of, int Count) smallTables;
 
-    /// <summary>Thread-safe.</summary>
-    public bool IsSweeping => sweep is not null;
+    /// <summary>False for a sweep that is retried: nothing may wait for its end. Thread-safe.</summary>
+    public bool IsSweeping => sweep is not null && !isRetrying;
 
     public TableJob? Job => (TableJob?)survey ?? merge?.Job;
 
@@ -60,7 +62,7 @@ internal sealed class BlobMerges(
     {
         if (survey is not null)
             return;
-        if (merge is null && SmallTables > options.SmallBlobTablesMax)
+        if (merge is null && !isRetrying && SmallTables > options.SmallBlobTablesMax)
         {
             CoveragePoints.SmallBlobTablesMerged.Hit();
             merge = MergeOf(Blobs.Tables[MergePolicy.ChooseSmallBlobTables(LengthsOf(Blobs), TableBytes)]);
@@ -71,11 +73,18 @@ internal sealed class BlobMerges(
             ContinueSweep(running);
     }
 
-    /// <summary>The job was completed or abandoned.</summary>
-    public void Forget()
+    /// <summary>After a failed job the sweep goes on with other tables, whose space may make room, and then begins again.</summary>
+    public void Forget(bool hasFailed)
     {
         survey = null;
         merge?.Job = null;
+        if (!hasFailed)
+            return;
+        merge = null;
+        if (sweep is not { } running)
+            return;
+        isRetrying = true;
+        RequestSweep(running.DeadShareMax);
     }
 
     public void RemoveEnded()
@@ -87,13 +96,14 @@ internal sealed class BlobMerges(
     public void Abandon()
     {
         Job?.Abandon();
-        (sweep, nextDeadShareMax, survey, merge) = (null, null, null, null);
+        (sweep, nextDeadShareMax, survey, merge, isRetrying) = (null, null, null, null, false);
     }
 
     private void BeginSweep(double? deadShareMax)
     {
         nextDeadShareMax = null;
         sweep = deadShareMax is { } share && Blobs.Tables is [.., var last] ? new Sweep(share, default, last.Record.LargestKey) : null;
+        isRetrying &= sweep is not null;
     }
 
     private void ContinueSweep(Sweep running)
@@ -106,7 +116,7 @@ internal sealed class BlobMerges(
             return;
         }
         var rest = new ArraySegment<Table>(blobs.Tables)[first..];
-        survey = new BlobSurvey(rest, running.DeadShareMax, TableBytes, pin, (passed, chosen) =>
+        survey = new BlobSurvey(rest, running.DeadShareMax, isRetrying ? 0 : TableBytes, pin, (passed, chosen) =>
         {
             CoveragePoints.DeadBlobsFound.HitIf(chosen.Length > 0);
             sweep = running with { From = (byte[])[.. passed.Record.LargestKey.Span, 0] };

@@ -89,10 +89,10 @@ internal sealed class MergeScheduler(
     }
 
     /// <summary>The table was completed or abandoned.</summary>
-    public void Forget(TableJob job)
+    public void Forget(TableJob job, bool hasFailed)
     {
         if (job == blobs.Job)
-            blobs.Forget();
+            blobs.Forget(hasFailed);
         else
             (main?.Job == job ? main : recent!).Job = null;
     }

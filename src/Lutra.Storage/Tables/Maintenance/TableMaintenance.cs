@@ -228,7 +228,7 @@ internal sealed class TableMaintenance : IStage
             flushedSinceSample += flushed.LengthBytes;
         if (job == install)
             (sampleIsWanted, isDamaged) = (true, false);
-        Forget(job);
+        Forget(job, hasFailed: false);
         job.Finish();
         merges.RemoveEnded();
     }
@@ -236,7 +236,7 @@ internal sealed class TableMaintenance : IStage
     private bool GiveUp(TableJob job)
     {
         editing = null;
-        Forget(job);
+        Forget(job, hasFailed: true);
         job.Abandon();
         return true;
     }
@@ -289,7 +289,7 @@ internal sealed class TableMaintenance : IStage
                 retries.MergeFailed(failure);
             else
                 retries.Failed(failure);
-            Forget(job);
+            Forget(job, hasFailed: true);
             return false;
         }
     }
@@ -412,12 +412,12 @@ internal sealed class TableMaintenance : IStage
         install = requested();
     }
 
-    private void Forget(TableJob job)
+    private void Forget(TableJob job, bool hasFailed)
     {
         if (job == flush)
             flush = null;
         else if (job.IsMerge)
-            merges.Forget(job);
+            merges.Forget(job, hasFailed);
         else if (job == install)
             (install, installRequest) = (null, null);
     }
