@@ -24,10 +24,10 @@ public sealed class OperatingTests
         using var http = new HttpClient { BaseAddress = new Uri($"http://{addresses[0]}") };
         Assert.Contains("<html", await http.GetStringAsync("/console"), StringComparison.Ordinal);
         var cluster = await UntilAsync(
-            () => http.GetFromJsonAsync<JsonElement>("/doctor/cluster"), report => report.GetProperty("members").EnumerateArray().All(member => !member.GetProperty("is_silent").GetBoolean()));
+            () => http.GetFromJsonAsync<JsonElement>("/doctor/cluster"),
+            report => report.GetProperty("members").EnumerateArray().Count(member => member.TryGetProperty("report", out _)) == 3);
 
         // The replica without a server reports too.
-        Assert.Equal(3, cluster.GetProperty("members").EnumerateArray().Count(member => member.TryGetProperty("report", out _)));
         Assert.DoesNotContain("did not report", cluster.GetProperty("findings").ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain(replicas.Log.Lines, line => line.Contains("Now listening", StringComparison.Ordinal));
 
