@@ -26,6 +26,9 @@ public sealed class DirectoryBackupTests : IDisposable
             await node.Users.ChangeAsync(new AddRole("reader"));
             for (var key = 0; key < 30; key++)
                 await node.PutAsync(new PutOperation(new[] { (byte)key }, value));
+
+            // A node that stops waits only briefly for its backup.
+            await Poll.UntilAsync(() => Tools.List(null) is [{ Intervals: [.., var newest] }] && newest.End.Revision == node.Revision.Value);
             await node.PutAsync(new PutOperation("last"u8.ToArray(), "1"u8.ToArray(), lease));
         }
 
