@@ -28,7 +28,7 @@ public sealed class DirectoryBackupTests : IDisposable
                 await node.PutAsync(new PutOperation(new[] { (byte)key }, value));
 
             // A node that stops waits only briefly for its backup.
-            await Poll.UntilAsync(() => Tools.List(null) is [{ Intervals: [.., var newest] }] && newest.End.Revision == node.Revision.Value);
+            await Poll.UntilAsync(() => Tools.List(null) is [{ Intervals: [.., var last] }] && last.End.Revision == node.Revision.Value);
             await node.PutAsync(new PutOperation("last"u8.ToArray(), "1"u8.ToArray(), lease));
         }
 
