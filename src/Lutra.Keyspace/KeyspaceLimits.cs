@@ -38,6 +38,9 @@ public static class KeyspaceLimits
     /// <summary>From this level on commands may exceed <see cref="CommandBytesMax"/> and <see cref="OperationsMax"/>.</summary>
     internal const uint LargeRequestsFeatureLevel = 5;
 
+    /// <summary>From this level on a cluster may follow another store.</summary>
+    internal const uint FollowingFeatureLevel = 5;
+
     /// <summary>The limit for keys and for the ends of ranges.</summary>
     public const int KeyBytesMax = LutraLimits.KeySizeBytesMax;
 

@@ -1,6 +1,7 @@
 using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Following;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
@@ -37,7 +38,7 @@ public sealed class KeyspaceStore : IDisposable
         this.held = held;
         pinNewest = tables.Pin;
         counter = new KeyCounter(bucketKeys);
-        applier = new CommandApplier(tables, counter, new RecentKeys(recentKeys), Measures);
+        applier = new CommandApplier(tables, counter, new RecentKeys(recentKeys), held, Measures);
         published = Load();
     }
 
@@ -87,6 +88,9 @@ public sealed class KeyspaceStore : IDisposable
     public AuthState Auth => Volatile.Read(ref published).Auth;
 
     public AlarmState Alarms => Volatile.Read(ref published).Alarms;
+
+    /// <summary>Null if the cluster has never followed another store.</summary>
+    internal FollowState? Following => Volatile.Read(ref published).Following;
 
     /// <summary>
     /// The feature level of the log; 0 before a leader has set one. An entry that needs a higher level than this build knows stops the
@@ -185,7 +189,7 @@ public sealed class KeyspaceStore : IDisposable
         tables.Publish(applied);
         if (held.Published(state, tables.FinishedInstallationSteps))
             tables.Reclaim();
-        Volatile.Write(ref published, new PublishedState(applied, state, configuration, applier.Auth.State, applier.Alarms.State));
+        Volatile.Write(ref published, StateToPublish());
         counter.Published(pinNewest, state.Revision);
         return true;
     }
@@ -286,10 +290,14 @@ public sealed class KeyspaceStore : IDisposable
         configuration = view.ConfigurationAt(applied.Index);
         applier.Begin(view);
         held.Published(state, tables.FinishedInstallationSteps);
-        return new PublishedState(applied, state, configuration, applier.Auth.State, applier.Alarms.State);
+        return StateToPublish();
     }
 
-    private sealed record PublishedState(LogPosition Applied, StateRecord State, Configuration Configuration, AuthState Auth, AlarmState Alarms)
+    private PublishedState StateToPublish() =>
+        new(applied, state, configuration, applier.Auth.State, applier.Alarms.State, applier.Following.State);
+
+    private sealed record PublishedState(
+        LogPosition Applied, StateRecord State, Configuration Configuration, AuthState Auth, AlarmState Alarms, FollowState? Following)
     {
         public Revision CompactRevision => KeyspaceView.FloorAsRevision(State);
     }

@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Following;
 using Lutra.Raft;
 using Lutra.Storage.Tables;
 
@@ -45,6 +46,9 @@ public sealed class KeyspaceView : IDisposable
     public AlarmState Alarms => AlarmTable.Load(tables);
 
     internal StateRecord State { get; }
+
+    /// <summary>Null if the cluster has never followed another store. Each call reads the tables.</summary>
+    internal FollowState? Following => FollowRecord.Load(tables);
 
     internal RevisionStamp? NewestStamp => RevisionStamp.Find(tables, State.Revision);
 
@@ -169,6 +173,31 @@ public sealed class KeyspaceView : IDisposable
 
     /// <summary>All versions that are not compacted, in the order of their revisions. Dispose it before this view.</summary>
     internal RevisionOrder OpenRevisionOrder(long sortedBytesMax) => RevisionOrder.OfAll(tables, State, sortedBytesMax);
+
+    /// <summary>
+    /// The keys that are live at a revision, which may be staged, in the order of their revisions. Dispose it before this view.
+    /// </summary>
+    internal RevisionOrder OpenLiveKeysByRevision(long revision, long sortedBytesMax) =>
+        new(tables, keptAt: revision, changesFrom: revision + 1, upTo: revision, State.Floor, sortedBytesMax);
+
+    /// <summary>
+    /// Throws <see cref="LutraException"/> if the store follows another and holds only a part of a copy or of a revision.
+    /// </summary>
+    internal void RequireWholeCopy()
+    {
+        if (Following is { Staged: not null } or { HasCopy: false })
+            throw new LutraException(LutraError.Unavailable, "At this point the cluster is in the middle of copying its source.");
+    }
+
+    /// <summary>Whether the tables have this version of a key, published or staged.</summary>
+    internal bool Has(ForeignChange change)
+    {
+        var theirs = change.Version;
+        if (!tables.TryGet([TableKeys.User, .. change.Key.Span], (ulong)theirs.ModRevision, out var revision, out var bytes))
+            return false;
+        var ours = KeyVersion.Read(revision, bytes);
+        return ours.Live == theirs.Live && ours.Value.Decode().Span.SequenceEqual(theirs.StoredValue.Span);
+    }
 
     /// <summary>About the memory with which <see cref="OpenRevisionOrder"/> needs one pass.</summary>
     internal long SortBytes => State.Floor > 0 ? 4 * tables.EstimatedBytes : 0;

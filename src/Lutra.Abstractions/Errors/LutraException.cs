@@ -103,6 +103,9 @@ public enum LutraError
 
     /// <summary>The alarm CORRUPT is raised. Writes fail until somebody clears it.</summary>
     Corrupt,
+
+    /// <summary>The cluster follows another store, which the message names. Writes fail until it takes over.</summary>
+    ReadOnly,
 }
 
 /// <summary>A request failed or its outcome is unknown. Programs read <see cref="Error"/>; the message is for people.</summary>

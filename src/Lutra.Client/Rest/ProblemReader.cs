@@ -64,6 +64,7 @@ internal static class ProblemReader
         ProblemCodes.Overloaded => LutraError.Overloaded,
         ProblemCodes.NoSpace => LutraError.NoSpace,
         ProblemCodes.Corrupt => LutraError.Corrupt,
+        ProblemCodes.ReadOnly => LutraError.ReadOnly,
         ProblemCodes.OutcomeUnknown => LutraError.OutcomeUnknown,
         ProblemCodes.Stopped => LutraError.Stopped,
         ProblemCodes.Denied => LutraError.Denied,

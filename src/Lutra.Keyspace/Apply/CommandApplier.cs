@@ -1,6 +1,7 @@
 using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Following;
 using Lutra.Raft;
 using Lutra.Storage.Tables;
 
@@ -25,7 +26,7 @@ internal sealed class CommandApplier
     private Outcome? written;
     private long revisionBefore;
 
-    public CommandApplier(TableStore tables, KeyCounter counter, RecentKeys recent, KeyspaceMeasures measures)
+    public CommandApplier(TableStore tables, KeyCounter counter, RecentKeys recent, HeldHistory held, KeyspaceMeasures measures)
     {
         this.recent = recent;
         leases = new LeaseTable(tables);
@@ -36,12 +37,15 @@ internal sealed class CommandApplier
         stamps = new StampTable(tables);
         Auth = new AuthApplier(tables);
         Alarms = new AlarmTable(tables);
+        Following = new FollowApplier(tables, leases, Auth, stamps, counter, recent, held.ExpireAll);
         pin = tables.PinUnpublished;
     }
 
     public AuthApplier Auth { get; }
 
     public AlarmTable Alarms { get; }
+
+    public FollowApplier Following { get; }
 
     /// <inheritdoc cref="KeyspaceStore.Progress"/>
     public long Progress => keys.Progress;
@@ -55,6 +59,7 @@ internal sealed class CommandApplier
         stamps.Begin(view.NewestStamp);
         Auth.Begin(view.Auth);
         Alarms.Begin(view.Alarms);
+        Following.Begin(view.Following);
     }
 
     /// <param name="state">The state before, and on return the state after.</param>
@@ -76,6 +81,10 @@ internal sealed class CommandApplier
         // Checked before a stored result is returned: the caller may be another one, or may have lost its permission.
         if (AuthCheck.Check(Auth.State, pin, envelope.Caller, command.Command) is { } denied)
             return new Outcome(null, denied);
+
+        // Not stored under an idempotency key, because the same request may succeed after a takeover.
+        if (Following.CheckWritable(command.Command) is { } readOnly)
+            return new Outcome(null, readOnly);
         revisionBefore = state.Revision;
         var outcome = envelope.IdempotencyKey is null
             ? Execute(command, ref state, position, buildResult, isKept: false)
@@ -154,6 +163,8 @@ internal sealed class CommandApplier
                 return Auth.Apply(auth, new Revision(state.Revision), index);
             case AlarmCommand alarm:
                 return Alarms.Apply(alarm, new Revision(state.Revision), index);
+            case FollowCommand follow:
+                return Following.Apply(follow, ref state, index);
             default:
                 throw new InvalidOperationException($"Unexpected value: {command.GetType().Name}.");
         }

@@ -131,6 +131,21 @@ internal sealed class LeaseTable(TableStore tables)
     /// <summary>Stores a lease from another cluster.</summary>
     public void Import(in GrantedLease lease, ulong index) => Put(lease.Lease, new LeaseRecord(lease.TtlSeconds, lease.RemainingSeconds), index);
 
+    /// <summary>Stores a lease of the store that this one follows. Null ends it, unless keys are attached to it.</summary>
+    public void Replace(long lease, LeaseRecord? record, ref StateRecord state, ulong index)
+    {
+        var exists = Find(lease) is not null;
+        if (record is { } granted)
+        {
+            Put(lease, granted, index);
+            state = state with { Leases = state.Leases + (exists ? 0 : 1) };
+        }
+        else if (exists && !HasKeys(lease))
+        {
+            End(lease, ref state, index);
+        }
+    }
+
     public void Attach(long lease, ReadOnlySpan<byte> key, ulong index) => tables.Put(KeyOf(lease, key), index, [Attached]);
 
     public void Detach(long lease, ReadOnlySpan<byte> key, ulong index)

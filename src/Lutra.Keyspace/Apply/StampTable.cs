@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Following;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
 
@@ -15,18 +16,25 @@ internal sealed class StampTable(TableStore tables)
     /// <summary>Called after each command.</summary>
     public void Applied(in DecodedCommand command, long revisionBefore, in StateRecord state)
     {
-        var hasChanged = state.Revision != revisionBefore;
+        var hasChanged = state.Revision != revisionBefore && command.Command is not (FollowCommand and not ChangesCommand);
         if (state.FeatureLevel < KeyspaceLimits.StampsFeatureLevel || (!hasChanged && last is not null))
             return;
         var (cause, user) = hasChanged ? (CauseOf(command.Command), command.Envelope.Caller.Name) : (RevisionCause.Unknown, null);
-        var timeMillis = command.Envelope.TimeMillis;
-        var runStart = last is { } before && before.TimeMillis <= timeMillis ? before.RunStart : state.Revision;
+        Put(state.Revision, cause, command.Envelope.TimeMillis, user);
+    }
+
+    /// <summary>The revisions from <paramref name="first"/> on were written at unknown times before this one.</summary>
+    public void Skipped(long first, long timeMillis) => Put(first, RevisionCause.Unknown, timeMillis, user: null);
+
+    private void Put(long revision, RevisionCause cause, long timeMillis, string? user)
+    {
+        var runStart = last is { } before && before.TimeMillis <= timeMillis ? before.RunStart : revision;
         var stamp = new RevisionStamp(cause, timeMillis, runStart, user);
         if (last is { } same && same == stamp)
             return;
         value.Clear();
         stamp.Write(value);
-        tables.Put(TableKeys.Stamp, (ulong)state.Revision, value.Written);
+        tables.Put(TableKeys.Stamp, (ulong)revision, value.Written);
         last = stamp;
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Lutra.Keyspace.Following;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
 
@@ -45,14 +46,53 @@ internal sealed class AuthApplier(TableStore tables)
         if (refusal is not null)
             return new Outcome(null, refusal);
         if (!ReferenceEquals(before, State))
-        {
-            CoveragePoints.UsersOrRolesChanged.Hit();
-            value.Clear();
-            AuthRecords.WriteSum(value, State.IsEnabled, State.Revision);
-            tables.Put(TableKeys.Auth, index, value.Written);
-        }
+            WriteSum();
 
         return new Outcome(new AuthChangeResult(revision), null);
+    }
+
+    /// <summary>Stores users and roles of the store that this one follows.</summary>
+    public void Replace(AccountsCommand command, ulong entryIndex)
+    {
+        index = entryIndex;
+        foreach (var (name, role) in command.Roles)
+        {
+            if (role is not null)
+            {
+                Put(role);
+                continue;
+            }
+
+            tables.Put(AuthRecords.KeyOf(TableKeys.Roles, name), index, AuthRecords.GoneRecord);
+            State = State.With(State.Roles.Remove(name));
+        }
+
+        foreach (var (name, user) in command.Users)
+        {
+            if (State.Users.GetValueOrDefault(name)?.PasswordHash != user?.PasswordHash)
+                Events.Add(new UserTokensRevoked(name));
+            if (user is not null)
+            {
+                Put(user);
+                continue;
+            }
+
+            tables.Put(AuthRecords.KeyOf(TableKeys.Users, name), index, AuthRecords.GoneRecord);
+            State = State.With(State.Users.Remove(name));
+        }
+
+        if (State.IsEnabled && !command.IsEnabled)
+            Events.Add(new AllTokensRevoked());
+        State = new AuthState(command.IsEnabled, command.AuthRevision, State.Users, State.Roles);
+        WriteSum();
+    }
+
+    private void WriteSum()
+    {
+        CoveragePoints.UsersOrRolesChanged.Hit();
+        value.Clear();
+        AuthRecords.WriteSum(value, State.IsEnabled, State.Revision);
+        tables.Put(TableKeys.Auth, index, value.Written);
     }
 
     private Refusal? Enable()

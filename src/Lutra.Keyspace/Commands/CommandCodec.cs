@@ -1,6 +1,7 @@
 using System.Text;
 using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Following;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace.Commands;
@@ -44,7 +45,7 @@ public static class CommandCodec
 
         var values = new CommandValues(clusterLevel);
         WriteBody(target, command, ref values);
-        if (values.FeatureLevel > 0)
+        if (values.FeatureLevel > FeatureLevelOf(parts, command))
             CommandHeader.StampFeatureLevel(target.WrittenMutable, (ushort)values.FeatureLevel);
         uncompressedBytes = target.Length + values.SavedBytes;
         var payload = target.Detach();
@@ -138,6 +139,9 @@ public static class CommandCodec
             case AlarmCommand alarm:
                 AlarmCodec.Write(target, alarm);
                 break;
+            case FollowCommand follow:
+                FollowCodec.Write(target, follow, ref values);
+                break;
             default:
                 throw new ArgumentException($"No encoding for {command.GetType().Name}.", nameof(command));
         }
@@ -165,6 +169,8 @@ public static class CommandCodec
                 return AuthCodec.Read(ref source);
             case CommandKind.Alarm:
                 return AlarmCodec.ReadCommand(ref source);
+            case CommandKind.Follow:
+                return FollowCodec.Read(ref source, ref values);
             default:
                 throw new FormatException($"command kind {(byte)kind} is unknown");
         }
@@ -180,11 +186,13 @@ public static class CommandCodec
         CheckpointLeasesCommand => CommandKind.CheckpointLeases,
         AuthCommand => CommandKind.Auth,
         AlarmCommand => CommandKind.Alarm,
+        FollowCommand => CommandKind.Follow,
         _ => throw new ArgumentException($"No encoding for {command.GetType().Name}.", nameof(command)),
     };
 
     private static ushort FeatureLevelOf(EnvelopeParts parts, Command command) =>
         command is GrantLeaseCommand { IsBound: true } ? (ushort)KeyspaceLimits.BoundLeasesFeatureLevel
+        : command is FollowCommand ? (ushort)KeyspaceLimits.FollowingFeatureLevel
         : command is AlarmCommand ? (ushort)KeyspaceLimits.AlarmFeatureLevel
         : command is AuthCommand || (parts & (EnvelopeParts.Inside | EnvelopeParts.User)) != 0 ? (ushort)KeyspaceLimits.AuthFeatureLevel
         : (ushort)1;
@@ -196,6 +204,7 @@ public static class CommandCodec
             CommandHeader.SizeBytes + OperationCodec.PutSizeBytes(put),
         WriteCommand { Operation: PutOperation put } => 256 + put.Key.Length + put.Value.Length,
         WriteCommand { Operation: TransactionOperation { Then: [PutOperation put] } } => 256 + (3 * put.Key.Length) + put.Value.Length,
+        ChangesCommand changes => 256 + changes.Changes.Sum(change => change.SizeBytes),
         _ => 256,
     };
 

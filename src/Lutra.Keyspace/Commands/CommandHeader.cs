@@ -17,6 +17,7 @@ internal enum CommandKind : byte
     Auth = 9,
     Alarm = 10,
     GrantBoundLease = 11,
+    Follow = 12,
 }
 
 [Flags]

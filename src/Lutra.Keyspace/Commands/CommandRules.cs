@@ -1,6 +1,7 @@
 using System.Text;
 using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Following;
 
 namespace Lutra.Keyspace.Commands;
 
@@ -36,6 +37,7 @@ public static class CommandRules
             LutraError.TooLarge, $"The lease TTL must be at most {KeyspaceLimits.LeaseTtlSecondsMax} seconds, not {grant.TtlSeconds}."),
         CheckpointLeasesCommand checkpoint when checkpoint.Leases.Any(one => one.Lease == 0 || one.Seconds < 0) =>
             Invalid("A lease checkpoint needs lease IDs and non-negative TTLs."),
+        FollowCommand follow => FollowRules.Check(follow),
         AuthCommand auth => AuthRules.Check(auth),
         AlarmCommand { Alarm.Kind: not (AlarmKind.NoSpace or AlarmKind.Corrupt) } alarm => Invalid($"Unknown alarm type {(int)alarm.Alarm.Kind}."),
         _ => null,

@@ -1,3 +1,5 @@
+using Lutra.Keyspace.Following;
+
 namespace Lutra.Keyspace.Commands;
 
 /// <summary>
@@ -6,7 +8,8 @@ namespace Lutra.Keyspace.Commands;
 /// </summary>
 public static class Growth
 {
-    public static bool Needs(Command command) => command is GrantLeaseCommand || (command is WriteCommand write && Puts(write.Operation));
+    public static bool Needs(Command command) =>
+        command is GrantLeaseCommand or ChangesCommand || (command is WriteCommand write && Puts(write.Operation));
 
     private static bool Puts(Operation operation) =>
         operation is PutOperation || (operation is TransactionOperation transaction && (transaction.Then.Any(Puts) || transaction.Else.Any(Puts)));

@@ -116,6 +116,16 @@ internal sealed class KeyCounter(int bucketKeys)
         buckets.SplitOverfull(view, revision);
     }
 
+    /// <summary>
+    /// Drops the counts, because the entry at <paramref name="index"/> publishes changes that were not noted. Applier only.
+    /// </summary>
+    public void Invalidate(ulong index)
+    {
+        Volatile.Write(ref lastChange, index);
+        Interlocked.MemoryBarrier();
+        Reset();
+    }
+
     /// <summary>Drops the counts, because another state was installed. Applier only.</summary>
     public void Reset()
     {

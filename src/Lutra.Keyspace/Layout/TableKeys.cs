@@ -48,6 +48,9 @@ internal static class TableKeys
     /// <summary>The raised alarms; missing until the first one.</summary>
     public static ReadOnlySpan<byte> Alarms => [Small, 4];
 
+    /// <summary>The state of following another store; missing unless the cluster has begun to.</summary>
+    public static ReadOnlySpan<byte> Following => [Small, 5];
+
     /// <summary>Its versions are the <see cref="RevisionStamp"/>s.</summary>
     public static ReadOnlySpan<byte> Stamp => [Stamps];
 

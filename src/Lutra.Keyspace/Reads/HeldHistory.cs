@@ -52,6 +52,16 @@ internal sealed class HeldHistory
         }
     }
 
+    /// <summary>Ends all holds, because the next state has a higher compacted revision and lacks changes before it.</summary>
+    public void ExpireAll()
+    {
+        lock (gate)
+        {
+            current.HasExpired = true;
+            Trim(expiredBeforeMillis: long.MaxValue);
+        }
+    }
+
     /// <summary>Called after each state has been published.</summary>
     /// <param name="installations">See <see cref="Floor.Installations"/>.</param>
     /// <returns>Whether merges may now drop more.</returns>

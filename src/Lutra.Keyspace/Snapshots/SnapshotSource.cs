@@ -24,6 +24,7 @@ public sealed class SnapshotSource : ISnapshotEntries, IDisposable
     public SnapshotSource(KeyspaceView view, ClusterId cluster, long nowMillis)
     {
         ArgumentNullException.ThrowIfNull(view);
+        view.RequireWholeCopy();
         cursor = view.OpenScan(out var estimatedBytes);
         view.State.Write(state);
         Header = new SnapshotHeader(cluster, view.Applied, view.Revision, nowMillis, estimatedBytes);
@@ -52,7 +53,10 @@ public sealed class SnapshotSource : ISnapshotEntries, IDisposable
             isAtState = false;
             if (cursor.Key[0] >= TableKeys.Revisions)
                 break;
-            if (alive.Keep(cursor.Key, cursor.Version, cursor.Value.Span) && !cursor.Key.SequenceEqual(TableKeys.State) && Exists())
+
+            // A cluster that is restored from a follower follows nothing.
+            var isOmitted = cursor.Key.SequenceEqual(TableKeys.State) || cursor.Key.SequenceEqual(TableKeys.Following);
+            if (alive.Keep(cursor.Key, cursor.Version, cursor.Value.Span) && !isOmitted && Exists())
                 return true;
         }
         isAtState = false;

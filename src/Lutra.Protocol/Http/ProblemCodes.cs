@@ -45,6 +45,9 @@ public static class ProblemCodes
     /// <summary>The alarm CORRUPT is raised.</summary>
     public const string Corrupt = "corrupt";
 
+    /// <summary>The cluster follows another store.</summary>
+    public const string ReadOnly = "read_only";
+
     /// <summary><c>If-Match</c> or <c>If-None-Match</c> failed.</summary>
     public const string CompareFailed = "compare_failed";
 

@@ -45,6 +45,9 @@ internal sealed class EtcdSnapshotReader : IDisposable
     /// <summary>The oldest revision that can be read; 0 if nothing was compacted.</summary>
     public Revision CompactRevision { get; private set; }
 
+    /// <summary>The file may still contain versions that the last compaction has made unreadable.</summary>
+    public bool IsCompacting { get; private set; }
+
     /// <summary>The last entry of etcd's log that the snapshot contains.</summary>
     public ulong AppliedIndex { get; private set; }
 
@@ -188,6 +191,7 @@ internal sealed class EtcdSnapshotReader : IDisposable
 
         // A requested compaction counts as finished, because it runs before the first read.
         CompactRevision = new Revision(Math.Max(finished, scheduled));
+        IsCompacting = scheduled > finished;
         Revision = new Revision(Math.Max(1, CompactRevision.Value));
     }
 

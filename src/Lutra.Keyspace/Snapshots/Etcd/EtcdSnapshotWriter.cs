@@ -31,6 +31,7 @@ public sealed class EtcdSnapshotWriter : IDisposable
     internal EtcdSnapshotWriter(KeyspaceView view, long sortBytesMax)
     {
         ArgumentNullException.ThrowIfNull(view);
+        view.RequireWholeCopy();
         (this.view, this.sortBytesMax) = (view, sortBytesMax);
         image = new EtcdImage(view, sortBytesMax, target: null, measured: null);
     }

@@ -31,6 +31,7 @@ internal static class EtcdErrorMap
         LutraError.Overloaded => EtcdErrors.TooManyRequests,
         LutraError.NoSpace => EtcdErrors.NoSpace,
         LutraError.Corrupt => EtcdErrors.Corrupt,
+        LutraError.ReadOnly => new GrpcException(GrpcStatusCode.FailedPrecondition, $"lutra: {refusal.Message}"),
         LutraError.Stopped => EtcdErrors.Stopped,
         LutraError.Denied => EtcdErrors.PermissionDenied,
         LutraError.UserRequired => EtcdErrors.UserEmpty,

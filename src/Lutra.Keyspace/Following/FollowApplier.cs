@@ -1,0 +1,222 @@
+using Lutra.Keyspace.Alarms;
+using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Snapshots;
+using Lutra.Storage.Bytes;
+using Lutra.Storage.Tables;
+
+namespace Lutra.Keyspace.Following;
+
+/// <summary>
+/// Applies <see cref="FollowCommand"/>s: the source's revisions, and the changes of phase that <c>docs/decisions/following.md</c> lists.
+/// </summary>
+/// <param name="historyBroken">Called before the revision moves past changes that the tables lack.</param>
+internal sealed class FollowApplier(
+    TableStore tables, LeaseTable leases, AuthApplier auth, StampTable stamps, KeyCounter counter, RecentKeys recent, Action historyBroken)
+{
+    /// <summary>
+    /// A put may name a lease before the source was asked for its time to live. Until then the lease has this time, also as its remaining
+    /// time, which no other lease of a follower has.
+    /// </summary>
+    public const long ProvisionalTtlSeconds = 60;
+
+    private readonly ForeignKeys keys = new(tables, leases);
+    private readonly ByteWriter record = new();
+
+    /// <summary>Null if the cluster has never followed a source.</summary>
+    public FollowState? State { get; private set; }
+
+    /// <summary>Sets the state that was loaded from the tables.</summary>
+    public void Begin(FollowState? state) => State = state;
+
+    /// <summary>Null unless the cluster is read-only, and the command would change what it copies from its source.</summary>
+    public Refusal? CheckWritable(Command command) =>
+        State is { IsReadOnly: true } following && ChangesCopy(command) ? FollowState.RefusalOfWrites(following.Source) : null;
+
+    /// <summary>
+    /// Whether a follower refuses the command. It cannot be frozen by an alarm, because its own source would stay writable after a takeover
+    /// from it.
+    /// </summary>
+    public static bool ChangesCopy(Command command) =>
+        command is WriteCommand or CompactCommand or GrantLeaseCommand or RevokeLeaseCommand or CheckpointLeasesCommand
+            or (AuthCommand and not GrantTokenCommand) or AlarmCommand { Raises: true };
+
+    public Outcome Apply(FollowCommand command, ref StateRecord state, ulong index)
+    {
+        var before = State;
+        var refusal = command switch
+        {
+            AttachCommand attach => Attach(attach, state, index),
+            _ when State is null => Refused("This cluster does not follow another store."),
+            RequestComparisonCommand => Set(State with { ComparisonRequest = index }),
+            ComparedCommand compared => Compared(State, compared.Comparison with { TimeMillis = state.TimeMillis }),
+            TakeoverCommand takeover => Takeover(State, takeover.Action, ref state),
+            SessionCommand session when session.Session == State.Session && State.IsReadOnly =>
+                Apply(State, session, ref state, index),
+            _ => Refused("The session with the source has ended."),
+        };
+        if (!ReferenceEquals(before, State))
+        {
+            record.Clear();
+            FollowRecord.Write(record, State!);
+            tables.Put(TableKeys.Following, index, record.Written);
+        }
+
+        return refusal is null ? new Outcome(new FollowResult(new Revision(state.Revision), State!), null) : new Outcome(null, refusal);
+    }
+
+    private Refusal? Attach(AttachCommand command, in StateRecord state, ulong index)
+    {
+        if (State is { IsReadOnly: false })
+            return Refused("This cluster has taken over from its source, and cannot follow again.");
+        if (State is null && state.Revision > 1)
+            return Refused("This cluster has data of its own. Only an empty cluster can follow a source.");
+        var following = State ?? new FollowState(FollowPhase.Copying, "", SourceCluster: 0, (ulong)command.FenceOwner << 32);
+        return Set(following with { Source = command.Source, Session = index });
+    }
+
+    private Refusal? Compared(FollowState following, SourceComparison comparison) => Set(following with
+    {
+        LastComparison = comparison,
+        LastEqual = comparison.Outcome == ComparisonOutcome.Equal ? comparison : following.LastEqual,
+    });
+
+    private Refusal? Takeover(FollowState following, TakeoverAction action, ref StateRecord state) => (action, following.Phase) switch
+    {
+        (TakeoverAction.Abort, FollowPhase.TakenOver) => Refused("The takeover is complete, and this cluster may have accepted writes."),
+        (TakeoverAction.Abort, FollowPhase.Freezing) => Set(following with { Phase = FollowPhase.Thawing, Reason = "It was aborted." }),
+        (TakeoverAction.Abort, _) or (_, FollowPhase.TakenOver) or (TakeoverAction.Begin, FollowPhase.Freezing) => null,
+        (TakeoverAction.Force, _) => Force(following, ref state),
+        (_, FollowPhase.Copying) => Refused("The copy of the source is not complete yet."),
+        (_, FollowPhase.Diverged) => Refused($"The source has diverged. {following.Reason}"),
+        (_, FollowPhase.Thawing) => Refused("The last takeover is still being aborted."),
+        _ when following.LastComparison is { Outcome: ComparisonOutcome.KeysDiffer } => Refused("The keys differ from the source's."),
+        _ => Set(following with { Phase = FollowPhase.Freezing, Fence = following.Fence + 1, Reason = "" }),
+    };
+
+    // The source may have used later revisions, so these are skipped, as after a restore.
+    private Refusal? Force(FollowState following, ref StateRecord state)
+    {
+        if (!following.HasCopy || following.Staged is not null)
+            return Refused("The copy of the source is incomplete, so this cluster cannot take over. Restore a backup instead.");
+        var first = RevisionClock.FirstRevision(state.TimeMillis, state.Revision);
+        Set(following with
+        {
+            Phase = FollowPhase.TakenOver,
+            Fence = following.Fence + 1,
+            FinalRevision = state.Revision,
+            IsForced = true,
+            Reason = "",
+        });
+        Skip(ref state, first, first);
+        return null;
+    }
+
+    private Refusal? Apply(FollowState following, SessionCommand command, ref StateRecord state, ulong index)
+    {
+        var phase = following.Phase;
+        switch (command)
+        {
+            case ChangesCommand changes when phase != FollowPhase.Diverged:
+                return Change(following, changes, ref state, index);
+            case LeasesCommand source when phase != FollowPhase.Diverged:
+                foreach (var (lease, ttlSeconds) in source.Leases)
+                    leases.Replace(lease, ttlSeconds == 0 ? null : new LeaseRecord(ttlSeconds, RemainingSeconds: 0), ref state, index);
+                return null;
+            case AccountsCommand accounts when phase != FollowPhase.Diverged:
+                auth.Replace(accounts, index);
+                return null;
+            case SourceCompactedCommand compacted when following.IsStreaming && compacted.Revision <= state.Revision:
+                state = state with { Floor = Math.Max(state.Floor, compacted.Revision) };
+                return null;
+            case BeginCopyCommand begin when phase is FollowPhase.Copying or FollowPhase.Following or FollowPhase.Diverged:
+                return Set(following with { Phase = FollowPhase.Copying, SourceCluster = begin.SourceCluster, Reason = begin.Reason });
+            case EndCopyCommand end when phase == FollowPhase.Copying && end.Revision == following.CompleteAt(state.Revision):
+                var copied = following with { Phase = FollowPhase.Following, HasCopy = true, Reason = "", LastComparison = null };
+                Publish(copied, ref state, index);
+                Skip(ref state, end.Revision, end.Floor);
+                return null;
+            case DivergedCommand diverged when phase is FollowPhase.Copying or FollowPhase.Following or FollowPhase.Diverged:
+                return Set(following with { Phase = FollowPhase.Diverged, Reason = diverged.Reason });
+            case GiveUpCommand giveUp when phase == FollowPhase.Freezing && giveUp.Fence == following.Fence:
+                return Set(following with { Phase = FollowPhase.Thawing, Reason = giveUp.Reason });
+            case ThawedCommand thawed when phase == FollowPhase.Thawing && thawed.Fence == following.Fence:
+                return Set(following with { Phase = FollowPhase.Following });
+            case PromoteCommand promote when phase == FollowPhase.Freezing && following.Staged is null
+                && (promote.Fence, promote.Revision) == (following.Fence, state.Revision):
+                return Set(following with { Phase = FollowPhase.TakenOver, FinalRevision = state.Revision });
+            default:
+                return Refused($"The command does not apply in the phase {phase} at revision {state.Revision}.");
+        }
+    }
+
+    private Refusal? Change(FollowState following, ChangesCommand command, ref StateRecord state, ulong index)
+    {
+        var next = command.After + 1;
+        if (command.After != following.CompleteAt(state.Revision)
+            || (following.IsStreaming && (command.Complete > next || command.Changes.Any(change => change.Version.ModRevision != next))))
+        {
+            return Refused($"The changes after revision {command.After} do not continue revision {following.CompleteAt(state.Revision)}.");
+        }
+
+        // Readers and the counts of keys know only published revisions.
+        var endsRevision = following.IsStreaming && command.Complete == next;
+        var (isCounted, added) = (endsRevision && following.Staged is null, 0L);
+        leases.BeginRequest();
+        foreach (var change in command.Changes)
+        {
+            var (key, version) = change;
+            var by = change.IsVanished
+                ? keys.Vanish(key.Span, command.After, index)
+                : keys.Put(key.Span, version, CompressedValue.EncodingOf(version.StoredValue), isIndexed: true, index);
+            added += by;
+            if (isCounted && by != 0)
+                counter.Changed(key.Span, by, index);
+            if (following.IsStreaming && version.Lease != 0 && leases.Find(version.Lease) is null)
+                leases.Replace(version.Lease, new LeaseRecord(ProvisionalTtlSeconds, ProvisionalTtlSeconds), ref state, index);
+        }
+
+        state = state with { Keys = state.Keys + (isCounted ? added : 0) };
+        if (!isCounted)
+            State = following with { Staged = new StagedChanges(command.Complete, (following.Staged?.Keys ?? 0) + added) };
+        if (!endsRevision)
+            return null;
+        Publish(State!, ref state, index);
+        state = state with { Revision = next };
+        return null;
+    }
+
+    private void Publish(FollowState following, ref StateRecord state, ulong index)
+    {
+        State = following;
+        if (following.Staged is not { } staged)
+            return;
+        State = following with { Staged = null };
+        state = state with { Keys = state.Keys + staged.Keys };
+        counter.Invalidate(index);
+    }
+
+    // Moves to a revision without having seen the ones before it being written.
+    private void Skip(ref StateRecord state, long revision, long floor)
+    {
+        if (floor > state.Revision)
+            historyBroken();
+        if (revision > state.Revision)
+            stamps.Skipped(state.Revision + 1, state.TimeMillis);
+        state = state with { Revision = revision, Floor = floor > 0 ? Math.Max(state.Floor, floor) : state.Floor };
+    }
+
+    private Refusal? Set(FollowState following)
+    {
+        // Foreign changes bypass the cache, and only a writable cluster reads it.
+        if (!following.IsReadOnly && State is { IsReadOnly: true })
+            recent.Clear();
+        State = following;
+        return null;
+    }
+
+    private static Refusal Refused(string message) => new(LutraError.ChangeRefused, message);
+}
+
+/// <param name="State">The state after the command.</param>
+internal sealed record FollowResult(Revision Revision, FollowState State) : OperationResult(Revision);
