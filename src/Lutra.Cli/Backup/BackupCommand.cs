@@ -10,6 +10,7 @@ internal static class BackupCommand
         new BackupVerifyCommand(),
         new BackupRestoreCommand(),
         new BackupExportCommand(),
+        new BackupSnapshotCommand(),
         new BackupPruneCommand(),
         new BackupRenewCommand(),
         new BackupAcknowledgeCommand(),

@@ -11,31 +11,31 @@ internal static class ExportFile
 
     public static Argument<string> Argument() => new("file") { Description = "The file to write; - is standard output", DefaultValueFactory = _ => "-" };
 
-    public static async Task WriteAsync(string path, Func<TextWriter, Task> write)
+    public static Task WriteAsync(string path, Func<TextWriter, Task> write) => WriteBytesAsync(path, async stream =>
+    {
+        var output = new StreamWriter(stream, TextFormat.Utf8, BufferBytes, leaveOpen: true);
+        await write(output);
+        await output.FlushAsync();
+    });
+
+    public static async Task WriteBytesAsync(string path, Func<Stream, Task> write)
     {
         try
         {
             if (!OutputFile.IsStream(path))
             {
-                await OutputFile.WriteAsync(path, WriteTextAsync);
+                await OutputFile.WriteAsync(path, write);
                 return;
             }
 
             var stream = OutputFile.OpenStream(path);
-            await WriteTextAsync(stream);
+            await write(stream);
             if (stream != StandardStreams.Output)
                 await stream.DisposeAsync();
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
             throw new LutraException(LutraError.InvalidArgument, $"{FileNames.Show(path)} cannot be written: {FileNames.Shorten(fault.Message)}", fault);
-        }
-
-        async Task WriteTextAsync(Stream stream)
-        {
-            var output = new StreamWriter(stream, TextFormat.Utf8, BufferBytes, leaveOpen: true);
-            await write(output);
-            await output.FlushAsync();
         }
     }
 }

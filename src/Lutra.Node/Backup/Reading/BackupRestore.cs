@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Lutra.Keyspace;
+using Lutra.Keyspace.Snapshots.Etcd;
 using Lutra.Node.Formation;
 using Lutra.Node.Identity;
 using Lutra.Node.Restore;
@@ -8,7 +9,7 @@ using Lutra.Storage.Files;
 
 namespace Lutra.Node.Backup;
 
-/// <summary>Makes a node of a new cluster, or a list of keys, from a replayed state.</summary>
+/// <summary>Makes a node of a new cluster, a list of keys or a snapshot, from a replayed state.</summary>
 internal static class BackupRestore
 {
     /// <summary>Like <see cref="SnapshotRestore"/>. Nodes that were restored to the same point form a cluster.</summary>
@@ -23,6 +24,20 @@ internal static class BackupRestore
         var revision = NewFolder.Make(files, replay.PinState, options.GivenRevisionJump, identity, progress);
         var (keys, leases) = replay.Keyspace.Counts;
         return new RestoredNode(files.Location, identity.Label.Text, identity.Node.ToString(), null, replay.Keyspace.Revision, keys, leases, revision);
+    }
+
+    /// <summary>The pieces of the file. Each is valid until the next one.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> EtcdSnapshotOf(Replay replay, CancellationToken cancellationToken)
+    {
+        using var view = replay.Keyspace.Pin();
+        using var writer = new EtcdSnapshotWriter(view);
+        while (writer.Measure())
+            cancellationToken.ThrowIfCancellationRequested();
+        while (writer.Next())
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            yield return writer.Piece;
+        }
     }
 
     /// <summary>In the order of the keys. Each is valid until the next one.</summary>

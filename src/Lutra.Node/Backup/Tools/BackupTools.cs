@@ -88,6 +88,16 @@ internal sealed class BackupTools(IBackupDestination destination, string? keyFil
         return replay.Point;
     }
 
+    /// <summary>Passes the pieces of a snapshot in etcd's format to <paramref name="write"/>.</summary>
+    public BackupPoint EtcdSnapshot(RestoreRequest request, string workDirectory, Action<IEnumerable<ReadOnlyMemory<byte>>> write)
+    {
+        var plan = PlanOf(archive, request);
+        using var scratch = ScratchIn(workDirectory);
+        using var replay = Replay.Run(plan, scratch.ContextOf(Progress, Warn, cancellationToken));
+        write(BackupRestore.EtcdSnapshotOf(replay, cancellationToken));
+        return replay.Point;
+    }
+
     /// <summary>Rebuilds the history between two points; without the first, from the oldest base copy that leads to the second.</summary>
     public BackupHistory History(RestoreRequest? from, RestoreRequest to, string workDirectory)
     {
