@@ -2,6 +2,7 @@ using Lutra.Keyspace;
 using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Following;
 using Lutra.Node.Loop;
 
 namespace Lutra.Node.Admission;
@@ -27,6 +28,13 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
     /// <exception cref="LutraException">The command breaks a rule, or too much is under way. Nothing was done.</exception>
     public AdmittedWrite Admit(Command command, string? idempotencyKey, in Caller caller)
     {
+        // Only an empty cluster can begin to follow. Once it has, the applier refuses writes.
+        if (options.Follower is { } follower && FollowApplier.ChangesCopy(command)
+            && loop.Replica?.Keyspace is null or { Revision.Value: 1, Following: null })
+        {
+            Refusal.ThrowIf(FollowState.RefusalOfWrites(follower.Source));
+        }
+
         // Older members cannot decode a bound lease. An ordinary one only lasts longer.
         if (command is GrantLeaseCommand { IsBound: true } grant && loop.Replica is not { Keyspace.FeatureLevel: >= KeyspaceLimits.BoundLeasesFeatureLevel })
             command = grant with { IsBound = false };
@@ -67,6 +75,11 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
     // Older nodes cannot decode callers and alarms, so these wait until the cluster has agreed on a feature level that has them.
     private Caller EncodableCaller(in Caller caller, Command command)
     {
+        if (command is FollowCommand && loop.Replica is not { Keyspace.FeatureLevel: >= KeyspaceLimits.FollowingFeatureLevel })
+        {
+            throw new LutraException(
+                LutraError.Unavailable, "Following needs release 0.4.0 or later on all members, and not all have confirmed that.");
+        }
         if (command is AlarmCommand && loop.Replica is { Keyspace.FeatureLevel: < KeyspaceLimits.AlarmFeatureLevel })
             throw new LutraException(LutraError.Unavailable, "Not all members have confirmed support for alarms yet. Nothing was changed; try again.");
         if (loop.Replica is not { Keyspace.FeatureLevel: < KeyspaceLimits.AuthFeatureLevel })

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Following;
 using Lutra.Node;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
@@ -213,6 +214,21 @@ public sealed class CallerNode : ILutraClient
 
     /// <summary>Throws if authentication is enabled and the caller does not have the role root.</summary>
     public void CheckRoot() => path.Authorize(Access.Root);
+
+    /// <summary>Applies a step of a takeover, if there is one, and returns the state of following.</summary>
+    internal ValueTask<FollowReport> FollowAsync(FollowCommand? command, CancellationToken cancellationToken) => path.RunAsync(
+        RequestKind.Replicated(Access.Root),
+        async (host, caller) =>
+        {
+            await host.UpToDateAsync(cancellationToken).ConfigureAwait(false);
+            if (command is not null && host.Following.State is not null)
+                await host.Following.ChangeAsync(command, caller, cancellationToken).ConfigureAwait(false);
+            return host.Following.Report(isForRoot: true) is { } report && (command is null || host.Following.State is not null)
+                ? report
+                : throw new LutraException(
+                    LutraError.ChangeRefused, "This cluster does not follow another store, or has not reached it yet.");
+        },
+        cancellationToken);
 
     /// <summary>The same caller on a connection.</summary>
     internal CallerNode On(ClientAccount client) => new(path.On(client));

@@ -71,7 +71,7 @@ internal sealed class Compactor : IDisposable
         }
         catch (LutraException refused)
         {
-            if (refused.Error is not (LutraError.Compacted or LutraError.Stopped))
+            if (refused.Error is not (LutraError.Compacted or LutraError.Stopped or LutraError.ReadOnly))
                 log?.Invoke(new NodeEvent(NodeEventLevel.Warning, $"Could not compact up to revision {upTo}: {refused.Message}"));
         }
     }

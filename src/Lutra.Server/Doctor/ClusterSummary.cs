@@ -1,3 +1,4 @@
+using Lutra.Node;
 using Lutra.Node.Api;
 using Lutra.Server.Doctor.Checks;
 using Lutra.Server.Logging;
@@ -41,6 +42,8 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
     private static IEnumerable<ClusterFact> FactsOf(ClusterView cluster, IReadOnlyList<PrefixShare> prefixes)
     {
         var reports = cluster.Reports;
+        if (FollowCheck.StateOf(cluster) is { } following and not { Phase: FollowPhases.TakenOver, Configured: false })
+            yield return new ClusterFact("Source", FollowText.Summary(following));
         if (reports.Any(node => node.Samples.Writes.Length > 0))
             yield return new ClusterFact("Speed", Speed(reports));
         foreach (var client in TopClients(reports))

@@ -33,6 +33,9 @@ internal static partial class Log
     [LoggerMessage(122, LogLevel.Information, "{Remote} used TLS at a cleartext address")]
     public static partial void TlsOnCleartextAddress(this ILogger logger, string? remote);
 
+    [LoggerMessage(126, LogLevel.Information, "{Line}")]
+    public static partial void LateAddress(this ILogger logger, string line);
+
     [LoggerMessage(123, LogLevel.Warning, "{Line}")]
     public static partial void TlsStatus(this ILogger logger, string line);
 

@@ -10,6 +10,7 @@ internal static class StoreMetrics
         WriteState(text, report.State);
         WriteDisk(text, report);
         BackupMetrics.Write(text, report);
+        FollowMetrics.Write(text, report);
     }
 
     private static void WriteRequests(MetricsText text, NodeReport report)

@@ -19,6 +19,9 @@ public sealed record LutraServerOptions
     /// <summary>More addresses for clients. One that begins with <c>http://</c> has no TLS and asks for no certificate.</summary>
     public IReadOnlyList<string> MoreAddresses { get; init; } = [];
 
+    /// <summary>Like <see cref="MoreAddresses"/>, but bound only once the cluster accepts writes and they are free.</summary>
+    internal IReadOnlyList<string> TakeoverAddresses { get; init; } = [];
+
     /// <summary>Addresses that serve only metrics and health checks, without TLS unless they begin with <c>https://</c>.</summary>
     public IReadOnlyList<string> MetricsAddresses { get; init; } = [];
 

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Lutra.Server.Rest.Backup;
 using Lutra.Server.Rest.Cluster;
+using Lutra.Server.Rest.Following;
 using Lutra.Server.Rest.Health;
 using Lutra.Server.Rest.History;
 using Lutra.Server.Rest.Keys;
@@ -31,6 +32,7 @@ internal static class RestRoutes
         .. LeaseRoutes.All,
         .. SnapshotRoutes.All,
         .. BackupRoutes.All,
+        .. FollowRoutes.All,
         .. StatusRoutes.All,
         .. MemberRoutes.All,
         .. AuthRoutes.All,

@@ -100,6 +100,8 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
             Refusal.ThrowIf(OperationRules.Check(new RangeOperation(asked)));
         if (options.Consistency == Consistency.Linearizable)
             await host.UpToDateAsync(cancellationToken).ConfigureAwait(false);
+        if (host.Following.IsReadOnly)
+            await host.Following.ConfirmReadAsync(options.Consistency, cancellationToken).ConfigureAwait(false);
 
         using var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, path.Client);
         var state = host.Damage.Read(host.Keyspace, static keyspace => keyspace.BeginRead());

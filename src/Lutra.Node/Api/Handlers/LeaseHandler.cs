@@ -8,7 +8,8 @@ using Lutra.Node.Platform;
 namespace Lutra.Node.Api;
 
 /// <summary>Takes lease requests of this process.</summary>
-internal sealed class LeaseHandler(NodeLoop loop, NodeClock clock, LutraNodeOptions options, WriteHandler writes, ReadHandler reads)
+internal sealed class LeaseHandler(
+    NodeLoop loop, NodeClock clock, LutraNodeOptions options, WriteHandler writes, ReadHandler reads, FollowHandler following)
 {
     private const int DrawsMax = 16;
 
@@ -80,14 +81,26 @@ internal sealed class LeaseHandler(NodeLoop loop, NodeClock clock, LutraNodeOpti
 
     public async ValueTask<LeaseStatus> KeepAliveAsync(long lease, CancellationToken cancellationToken)
     {
+        if (await IsFollowerAsync(cancellationToken).ConfigureAwait(false))
+            return following.AnswerForLease(lease, renews: true);
         var left = await AskAsync(new LeaseQuestion(lease, Renews: true), cancellationToken).ConfigureAwait(false);
         return new LeaseStatus(lease, left.TtlSeconds, left.RemainingSeconds, []);
     }
 
     public async ValueTask<LeaseStatus> StatusAsync(long lease, CancellationToken cancellationToken)
     {
+        if (await IsFollowerAsync(cancellationToken).ConfigureAwait(false))
+            return following.AnswerForLease(lease, renews: false);
         var left = await AskAsync(new LeaseQuestion(lease, Renews: false), cancellationToken).ConfigureAwait(false);
         return new LeaseStatus(lease, left.TtlSeconds, left.RemainingSeconds, []);
+    }
+
+    // This node may not have applied the takeover yet.
+    private async ValueTask<bool> IsFollowerAsync(CancellationToken cancellationToken)
+    {
+        if (following.IsReadOnly)
+            await reads.UpToDate().WaitAsync(cancellationToken).ConfigureAwait(false);
+        return following.IsReadOnly;
     }
 
     // A new cluster sets its feature level a tick after its first election. Leases granted before that could not be bound.

@@ -28,6 +28,7 @@ internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts cl
             "Spread the clients over more nodes."));
         report.AddMetrics(metrics);
         report.AddBackup(metrics, isForRoot);
+        report.Following = host.Following.Report(isForRoot);
         foreach (var credentials in (host.Tls as PeerTls)?.VerifiedCredentials ?? [])
             report.AddCertificates(credentials, forPeers: true, isForRoot);
 

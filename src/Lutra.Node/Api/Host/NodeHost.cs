@@ -64,7 +64,8 @@ internal sealed class NodeHost : IDisposable
         Writes = new WriteHandler(loop, clock, options, origin);
         Reads = new ReadHandler(loop, clock, options);
         CatchUp = new CatchUp(loop, Reads, clock, options);
-        Leases = new LeaseHandler(loop, clock, options, Writes, Reads);
+        Following = new FollowHandler(loop, clock, options, Writes, Damage);
+        Leases = new LeaseHandler(loop, clock, options, Writes, Reads, Following);
         Watches = new WatchHandler(loop, Reads, Damage);
         Snapshots = new SnapshotHandler(loop, options, Reads, Damage, Pin, this.log);
         Users = new UserHandler(loop, options, Writes, Reads);
@@ -113,6 +114,8 @@ internal sealed class NodeHost : IDisposable
     public ReadHandler Reads { get; }
 
     public CatchUp CatchUp { get; }
+
+    public FollowHandler Following { get; }
 
     public LeaseHandler Leases { get; }
 

@@ -22,6 +22,7 @@ internal static class NodeReporter
             IsPeerAddressExposed = PeerSecurity.IsExposed(host.Options),
             Backup = host.Backup?.Status,
             BackupVerifyInterval = host.Options.Backup?.VerifyInterval,
+            Following = host.Following.Report(isForRoot: false),
             Refusals = loop.Formation.Guard.Refusals,
             IsDamaged = loop.Repair is not null,
             LeasesRenewed = measures.LeasesRenewed.Value,

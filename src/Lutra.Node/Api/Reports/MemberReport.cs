@@ -200,6 +200,9 @@ internal sealed record MemberReport
     /// <summary>Their names, separated by commas.</summary>
     public string? BackupOtherTimelines { get; set; }
 
+    /// <summary>Null unless the cluster follows another store or has taken over from one.</summary>
+    public FollowReport? Following { get; set; }
+
     /// <summary>The node has no cluster yet, or has not opened its data.</summary>
     [JsonIgnore]
     public bool IsWaiting => Role == "waiting";

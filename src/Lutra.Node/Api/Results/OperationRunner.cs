@@ -64,6 +64,8 @@ internal static class OperationRunner
         Refusal.ThrowIf(OperationRules.Check(request.Operation, host.Options.OperationsMax));
         if (request.Read.Consistency == Consistency.Linearizable)
             await host.UpToDateAsync(cancellationToken).ConfigureAwait(false);
+        if (host.Following.IsReadOnly)
+            await host.Following.ConfirmReadAsync(request.Read.Consistency, cancellationToken).ConfigureAwait(false);
         var keyspace = host.Keyspace;
         var reader = new ResultReader(keyspace.Hold(), host.Damage, request.Client);
         try

@@ -214,6 +214,9 @@ public sealed record LutraNodeOptions
     /// <summary>Null unless the node runs with etcd's options.</summary>
     internal UrlOptions? Urls { get; init; }
 
+    /// <summary>Null unless the cluster is to follow another store.</summary>
+    internal IFollower? Follower { get; init; }
+
     internal NodeTuning Tuning { get; init; } = new();
 
     /// <summary>The same with leases that expire by this clock. Only for a node in memory.</summary>

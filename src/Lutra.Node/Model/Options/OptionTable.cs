@@ -227,6 +227,28 @@ internal static class OptionTable
         "The leader verifies the backup with a test restore this often, such as 1d. It needs disk space for two more copies of the store")
     { Property = "Backup.VerifyInterval", Bounds = new(1000, Unit: Duration), Default = "never" });
 
+    // Following another store.
+    public static readonly OptionInfo Follow = Add(new(
+        "follow", "LIST", "Be a read-only copy of the etcd at these endpoints, separated by commas, until 'lutra follow takeover'"));
+
+    public static readonly OptionInfo FollowUser = Add(new("follow-user", "NAME:PASSWORD", "A user of the source that has the role root"));
+
+    public static readonly OptionInfo FollowUserFile = Add(new("follow-user-file", "FILE", "Read --follow-user from this file"));
+
+    public static readonly OptionInfo FollowCaCert = Add(new(
+        "follow-cacert", "FILE", "The CA that must have signed the source's certificates"));
+
+    public static readonly OptionInfo FollowCert = Add(new("follow-cert", "FILE", "The client certificate for the source"));
+
+    public static readonly OptionInfo FollowKey = Add(new("follow-key", "FILE", "The private key of --follow-cert"));
+
+    public static readonly OptionInfo FollowCompareInterval = Add(new(
+        "follow-compare-interval", "DURATION", "How often the hashes are compared with the source, which reads all its data for that")
+    { Bounds = new(1000, 30L * 24 * 60 * 60 * 1000, Duration), Default = "1h" });
+
+    public static readonly OptionInfo TakeoverListen = Add(new(
+        "takeover-listen", "LIST", "Addresses of the source on this machine. After a takeover the node listens there once they are free"));
+
     // TLS, named as in etcd.
     public static readonly OptionInfo CertFile = Add(new(
         "cert-file", "FILE", "Use TLS with this certificate and its intermediate certificates, as PEM")

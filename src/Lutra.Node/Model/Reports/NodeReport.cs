@@ -33,6 +33,9 @@ public sealed record NodeReport(
     /// <inheritdoc cref="BackupOptions.VerifyInterval"/>
     internal TimeSpan? BackupVerifyInterval { get; init; }
 
+    /// <summary>Null unless the cluster follows another store or has taken over from one.</summary>
+    internal FollowReport? Following { get; init; }
+
     /// <summary>Peers can connect without TLS, and the user has not accepted that.</summary>
     internal bool IsPeerAddressExposed { get; init; }
 

@@ -39,6 +39,9 @@ internal sealed class LeaseExpiry(
     /// <summary>Whether this node counts every granted lease down, and none has run out. Looks at all leases.</summary>
     public bool IsSettled => stage == Stage.Counting && unapplied.IsEmpty && held.Values.All(lease => lease.DueMillis > clock.NowMillis);
 
+    /// <summary>The leases belong to the store that this cluster follows. Their countdown begins with the takeover.</summary>
+    public bool IsSuspended => keyspace.Following is { IsReadOnly: true };
+
     private bool Leads => raft.Role == RoleName.Leader && raft.Term == term && stage != Stage.Resting;
 
     /// <param name="renewedUntilMillis">All renewals from before this time were seen. A lease that is due later does not expire yet.</param>
@@ -60,7 +63,7 @@ internal sealed class LeaseExpiry(
     /// <summary>A new leader starts counting once it has applied what its predecessors did to leases.</summary>
     public void StartIfLeading()
     {
-        if (stage != Stage.Resting || raft.Role != RoleName.Leader || !unapplied.HasAppliedTermsBefore(raft.Term))
+        if (stage != Stage.Resting || raft.Role != RoleName.Leader || IsSuspended || !unapplied.HasAppliedTermsBefore(raft.Term))
             return;
         checkpoints.Advance();
         (stage, term, termStartMillis, loadedUpTo) = (Stage.Loading, raft.Term, clock.NowMillis, 0);

@@ -99,6 +99,12 @@ internal sealed class Lessor
     public void Tick(long drainedUntilMillis)
     {
         checkpoints.Advance();
+        if (expiry.IsSuspended)
+        {
+            checkpoints.Clear();
+            expiry.Rest();
+        }
+
         foreach (var batch in confirming.Values.Concat(waiting))
             drainedUntilMillis = Math.Min(drainedUntilMillis, batch.ArrivedMillis);
         expiry.Tick(testClock?.NowMillis ?? Math.Max(drainedUntilMillis, clock.NowMillis - tuning.PostponedMillisMax));

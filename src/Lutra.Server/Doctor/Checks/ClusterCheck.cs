@@ -20,6 +20,7 @@ internal static class ClusterCheck
             .. SettingsCheck.Of(cluster),
             .. SnapshotCheck.Of(cluster),
             .. BackupCheck.Of(cluster),
+            .. FollowCheck.Of(cluster),
         ];
         return [.. found.OrderBy(finding => finding.Level)];
     }

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using Lutra.Node.Admission;
 using Lutra.Tls;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Lutra.Server.Transport.Port;
 
@@ -30,9 +29,21 @@ internal sealed class BoundedSockets(IConnectionListenerFactory sockets, int ope
     {
         if (endpoint is UnixDomainSocketEndPoint file)
             return SocketFile.Bind(file);
-        var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
-        TcpKeepAlive.Enable(socket, KeepAliveSeconds, KeepAliveSeconds, KeepAliveProbes);
-        return socket;
+        var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            if (endpoint is IPEndPoint local && local.Address.Equals(IPAddress.IPv6Any))
+                socket.DualMode = true;
+            socket.Bind(endpoint);
+            TcpKeepAlive.Enable(socket, KeepAliveSeconds, KeepAliveSeconds, KeepAliveProbes);
+            return socket;
+        }
+        catch
+        {
+            // A late listener tries again many times.
+            socket.Dispose();
+            throw;
+        }
     }
 
     public bool CanBind(EndPoint endpoint) => endpoint is IPEndPoint or UnixDomainSocketEndPoint;

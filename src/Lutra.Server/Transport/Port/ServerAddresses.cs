@@ -11,6 +11,9 @@ internal sealed record ServerAddresses(IReadOnlyList<ServerListener> Clients, IR
 {
     private static readonly string[] MetricsPaths = ["/metrics", "/health", "/livez", "/readyz", "/version"];
 
+    /// <summary>Those of <see cref="Clients"/> that are bound after a takeover.</summary>
+    private IReadOnlyList<ServerListener> Late { get; init; } = [];
+
     public ListenAddress First => Clients.Count > 0 ? Clients[0].Address : new ListenAddress(ListenAddress.Localhost, 0);
 
     /// <summary>
@@ -19,13 +22,26 @@ internal sealed record ServerAddresses(IReadOnlyList<ServerListener> Clients, IR
     /// </summary>
     public static ServerAddresses Of(LutraServerOptions options, OptionNames names)
     {
-        var clients = Parse(options.HasOnlySockets ? [] : [options.Address, .. options.MoreAddresses], options.Tls is not null);
+        var early = Parse(options.HasOnlySockets ? [] : [options.Address, .. options.MoreAddresses], options.Tls is not null);
+        var late = Parse(options.TakeoverAddresses, options.Tls is not null);
+        if (late.FirstOrDefault(one => one.Address.Port == 0
+            || early.Any(other => other.Covers(one.Address.Ip, one.Address.Port))) is { } own)
+        {
+            throw new FormatException($"{own.Address} cannot be bound after a takeover: it has no port, or the node listens there.");
+        }
+
+        ServerListener[] clients = [.. early, .. late];
         var metrics = Parse(options.MetricsAddresses, isTlsDefault: false);
         if (options.Tls is null && clients.Concat(metrics).FirstOrDefault(listener => listener.AcceptsTls) is { } secure)
             throw new FormatException($"https://{secure.Address} needs a certificate: set {names[OptionTable.CertFile]}.");
         var open = clients.FirstOrDefault(listener => listener is { AcceptsCleartext: true, Address.IsLoopback: false });
-        return open is not null && !options.InsecureListen ? throw ListenException.NotLoopback(open.Address, names) : new(clients, metrics);
+        return open is not null && !options.InsecureListen
+            ? throw ListenException.NotLoopback(open.Address, names)
+            : new(clients, metrics) { Late = late };
     }
+
+    public bool IsLate(IPEndPoint local) => Late.Any(listener => listener.Address.Port == local.Port
+        && (listener.Address.Ip?.Equals(local.Address) ?? IPAddress.IsLoopback(local.Address)));
 
     public bool IsForMetrics(IPAddress? localIp, int localPort) => Metrics.Any(listener => listener.Covers(localIp, localPort));
 

@@ -22,6 +22,18 @@ internal sealed class SharedPortTransport(
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
+        if (endpoint is not IPEndPoint local || !addresses.IsLate(local))
+            return Bind(endpoint);
+
+        // Before a takeover the address stays free for the source, which may only be restarting.
+        var logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server");
+        return new(new LateListener(
+            endpoint, () => node?.Lifecycle.Running is { Standing: not null, Following.IsReadOnly: false }, () => Bind(endpoint),
+            logger.LateAddress));
+    }
+
+    private ValueTask<IConnectionListener> Bind(EndPoint endpoint)
+    {
         var listening = Listen(endpoint);
         var memory = services.GetRequiredService<IMemoryPoolFactory<byte>>().Create();
         var detachesPeers = node?.Options.PeerSecret is not null || options is { DetachesPeers: true, Tls: null or { Peers: not null } };

@@ -1,0 +1,150 @@
+using Lutra.Node;
+
+namespace Lutra.Server.Doctor.Checks;
+
+/// <summary>Finds what keeps a cluster from following its source or from taking over, and a former source that still runs.</summary>
+internal static class FollowCheck
+{
+    private const string CopyAnew = "stop all nodes, move their data directories away, and start them again.";
+
+    private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(10);
+
+    /// <summary>The leader's view, which has the progress of a copy; null if no node knows of a source.</summary>
+    public static FollowReport? StateOf(ClusterView cluster) =>
+        cluster.Leader?.Following ?? cluster.Own.Following
+            ?? cluster.Reports.Select(node => node.Following).FirstOrDefault(one => one is not null);
+
+    public static IEnumerable<Finding> Of(ClusterView cluster) => StateOf(cluster) switch
+    {
+        null => [],
+        { Phase: FollowPhases.Refused } state =>
+        [
+            new Finding(
+                FindingLevel.Problem, $"This cluster does not follow {state.Source}, because it has data of its own.",
+                $"It accepts writes. Remove the source from its options, or, to replace its data by a copy, {CopyAnew}")
+            {
+                Over = "No node has a source that the cluster cannot follow.",
+            },
+        ],
+        { Phase: FollowPhases.TakenOver } state => AfterTakeover(cluster, state),
+        var state => [.. OfNodes(cluster, state), .. OfPhase(state), .. OfCopy(state)],
+    };
+
+    private static IEnumerable<Finding> OfNodes(ClusterView cluster, FollowReport state)
+    {
+        if (cluster.Reports.Where(node => node.Following is not { Configured: true }).ToArray() is [_, ..] without)
+        {
+            yield return new Finding(
+                without.Any(node => node.IsLeader) ? FindingLevel.Problem : FindingLevel.Warning,
+                $"The source {state.Source} is not configured on {ClusterView.Nodes(without)}.",
+                "Nothing is copied while such a node leads. Start all nodes with 'lutra serve --follow'.")
+            {
+                Over = "The source is configured on all nodes.",
+            };
+        }
+
+        var failing = cluster.Reports.Where(node => node.Following?.Failure is not null).ToArray();
+        if (failing.MaxBy(node => node.IsLeader) is { } worst)
+        {
+            yield return new Finding(
+                worst.IsLeader ? FindingLevel.Problem : FindingLevel.Warning,
+                $"Following {state.Source} fails on {ClusterView.Nodes(failing)}.",
+                $"{worst.Following!.Failure} The nodes keep trying. If the source is lost for good, see 'lutra follow takeover --force'.")
+            {
+                Over = "Following the source works again.",
+            };
+        }
+        else if (state is { Phase: FollowPhases.Following, Lag: { } lag } && lag > LagMax)
+        {
+            yield return new Finding(
+                FindingLevel.Warning, $"This cluster is {FollowText.Lag(lag)} behind its source.",
+                "Linearizable reads fail, and a compaction in the source may force a new copy. Check the disks and the network.")
+            {
+                Over = "This cluster has caught up with its source.",
+            };
+        }
+    }
+
+    private static IEnumerable<Finding> OfPhase(FollowReport state)
+    {
+        var finding = state.Phase switch
+        {
+            FollowPhases.Copying when state.Reason is { } reason => new Finding(
+                FindingLevel.Warning, "This cluster is copying its source again.",
+                $"{reason} Until the copy is complete, it serves revision {state.Revision} and cannot take over.")
+            {
+                Over = "The new copy of the source has ended.",
+            },
+            FollowPhases.Diverged => new Finding(
+                FindingLevel.Problem, $"The history of {state.Source} does not continue that of this cluster.",
+                $"{state.Reason} This cluster keeps its data, which may be the only copy. To use it, run 'lutra follow takeover --force'. "
+                + $"To follow the source as it is now, {CopyAnew}")
+            {
+                Over = "This cluster has left the phase diverged.",
+            },
+            FollowPhases.Freezing => new Finding(
+                FindingLevel.Warning, "A takeover has begun and is not complete.",
+                "The source may be frozen, and then neither store accepts writes. Wait for it, or return to the source:",
+                "lutra follow abort")
+            {
+                Over = "The takeover has ended.",
+            },
+            FollowPhases.Thawing => new Finding(
+                FindingLevel.Warning, "A takeover is being aborted, and the source may still be frozen.",
+                "The leader disarms its alarm in the source as soon as the source responds.")
+            {
+                Over = "The takeover is aborted.",
+            },
+            _ => null,
+        };
+        return finding is null ? [] : [finding];
+    }
+
+    private static IEnumerable<Finding> OfCopy(FollowReport state)
+    {
+        foreach (var obstacle in state.Obstacles)
+            yield return new Finding(FindingLevel.Warning, obstacle, "Resolve this before a takeover.");
+        if (state.LastComparison is { Outcome: ComparisonOutcomes.KeysDiffer } differs)
+        {
+            yield return new Finding(
+                FindingLevel.Problem, FollowText.Of(differs),
+                "A takeover is refused. Check whether the members of the source agree, with 'etcdctl endpoint hashkv'. "
+                + $"To copy anew, {CopyAnew}")
+            {
+                Over = "The keys no longer differ from the source's.",
+            };
+        }
+        else if (state.LastComparison is { Outcome: ComparisonOutcomes.HistoryDiffers } history)
+        {
+            yield return new Finding(
+                FindingLevel.Note, FollowText.Of(history),
+                "A nested transaction that changes one key twice has this effect until it is compacted. A takeover is possible.");
+        }
+    }
+
+    private static IEnumerable<Finding> AfterTakeover(ClusterView cluster, FollowReport state)
+    {
+        var running =
+            cluster.Reports.Select(node => node.Following).OfType<FollowReport>().Where(seen => seen.SourceAnswers == true).ToArray();
+        if (running.Length == 0)
+            yield break;
+        var lost = running.Max(seen => seen.SourceRevision) - state.FinalRevision;
+        var advice = (lost > 0 ? $"It has {Logging.Figures.Count(lost.Value, "revision")} that this cluster never received. " : "")
+            + "Move its clients to this cluster, stop it, and remove it from the nodes' options.";
+        yield return running.Any(seen => seen.SourceFrozen != true)
+            ? new Finding(FindingLevel.Problem, $"The former source {state.Source} is not frozen, and may accept writes.", advice)
+            {
+                Over = "The former source no longer accepts writes.",
+            }
+            : new Finding(
+                FindingLevel.Warning, $"The former source {state.Source} is frozen, but still answers reads with stale data.", advice)
+            {
+                Over = "The former source no longer answers as a frozen store.",
+            };
+        if (state.LastComparison is { Final: true, Outcome: ComparisonOutcomes.KeysDiffer } differs)
+        {
+            yield return new Finding(
+                FindingLevel.Problem, FollowText.Of(differs), "Compare both stores at that revision before you stop the source.");
+        }
+    }
+}
