@@ -9,6 +9,7 @@ using Lutra.Cli.Data;
 using Lutra.Cli.Demo;
 using Lutra.Cli.Dev;
 using Lutra.Cli.Etcd;
+using Lutra.Cli.Follow;
 using Lutra.Cli.Help;
 using Lutra.Cli.Input;
 using Lutra.Cli.Leases;
@@ -88,6 +89,7 @@ internal static class CommandLine
             TopCommand.Create(),
             MemberCommand.Create(),
             LeaderCommand.Create(),
+            FollowCommands.Create(),
             AuthCommand.Create(),
             UserCommand.Create(),
             RoleCommand.Create(),

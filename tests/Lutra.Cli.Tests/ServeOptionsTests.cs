@@ -44,6 +44,21 @@ public sealed class ServeOptionsTests
         Assert.Equal(hours, errors is [var error] && error.StartsWith("--backup-retention is", StringComparison.Ordinal) ? null : (int)options.Node.Backup!.Retention.TotalHours);
     }
 
+    [Theory]
+    [InlineData("follow-user=root:x", "--follow-user needs --follow.")]
+    [InlineData("follow=,", "--follow is empty.")]
+    [InlineData("follow=ftp://localhost:1", "--follow: 'ftp://localhost:1' is not a valid endpoint")]
+    [InlineData("follow=localhost:1 follow-user=root", "--follow-user must be NAME:PASSWORD.")]
+    [InlineData("follow=localhost:1 follow-cert=client.crt", "--follow-cert and --follow-key must be given together.")]
+    [InlineData("follow=http://localhost:1 follow-cacert=ca.crt", "--follow: localhost:1 has the scheme http")]
+    [InlineData("follow=localhost:1 follow-compare-interval=1ms", "--follow-compare-interval is")]
+    [InlineData("follow=localhost:1 initial-root-password=x", "--initial-root-password and --follow cannot be combined")]
+    public void Options_for_following_that_would_not_work_are_refused(string flags, string error)
+    {
+        From(flags.Split(' ').Select(flag => flag.Split('=')).ToDictionary(flag => flag[0], flag => flag[1]), []);
+        Assert.StartsWith(error, Assert.Single(errors), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void All_errors_are_reported_with_value_and_origin()
     {

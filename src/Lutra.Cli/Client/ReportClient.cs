@@ -4,8 +4,10 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Lutra.Client;
+using Lutra.Node;
 using Lutra.Server.Doctor;
 using Lutra.Server.Rest.Backup;
+using Lutra.Server.Rest.Following;
 using Lutra.Tls;
 
 namespace Lutra.Cli.Client;
@@ -49,7 +51,20 @@ internal sealed class ReportClient : IDisposable
             json => json.Deserialize(BackupJson.Default.AcknowledgeReply) ?? throw new JsonException("The response is null."),
             failed: null, cancellationToken);
 
+    /// <inheritdoc cref="AskAnyAsync"/>
+    public Task<Received<FollowReport>> FollowAsync(
+        IEnumerable<string> endpoints, HttpMethod method, string path, CancellationToken cancellationToken) =>
+        AskAnyAsync(
+            endpoints, method, path,
+            json => json.Deserialize(FollowJson.Format.FollowReport) ?? throw new JsonException("The response is null."),
+            failed: null, cancellationToken);
+
     public void Dispose() => http.Dispose();
+
+    private static string DetailOf(byte[] problem) =>
+        JsonElement.Parse(problem) is { ValueKind: JsonValueKind.Object } body && body.TryGetProperty("detail", out var detail)
+            ? Node.PrintableText.Of(detail.ToString())
+            : "The request was refused.";
 
     /// <summary>The first answer of any endpoint. Asks the next one when one fails or hangs.</summary>
     /// <param name="failed">Called for each endpoint that fails before the answer.</param>
@@ -66,7 +81,9 @@ internal sealed class ReportClient : IDisposable
 
         void Failed(Exception failure)
         {
-            fault = failure;
+            // A refusal by the cluster says more than a member that is down.
+            if (fault is not LutraException { Error: LutraError.ChangeRefused })
+                fault = failure;
             if (failure is LutraException refusal)
                 failed?.Invoke(refusal);
         }
@@ -82,7 +99,9 @@ internal sealed class ReportClient : IDisposable
             return answer.StatusCode switch
             {
                 HttpStatusCode.OK => Parse(JsonElement.Parse(await answer.Content.ReadAsByteArrayAsync(cancellationToken))),
-                HttpStatusCode.Forbidden when method == HttpMethod.Post =>
+                HttpStatusCode.Conflict => throw new LutraException(
+                    LutraError.ChangeRefused, DetailOf(await answer.Content.ReadAsByteArrayAsync(cancellationToken))),
+                HttpStatusCode.Forbidden when method == HttpMethod.Post || path == FollowRoutes.StatePath =>
                     throw new LutraException(LutraError.Denied, $"{endpoint.Authority} requires a user with the role root."),
                 HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => throw new LutraException(LutraError.Denied, $"{endpoint.Authority} requires a user: --user NAME:PASSWORD"),
                 HttpStatusCode.NotFound => throw new LutraException(

@@ -54,7 +54,7 @@ internal static class EtcdCommand
         settings.Set(OptionTable.Interactive, new Setting("false", "lutra etcd"));
         foreach (var (flag, value) in EtcdArguments.Read(arguments, environment, settings.Notes, errors))
             Take(EtcdFlags.Find(flag)!, settings, value);
-        TakeBackupVariables(environment, settings);
+        TakeOwnVariables(environment, settings);
         new EtcdBounds(settings).Apply();
 
         var (name, token) = (settings.Options[OptionTable.Id], settings.Options[OptionTable.Cluster]);
@@ -102,9 +102,9 @@ internal static class EtcdCommand
     }
 
     /// <summary>These also work beside a configuration file that another program writes.</summary>
-    private static void TakeBackupVariables(IReadOnlyDictionary<string, string> environment, EtcdSettings settings)
+    private static void TakeOwnVariables(IReadOnlyDictionary<string, string> environment, EtcdSettings settings)
     {
-        foreach (var option in ServeBackup.All)
+        foreach (var option in ServeBackup.All.Concat(ServeFollow.All))
         {
             var variable = SettingSource.EnvironmentName(option.Key);
             if (environment.GetValueOrDefault(variable) is { Length: > 0 } value)

@@ -159,9 +159,9 @@ internal static class EtcdFlags
         .. Experimental(),
     ];
 
-    // etcd has no options for continuous backup and against a second cluster, so those of lutra serve are added.
+    // etcd has no options for continuous backup, for following and against a second cluster, so those of lutra serve are added.
     private static readonly Dictionary<string, EtcdFlag> byName = All
-        .Concat(ServeBackup.All.Select(option => As(option, option.Help)))
+        .Concat(ServeBackup.All.Concat(ServeFollow.All).Select(option => As(option, option.Help)))
         .Append(As(OptionTable.CreateCluster, OptionTable.CreateCluster.Help, Switch))
         .ToDictionary(flag => flag.Name, StringComparer.Ordinal);
 

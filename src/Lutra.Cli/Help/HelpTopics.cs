@@ -165,6 +165,17 @@ internal static class HelpTopics
             ["lutra import all.jsonl", "zcat users.jsonl.gz | lutra import", "lutra import all.jsonl --from-line 5001", "lutra import --from-etcd localhost:2379 --endpoints localhost:8001", "lutra import --from-etcd old:2379 --prefix app/ --into-prefix copy/", "lutra import --from-etcd old:2379 --overwrite"],
             "0 done; 2 a line is invalid; 5 not done; 7 unknown. The message names the line; all lines before it are imported.",
             "Reads lines of JSON objects, JSON arrays, and the output of etcdctl get -w json, also compressed with gzip. Existing keys are overwritten."),
+        ["follow"] = new(["lutra follow status", "lutra follow takeover"]),
+        ["follow status"] = new(
+            ["lutra follow status", "lutra follow status -o json"], "0; 1 no source is followed; 5 no server available."),
+        ["follow compare"] = new(
+            ["lutra follow compare"], "0 the hashes are equal; 1 they differ; 5 the cluster or its source is unavailable."),
+        ["follow takeover"] = new(
+            ["lutra follow takeover", "lutra follow takeover --force --yes"],
+            "0 the cluster accepts writes; 1 not confirmed, refused or aborted, or the keys differ; 5 cluster or source unavailable.",
+            "The cluster completes a takeover by itself. If this command is interrupted, run it again to see the result."),
+        ["follow abort"] = new(
+            ["lutra follow abort"], "0 aborted, or nothing to abort; 1 the takeover is complete; 5 no server available."),
         ["backup"] = new(["lutra backup list /mnt/backup", "lutra backup verify s3://bucket/prefix"]),
         ["backup list"] = new(["lutra backup list /mnt/backup", "lutra backup list s3://bucket/prefix -o json"], Backups),
         ["backup verify"] = new(
@@ -183,6 +194,7 @@ internal static class HelpTopics
             ["lutra backup restore /mnt/backup --id 1 --dir new", "lutra backup restore /mnt/backup --time '2026-03-14 14:01'"], Backups,
             "The data directory needs room for two copies of the store during the restore."),
         ["backup export"] = new(["lutra backup export /mnt/backup --time '10m ago' --prefix app/ app.jsonl"], Backups),
+        ["backup snapshot"] = new(["lutra backup snapshot /mnt/backup --time '10m ago' store.db"], Backups),
         ["snapshot"] = new(["lutra snapshot save backup.lutra", "lutra snapshot inspect backup.lutra"]),
         ["snapshot save"] = new(
             ["lutra snapshot save backup.lutra", "lutra snapshot save backup.lutra --force --local"], "0; 1 the file cannot be written; 5 no server available.",

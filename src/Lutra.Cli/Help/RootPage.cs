@@ -20,7 +20,7 @@ internal static class RootPage
         ("Start:", ["dev", "demo", "serve"]),
         ("Keys:", ["put", "get", "del", "keys", "txn", "watch", "compact", "lease", "shell"]),
         ("History:", ["history", "diff", "undo", "revert"]),
-        ("Cluster:", ["status", "doctor", "top", "leader", "member"]),
+        ("Cluster:", ["status", "doctor", "top", "leader", "member", "follow"]),
         ("Users:", ["auth", "user", "role"]),
         ("Files:", ["export", "import", "backup", "snapshot", "recover", "data"]),
     ];

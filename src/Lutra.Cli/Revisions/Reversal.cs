@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
-using Spectre.Console;
 
 namespace Lutra.Cli.Revisions;
 
@@ -28,7 +27,7 @@ internal abstract class Reversal<T>
             return ReportNothing(text);
         if (choices.IsDryRun || plan.Writes == 0)
             return plan.ExitCode;
-        if (!choices.IsConfirmed && !await ConfirmAsync(cancellationToken))
+        if (!choices.IsConfirmed && !await Confirmation.AskAsync(Question, cancellationToken))
             return ExitCode.Error;
         var done = await WriteAsync(plan.Keys, isJson, cancellationToken);
         foreach (var line in done.Summary(Words, isDone: true))
@@ -122,14 +121,6 @@ internal abstract class Reversal<T>
                 counted(item);
             }
         }
-    }
-
-    private async Task<bool> ConfirmAsync(CancellationToken cancellationToken)
-    {
-        if (!Console.IsInputRedirected && !Console.IsOutputRedirected)
-            return await new ConfirmationPrompt(Question) { DefaultValue = false }.ShowAsync(AnsiConsole.Console, cancellationToken);
-        ErrorOutput.Write("Nothing was changed. Confirm with --yes, because this is not a terminal.");
-        return false;
     }
 }
 

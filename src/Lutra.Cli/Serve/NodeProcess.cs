@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Lutra.Cli.Following;
 using Lutra.Cli.Memory;
 using Lutra.Cli.Output;
 using Lutra.Node;
@@ -61,7 +62,8 @@ internal static class NodeProcess
         var log = logging.CreateLogger("Lutra.Node");
         foreach (var note in options.Notes)
             log.Said(note);
-        await using var node = LutraNode.Create(options.Node, happened => log.Write(happened));
+        using var follower = options.Follow is { } source ? new Follower(source) : null;
+        await using var node = LutraNode.Create(options.Node with { Follower = follower }, happened => log.Write(happened));
         using var heap = HeapTrimmer.Start(node.Options.MemoryLimitBytes);
         node.Clients.Allocating = () => heap.CheckIfDue(GC.GetTotalAllocatedBytes());
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -77,6 +79,7 @@ internal static class NodeProcess
                 AllowedHosts = options.Api.AllowedHosts,
                 Tls = options.Tls.Server,
                 MoreAddresses = options.Api.MoreAddresses,
+                TakeoverAddresses = options.Api.TakeoverAddresses,
                 Sockets = options.Sockets,
                 HasOnlySockets = options.HasOnlySockets,
                 MetricsAddresses = options.Api.MetricsAddresses,
@@ -116,10 +119,11 @@ internal static class NodeProcess
         var prompt = interactive ? NodePrompt.Start(options, node, server.Address.ToString(), signalled) : null;
         var bootstrapping = bootstrap?.RunAsync(ended.Token) ?? Task.CompletedTask;
         var running = whileRunning?.Invoke(node, log, ended.Token) ?? Task.CompletedTask;
+        var following = follower?.RunAsync(node, happened => log.Write(happened), ended.Token) ?? Task.CompletedTask;
         var guarding = options.KeepsMajority ? MajorityGuard.RunAsync(node, terminated.Task, signalled, log, ended.Token) : null;
         await Task.WhenAny(signalled.Task, node.Stopped);
         await ended.CancelAsync();
-        await Task.WhenAll(announcing, bootstrapping, running, guarding ?? Task.CompletedTask);
+        await Task.WhenAll(announcing, bootstrapping, running, following, guarding ?? Task.CompletedTask);
         if (node.Stopped is { IsCompleted: true } over && !signalled.Task.IsCompleted)
         {
             // The node has logged the reason. If the log is a file, the terminal shows it as well.

@@ -23,6 +23,9 @@ internal sealed record ServeApi(
     // A hundred years, the limit of durations.
     private const long RetentionHoursMax = 36_500 * 24;
 
+    /// <summary>Addresses for clients that are bound after a takeover.</summary>
+    public IReadOnlyList<string> TakeoverAddresses { get; private init; } = [];
+
     public static ServeApi From(SettingSource source, List<string> errors) => new(
         Addresses(source, OptionTable.ListenMore, errors),
         Addresses(source, OptionTable.ListenMetrics, errors),
@@ -36,7 +39,10 @@ internal sealed record ServeApi(
         source.Find(OptionTable.LogOutputs) is null ? [StandardError] : source.List(OptionTable.LogOutputs),
         source.Flag(OptionTable.Console, true),
         Lab(source, errors),
-        AllowedHostsOf(source, errors));
+        AllowedHostsOf(source, errors))
+    {
+        TakeoverAddresses = Addresses(source, OptionTable.TakeoverListen, errors),
+    };
 
     public static string[] AllowedHostsOf(SettingSource source, List<string> errors)
     {

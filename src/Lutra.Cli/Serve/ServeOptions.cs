@@ -1,3 +1,4 @@
+using Lutra.Cli.Following;
 using Lutra.Cli.Settings;
 using Lutra.Node;
 using Lutra.Server.Auth;
@@ -26,6 +27,9 @@ internal sealed record ServeOptions(
 
     /// <summary>See <see cref="AuthBootstrap"/>. Not public, so that the record does not print it.</summary>
     internal string? InitialRootPassword { get; private init; }
+
+    /// <summary>Null without a source. Not public, so that the record does not print the password.</summary>
+    internal FollowSettings? Follow { get; private init; }
 
     /// <summary>Lines for the log about settings without an effect.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
@@ -123,6 +127,7 @@ internal sealed record ServeOptions(
         {
             LogFolder = source.Find(OptionTable.LogDir)?.Text,
             KeepsMajority = source.Flag(OptionTable.KeepMajority, false),
+            Follow = ServeFollow.From(source, errors),
             InitialRootPassword = ServeAuth.InitialRootPassword(source, errors),
         };
     }

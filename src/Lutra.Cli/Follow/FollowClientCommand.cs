@@ -1,0 +1,74 @@
+using System.CommandLine;
+using Lutra.Cli.Client;
+using Lutra.Cli.Output;
+using Lutra.Node;
+using Lutra.Server.Doctor;
+using Lutra.Server.Rest.Following;
+
+namespace Lutra.Cli.Follow;
+
+/// <summary>Base of the commands of <c>lutra follow</c>. As JSON, each prints the state that it has left.</summary>
+internal abstract class FollowClientCommand : ClientCommand
+{
+    protected FollowClientCommand(string name, string description)
+        : base(name, description) => HasNoTransport();
+
+    /// <param name="text">For what people read.</param>
+    protected abstract Task<ExitCode> RunAsync(
+        FollowClient cluster, ParseResult parsed, TextWriter text, CancellationToken cancellationToken);
+
+    protected sealed override async Task<ExitCode> RunAsync(
+        ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
+    {
+        using var cluster = new FollowClient(ReportsOf(parsed), EndpointsOf(parsed), cancellationToken);
+        var code = await RunAsync(cluster, parsed, writer.IsJson ? Console.Error : Console.Out, cancellationToken);
+        if (writer.IsJson)
+            ResultWriter.Json(cluster.Json);
+        return code;
+    }
+}
+
+internal sealed class FollowStatusCommand() : FollowClientCommand(
+    "status", "Shows the phase, the lag and the last comparison with the source")
+{
+    protected override async Task<ExitCode> RunAsync(
+        FollowClient cluster, ParseResult parsed, TextWriter text, CancellationToken cancellationToken)
+    {
+        var state = await cluster.StateAsync();
+        var comparison = state.LastComparison is { Outcome: not ComparisonOutcomes.Equal } or { Final: true }
+            ? FollowText.Of(state.LastComparison)
+            : null;
+        string?[] lines = [FollowText.Summary(state), state.Failure, comparison, .. state.Obstacles];
+        foreach (var line in lines.OfType<string>())
+            await text.WriteLineAsync(line);
+        return ExitCode.Ok;
+    }
+}
+
+internal sealed class FollowCompareCommand() : FollowClientCommand("compare", "Compares the hash of all revisions with the source's now")
+{
+    protected override async Task<ExitCode> RunAsync(
+        FollowClient cluster, ParseResult parsed, TextWriter text, CancellationToken cancellationToken)
+    {
+        await cluster.StateAsync();
+        var comparison = (await cluster.CompareAsync()).LastComparison!;
+        await text.WriteLineAsync(FollowText.Of(comparison));
+        return comparison.Outcome == ComparisonOutcomes.Equal ? ExitCode.Ok : ExitCode.Error;
+    }
+}
+
+internal sealed class FollowAbortCommand() : FollowClientCommand(
+    "abort", "Ends an unfinished takeover, so that the source accepts writes again")
+{
+    protected override async Task<ExitCode> RunAsync(
+        FollowClient cluster, ParseResult parsed, TextWriter text, CancellationToken cancellationToken)
+    {
+        var before = await cluster.StateAsync();
+        await cluster.RequestAsync(FollowRoutes.AbortPath);
+        var after = await cluster.UntilAsync(state => state.Phase != FollowPhases.Thawing);
+        await text.WriteLineAsync(before.Phase is FollowPhases.Freezing or FollowPhases.Thawing
+            ? $"The takeover is aborted. {FollowText.Summary(after)}"
+            : $"No takeover is under way. {FollowText.Summary(after)}");
+        return ExitCode.Ok;
+    }
+}

@@ -1,0 +1,14 @@
+using System.CommandLine;
+
+namespace Lutra.Cli.Follow;
+
+internal static class FollowCommands
+{
+    public static Command Create() => new("follow", "Compares a cluster with the store that serve --follow copies, and takes over from it")
+    {
+        new FollowStatusCommand(),
+        new FollowCompareCommand(),
+        new FollowTakeoverCommand(),
+        new FollowAbortCommand(),
+    };
+}

@@ -1,0 +1,105 @@
+using System.CommandLine;
+using Lutra.Cli.Output;
+using Lutra.Node;
+using Lutra.Server.Doctor;
+using Lutra.Server.Logging;
+using Lutra.Server.Rest.Following;
+
+namespace Lutra.Cli.Follow;
+
+/// <summary>
+/// Shows the plan of a takeover, starts it and reports its end. Run again, it joins the takeover in whatever phase that is.
+/// </summary>
+internal sealed class FollowTakeoverCommand : FollowClientCommand
+{
+    private readonly Option<bool> force = new("--force")
+    {
+        Description = "Take over from a source that is lost. Its last writes may be missing, and the revision jumps ahead",
+    };
+
+    private readonly Option<bool> yes = new("--yes", "-y") { Description = "Do not ask for confirmation" };
+
+    public FollowTakeoverCommand()
+        : base("takeover", "Freezes the source, applies its last revisions and begins to accept writes")
+    {
+        Add(force);
+        Add(yes);
+    }
+
+    protected override async Task<ExitCode> RunAsync(
+        FollowClient cluster, ParseResult parsed, TextWriter text, CancellationToken cancellationToken)
+    {
+        var (state, isForced) = (await cluster.StateAsync(), parsed.GetValue(force));
+        if (state.Phase != FollowPhases.TakenOver && (isForced || state.Phase != FollowPhases.Freezing))
+        {
+            if (isForced)
+                await ShowForcedPlanAsync(state, text);
+            else if (!await ShowPlanAsync(cluster, text))
+                return ExitCode.Error;
+            if (!parsed.GetValue(yes) && !await Confirmation.AskAsync("Take over?", cancellationToken))
+                return ExitCode.Error;
+            await cluster.RequestAsync(isForced ? FollowRoutes.ForcePath : FollowRoutes.TakeoverPath);
+        }
+
+        state = await cluster.UntilAsync(now => now.Phase is not (FollowPhases.Freezing or FollowPhases.Thawing));
+        if (state.Phase == FollowPhases.TakenOver)
+            return await ReportAsync(cluster, state, text);
+        ErrorOutput.Write($"This cluster has not taken over, and has not left the source frozen. {state.Reason}");
+        return ExitCode.Error;
+    }
+
+    /// <returns>False if the takeover is refused.</returns>
+    private static async Task<bool> ShowPlanAsync(FollowClient cluster, TextWriter text)
+    {
+        await cluster.UntilAsync(now => now.Phase != FollowPhases.Thawing);
+        await text.WriteLineAsync("Comparing the hashes ...");
+        var state = await cluster.CompareAsync();
+        if (state.LastComparison!.Outcome == ComparisonOutcomes.KeysDiffer)
+        {
+            ErrorOutput.Write($"{FollowText.Of(state.LastComparison)} Nothing was changed. Run 'lutra doctor'.");
+            return false;
+        }
+
+        string[] lines =
+        [
+            FollowText.Of(state.LastComparison),
+            .. await cluster.FindingsAsync(int.MaxValue),
+            "The takeover will:",
+            $"  1. freeze {state.Source} with the alarm CORRUPT, so that its writes and health checks fail;",
+            "  2. apply its last revisions, leases and users;",
+            "  3. accept writes, and give all leases their full time to live. From here on it cannot be aborted;",
+            "  4. compare the hashes at the source's final revision.",
+        ];
+        foreach (var line in lines)
+            await text.WriteLineAsync(line);
+        return true;
+    }
+
+    private static async Task ShowForcedPlanAsync(FollowReport state, TextWriter text)
+    {
+        var known = state.SourceRevision > state.Revision ? $" The source is known to have reached revision {state.SourceRevision}." : "";
+        var since = state.Lag is { } lag ? $"in the last {FollowText.Lag(lag)}"
+            : state.Applied is { } applied ? $"since about {Figures.Time(applied)}"
+            : "so far";
+        await text.WriteLineAsync(
+            $"This cluster has revision {state.Revision}. What {state.Source} has written {since} may be lost.{known}");
+        await text.WriteLineAsync("The revision will jump ahead and the history will be compacted, so that clients list their keys again.");
+        await text.WriteLineAsync(
+            "This cannot stop a source that is only cut off: until a node reaches and freezes it, both stores accept writes.");
+    }
+
+    private static async Task<ExitCode> ReportAsync(FollowClient cluster, FollowReport state, TextWriter text)
+    {
+        await text.WriteLineAsync($"{FollowText.Summary(state)} This cluster accepts writes.");
+        if (state.Configured)
+            state = await cluster.UntilAsync(now => now is { SourceAnswers: false } or { SourceAnswers: true, Forced: true }
+                or { SourceAnswers: true, LastComparison.Final: true } or { Configured: false });
+        if (state.LastComparison is { Final: true } comparison)
+            await text.WriteLineAsync(FollowText.Of(comparison));
+        else if (!state.Forced)
+            ErrorOutput.Hint("The source does not respond, so the hashes at its final revision are not compared yet.");
+        if (state.SourceAnswers == true)
+            ErrorOutput.Hint("The source still answers reads, with stale data. Move its clients to this cluster now, then stop it.");
+        return state.LastComparison is { Final: true, Outcome: ComparisonOutcomes.KeysDiffer } ? ExitCode.Error : ExitCode.Ok;
+    }
+}

@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Following;
+using Lutra.Storage.Bytes;
+
+namespace Lutra.Cli.Following;
+
+/// <summary>
+/// Makes users and roles equal to the source's. Only a snapshot reveals passwords, so each change costs one. Thread-safe.
+/// </summary>
+internal sealed class AccountMirror(SourceLink link) : IDisposable
+{
+    private const int CommandBytesMax = 256 * 1024;
+
+    private readonly SemaphoreSlim turn = new(1);
+    private int logins = link.Member.Logins;
+
+    /// <summary>Reads the accounts if the source shows that they have changed.</summary>
+    public Task SyncAsync(CancellationToken stop) => SyncAsync(readsBlindly: false, stop);
+
+    /// <summary>Also reads them from a source that cannot show that, which is etcd before 3.5.</summary>
+    public Task RefreshAsync(CancellationToken stop) => SyncAsync(readsBlindly: true, stop);
+
+    public async Task ReplaceAsync(AuthState theirs, CancellationToken stop)
+    {
+        var ours = link.Context.Keyspace.Auth;
+
+        // The auth revision comes last, so that an interrupted change is repeated.
+        foreach (var roles in Differences(ours.Roles, theirs.Roles, AuthRecords.Write))
+            await link.Context.WriteAsync(new AccountsCommand(link.Session, ours.IsEnabled, ours.Revision, [], roles), stop);
+        foreach (var users in Differences(ours.Users, theirs.Users, AuthRecords.Write))
+            await link.Context.WriteAsync(new AccountsCommand(link.Session, ours.IsEnabled, ours.Revision, users, []), stop);
+        if ((ours.IsEnabled, ours.Revision) != (theirs.IsEnabled, theirs.Revision))
+            await link.Context.WriteAsync(new AccountsCommand(link.Session, theirs.IsEnabled, theirs.Revision, [], []), stop);
+    }
+
+    public void Dispose() => turn.Dispose();
+
+    /// <summary>The accounts that differ, in portions for one command each.</summary>
+    private static IEnumerable<ImmutableArray<(string, T?)>> Differences<T>(
+        ImmutableSortedDictionary<string, T> ours, ImmutableSortedDictionary<string, T> theirs, Action<ByteWriter, T> write)
+        where T : class
+    {
+        var (portion, portionBytes) = (new List<(string, T?)>(), 0);
+        foreach (var name in ours.Keys.Union(theirs.Keys, StringComparer.Ordinal))
+        {
+            var account = theirs.GetValueOrDefault(name);
+            var record = Encode(account);
+            if (record.AsSpan().SequenceEqual(Encode(ours.GetValueOrDefault(name))))
+                continue;
+            portion.Add((name, account));
+            portionBytes += AuthRecords.ToBytes(name).Length + record.Length;
+            if (portion.Count < FollowRules.ItemsMax && portionBytes < CommandBytesMax)
+                continue;
+            yield return [.. portion];
+            (portion, portionBytes) = ([], 0);
+        }
+
+        if (portion.Count > 0)
+            yield return [.. portion];
+
+        byte[] Encode(T? account)
+        {
+            var bytes = new ByteWriter();
+            if (account is not null)
+                write(bytes, account);
+            return bytes.Detach();
+        }
+    }
+
+    private async Task SyncAsync(bool readsBlindly, CancellationToken stop)
+    {
+        if (!await MayDifferAsync(readsBlindly, stop))
+            return;
+        await turn.WaitAsync(stop);
+        try
+        {
+            if (!await MayDifferAsync(readsBlindly, stop))
+                return;
+            logins = link.Member.Logins;
+            await link.RevisionAsync(stop);
+            using var file = new WorkFile(link.Context, "users");
+            await ReplaceAsync((await file.DownloadAsync(link.Member, _ => { }, _ => { }, _ => { }, stop)).Auth, stop);
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
+    private async Task<bool> MayDifferAsync(bool readsBlindly, CancellationToken stop)
+    {
+        var ours = link.Context.Keyspace.Auth;
+        return await link.Member.AuthStatusAsync(stop) is { } theirs
+            ? (theirs.Enabled, Math.Max(1, theirs.AuthRevision)) != (ours.IsEnabled, ours.Revision)
+
+            // A source that suddenly asks for a login has enabled authentication.
+            : readsBlindly || (!ours.IsEnabled && link.Member.Logins != logins);
+    }
+}

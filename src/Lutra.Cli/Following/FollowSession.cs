@@ -1,0 +1,130 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using Lutra.Keyspace;
+using Lutra.Keyspace.Following;
+using Lutra.Node;
+
+namespace Lutra.Cli.Following;
+
+/// <summary>
+/// The leader's work with one member of the source, until anything fails. It begins from the replicated state alone, so any leader can
+/// start the next session at any point.
+/// </summary>
+internal sealed class FollowSession(FollowContext context, SourceCluster source)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    // Asking etcd for its auth revision adds an entry to its log.
+    private static readonly TimeSpan SettingsInterval = TimeSpan.FromSeconds(3);
+
+    // A poll takes at most this fraction of the time, however many leases there are.
+    private const int PollShare = 20;
+
+    /// <summary>The store has caught up with the source in this session.</summary>
+    public bool HasWorked { get; private set; }
+
+    public bool HasCopied { get; private set; }
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        await context.Node.Host.UpToDateAsync(stop);
+        if (context.Keyspace.Following is { IsReadOnly: false } final)
+        {
+            await FormerSource.CompareAsync(context, source, final, stop);
+            return;
+        }
+
+        if (context.Keyspace.Following is null && context.Revision > 1)
+        {
+            throw new LutraException(
+                LutraError.ChangeRefused, "This cluster has data of its own. Only an empty cluster can follow a source.");
+        }
+        await context.Node.Host.Writes.WaitForFeatureLevelAsync(KeyspaceLimits.FollowingFeatureLevel, stop);
+        var (member, _) = await source.ProbeAsync().WaitAsync(stop);
+        var attach = new AttachCommand(context.Settings.Source, (uint)RandomNumberGenerator.GetInt32(1, int.MaxValue));
+        var link = new SourceLink(context, member, (await context.WriteAsync(attach, stop)).Session);
+        using var mirrors = new Mirrors(link);
+        var fence = new SourceFence(link, mirrors);
+        for (var reason = ReasonToCopy(await member.PositionAsync(stop)); ;)
+        {
+            if (reason is not null)
+            {
+                await fence.GiveUpAsync(reason, stop);
+                HasCopied = true;
+                if (!await new SourceCopy(link, mirrors).RunAsync(reason, stop))
+                {
+                    // The source may be put right, so it is checked again.
+                    context.Status.ClearSessionFailure();
+                    await Task.Delay(context.Settings.CompareInterval, stop);
+                    return;
+                }
+            }
+
+            try
+            {
+                await StreamAsync(link, mirrors, fence, stop);
+                return;
+            }
+            catch (CopyNeededException gap)
+            {
+                reason = gap.Message;
+            }
+
+            // Changes that are still on their way to the log must not arrive during the copy.
+            await context.WriteAsync(new LeasesCommand(link.Session, []), stop);
+        }
+    }
+
+    private static async Task RepeatAsync(Func<CancellationToken, Task> poll, TimeSpan interval, CancellationToken stop)
+    {
+        while (true)
+        {
+            var began = Stopwatch.GetTimestamp();
+            await poll(stop);
+            var share = Stopwatch.GetElapsedTime(began) * PollShare;
+            await Task.Delay(TimeSpan.FromTicks(Math.Clamp(share.Ticks, interval.Ticks, TimeSpan.TicksPerMinute)), stop);
+        }
+    }
+
+    /// <summary>Null if a watch can continue the store; empty for the first copy.</summary>
+    private string? ReasonToCopy(SourcePosition position) => context.State switch
+    {
+        { IsStreaming: false } state => state.Reason,
+        var state when state.SourceCluster != position.Cluster =>
+            $"The source was restored or replaced: its cluster id is {position.Cluster:x}, and was {state.SourceCluster:x}.",
+        _ when position.Revision < context.Revision => "The source was restored or replaced: its revision has decreased.",
+        _ => null,
+    };
+
+    /// <summary>Returns after a takeover.</summary>
+    private async Task StreamAsync(SourceLink link, Mirrors mirrors, SourceFence fence, CancellationToken stop)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var feed = new ChangeFeed(link);
+        var obstacles = new Obstacles(link, fence);
+        Task[] parts =
+        [
+            feed.WatchAsync(ended.Token),
+            feed.DetectStallAsync(ended.Token),
+            fence.RunAsync(ended.Token),
+            RepeatAsync(mirrors.Leases.SyncAsync, PollInterval, ended.Token),
+            RepeatAsync(mirrors.Compaction.SyncAsync, PollInterval, ended.Token),
+            RepeatAsync(CheckAsync, SettingsInterval, ended.Token),
+            new SourceComparer(link, mirrors).RunAsync(ended.Token),
+        ];
+        var first = await Task.WhenAny(parts);
+        await ended.CancelAsync();
+        await Task.WhenAll(parts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (context.State.IsReadOnly)
+            await first;
+
+        async Task CheckAsync(CancellationToken token)
+        {
+            await link.CatchUpAsync(token);
+            await mirrors.Accounts.SyncAsync(token);
+            context.Status.ShowObstacles(await obstacles.FindAsync(token));
+            context.Status.ClearSessionFailure();
+            HasWorked = true;
+        }
+    }
+}

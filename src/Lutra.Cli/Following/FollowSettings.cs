@@ -1,0 +1,12 @@
+using Lutra.Client;
+using Lutra.Tls;
+
+namespace Lutra.Cli.Following;
+
+/// <summary>The options for following another store.</summary>
+/// <param name="User">Null: the source needs no login.</param>
+internal sealed record FollowSettings(
+    IReadOnlyList<Uri> Endpoints, ClientTlsOptions? Tls, ClientCredentials? User, TimeSpan CompareInterval)
+{
+    public string Source => string.Join(',', Endpoints.Select(endpoint => endpoint.ToString().TrimEnd('/')));
+}

@@ -1,0 +1,114 @@
+using System.Diagnostics;
+using Lutra.Node;
+
+namespace Lutra.Cli.Following;
+
+/// <summary>What this process knows about following beside the replicated state, for its reports. Thread-safe.</summary>
+internal sealed class FollowStatus
+{
+    // While the store is further behind, the lag is overestimated.
+    private const int ProbesMax = 4096;
+
+    // An election on either side is not reported.
+    private static readonly TimeSpan FailureReportedAfter = TimeSpan.FromSeconds(5);
+
+    // A failure that does not recur is forgotten, because a copy may run for long before anything else confirms success.
+    private static readonly TimeSpan FailureKept = TimeSpan.FromMinutes(2);
+
+    private readonly Lock gate = new();
+    private readonly Queue<(long AskedAt, long Revision)> probes = new();
+    private long? caughtUpAt;
+    private long? sourceRevision;
+    private Failure? ofProbe;
+    private Failure? ofSession;
+    private (string Step, double Done)? copy;
+    private string[] obstacles = [];
+    private (bool Answers, bool IsFrozen)? formerSource;
+
+    /// <summary>The newest revision that a probe has seen; 0 before the first.</summary>
+    public long SourceRevision => Locked(() => sourceRevision ?? 0);
+
+    /// <param name="askedAt">The <see cref="Stopwatch"/> timestamp before the probe.</param>
+    /// <param name="storeRevision">Null if the store does not have the history of the source that answered.</param>
+    public void Probed(long askedAt, long revision, long? storeRevision)
+    {
+        lock (gate)
+        {
+            (sourceRevision, ofProbe) = (revision, null);
+            if (storeRevision is not { } reached)
+            {
+                probes.Clear();
+                return;
+            }
+
+            if (probes.Count < ProbesMax)
+                probes.Enqueue((askedAt, revision));
+            Reach(reached);
+        }
+    }
+
+    /// <returns>Whether this is news for the log.</returns>
+    public bool ProbeFailed(string message) => Locked(() => Fail(ref ofProbe, message));
+
+    /// <inheritdoc cref="ProbeFailed"/>
+    public bool SessionFailed(string message) => Locked(() => Fail(ref ofSession, message));
+
+    public void ClearSessionFailure() => Locked(() => ofSession = null);
+
+    /// <param name="step">Null: no copy runs.</param>
+    public void ShowCopy(string? step, double done = 0) => Locked(() => copy = step is null ? null : (step, done));
+
+    public void ShowObstacles(string[] found) => Locked(() => obstacles = found);
+
+    /// <param name="revision">Null if no member answers.</param>
+    public void ShowFormerSource(long? revision, bool isFrozen) =>
+        Locked(() => (sourceRevision, formerSource) = (revision, (revision is not null, isFrozen)));
+
+    public void AddTo(FollowReport report)
+    {
+        lock (gate)
+        {
+            report.SourceRevision = sourceRevision;
+            if (report.Phase == FollowPhases.TakenOver)
+            {
+                (report.SourceAnswers, report.SourceFrozen) =
+                    (formerSource?.Answers, formerSource is { Answers: true } up ? up.IsFrozen : null);
+                return;
+            }
+
+            Reach(report.Revision);
+            report.Lag = caughtUpAt is { } at ? Stopwatch.GetElapsedTime(at) : null;
+            report.Failure = Reported(ofProbe) ?? Reported(ofSession);
+            (report.CopyStep, report.CopyPercent) = (copy?.Step, (int?)(copy?.Done * 100));
+            report.Obstacles = obstacles;
+        }
+    }
+
+    private static bool Fail(ref Failure? failure, string message)
+    {
+        var (now, isNews) = (Stopwatch.GetTimestamp(), failure?.Message != message);
+        var continues = failure is not null && Stopwatch.GetElapsedTime(failure.LastAt) < FailureKept;
+        failure = new Failure(message, continues ? failure!.FirstAt : now, now);
+        return isNews;
+    }
+
+    private static string? Reported(Failure? failure) =>
+        failure is not null && Stopwatch.GetElapsedTime(failure.FirstAt, failure.LastAt) >= FailureReportedAfter
+            && Stopwatch.GetElapsedTime(failure.LastAt) < FailureKept
+            ? failure.Message
+            : null;
+
+    private void Reach(long storeRevision)
+    {
+        while (probes.TryPeek(out var probe) && probe.Revision <= storeRevision)
+            caughtUpAt = probes.Dequeue().AskedAt;
+    }
+
+    private T Locked<T>(Func<T> action)
+    {
+        lock (gate)
+            return action();
+    }
+
+    private sealed record Failure(string Message, long FirstAt, long LastAt);
+}

@@ -1,0 +1,25 @@
+namespace Lutra.Cli.Following;
+
+/// <summary>The two ends of a session: one member of the source, and the log of this cluster.</summary>
+/// <param name="Session">The number that the session's commands carry.</param>
+internal sealed record SourceLink(FollowContext Context, SourceMember Member, ulong Session)
+{
+    /// <summary>Returns the source's revision, once the member has applied everything that was committed before the call.</summary>
+    /// <exception cref="CopyNeededException">Another cluster answers at the member's address.</exception>
+    public async Task<long> RevisionAsync(CancellationToken stop)
+    {
+        var before = Context.Revision;
+        var position = await Member.PositionAsync(stop);
+        return position.Cluster == Context.State.SourceCluster && position.Revision >= before
+            ? position.Revision
+            : throw new CopyNeededException("The source was restored or replaced.");
+    }
+
+    /// <summary>Waits until the store has the source's current revision, and returns that.</summary>
+    public async Task<long> CatchUpAsync(CancellationToken stop)
+    {
+        var revision = await RevisionAsync(stop);
+        await Context.ReachAsync(revision, stop);
+        return revision;
+    }
+}

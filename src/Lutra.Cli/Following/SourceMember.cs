@@ -1,0 +1,211 @@
+using System.Runtime.CompilerServices;
+using Google.Protobuf;
+using Lutra.Client;
+using Lutra.Client.Grpc;
+using Lutra.Node;
+using Pb = Lutra.Protocol.Etcd;
+
+namespace Lutra.Cli.Following;
+
+/// <summary>
+/// The calls to one member of the source. Each throws <see cref="LutraException"/> if it fails or times out. Thread-safe.
+/// </summary>
+internal sealed class SourceMember : IDisposable
+{
+    private const string Kv = "etcdserverpb.KV/", Lease = "etcdserverpb.Lease/", Maintenance = "etcdserverpb.Maintenance/";
+    private const int Unimplemented = 12;
+
+    // Calls that wait for a majority, calls that return much, and the hash, which reads the whole store.
+    private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan HashTimeout = TimeSpan.FromMinutes(30);
+
+    private readonly ClientCredentials? user;
+    private readonly GrpcChannel channel;
+    private readonly EtcdConnection connection;
+    private readonly SemaphoreSlim login = new(1);
+    private volatile string? token;
+    private volatile int logins;
+
+    /// <exception cref="Tls.TlsException">A certificate or key file is invalid.</exception>
+    public SourceMember(Uri endpoint, FollowSettings settings)
+    {
+        user = settings.User;
+        channel = new GrpcChannel(
+            endpoint, settings.Tls, new(OptionTable.FollowCaCert.Flag, OptionTable.FollowCert.Flag, OptionTable.FollowKey.Flag),
+            () => token);
+        connection = new EtcdConnection(channel, endpoint.Authority);
+    }
+
+    /// <summary>The lowest key, which is also the end of a range that has no end.</summary>
+    public static ByteString FirstKey { get; } = ByteString.CopyFrom(0);
+
+    /// <summary>How often the member was asked for a token.</summary>
+    public int Logins => logins;
+
+    /// <summary>A linearizable read. Afterwards the member has applied everything that was committed before.</summary>
+    public async Task<SourcePosition> PositionAsync(CancellationToken stop)
+    {
+        var request = new Pb.RangeRequest { Key = FirstKey, CountOnly = true };
+        var header = (await CallAsync(Kv + "Range", request, Pb.RangeResponse.Parser, ShortTimeout, stop)).Header;
+        return header is { Revision: > 0 }
+            ? new SourcePosition(header.ClusterId, header.Revision)
+            : throw new LutraException(LutraError.Unavailable, $"{connection.Name} sent a response without a revision.");
+    }
+
+    public Task<Pb.RangeResponse> RangeAsync(Pb.RangeRequest request, CancellationToken stop) =>
+        CallAsync(Kv + "Range", request, Pb.RangeResponse.Parser, LongTimeout, stop);
+
+    public Task<Pb.TxnResponse> TransactAsync(Pb.TxnRequest request, CancellationToken stop) =>
+        CallAsync(Kv + "Txn", request, Pb.TxnResponse.Parser, LongTimeout, stop);
+
+    public Task<Pb.LeaseLeasesResponse> LeasesAsync(CancellationToken stop) =>
+        CallAsync(Lease + "LeaseLeases", new Pb.LeaseLeasesRequest(), Pb.LeaseLeasesResponse.Parser, LongTimeout, stop);
+
+    /// <summary>0 if the lease has ended.</summary>
+    public async Task<long> GrantedTtlAsync(long lease, CancellationToken stop)
+    {
+        var request = new Pb.LeaseTimeToLiveRequest { ID = lease };
+        return (await CallAsync(Lease + "LeaseTimeToLive", request, Pb.LeaseTimeToLiveResponse.Parser, ShortTimeout, stop)).GrantedTTL;
+    }
+
+    /// <summary>Null before etcd 3.5.</summary>
+    public async Task<Pb.AuthStatusResponse?> AuthStatusAsync(CancellationToken stop)
+    {
+        try
+        {
+            return await CallAsync(
+                "etcdserverpb.Auth/AuthStatus", new Pb.AuthStatusRequest(), Pb.AuthStatusResponse.Parser, ShortTimeout, stop);
+        }
+        catch (LutraException refused) when (refused.InnerException is GrpcException { Status: Unimplemented })
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Needs no majority.</summary>
+    public Task<Pb.StatusResponse> StatusAsync(CancellationToken stop) =>
+        CallAsync(Maintenance + "Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser, ShortTimeout, stop);
+
+    /// <param name="revision">0: the newest.</param>
+    public Task<Pb.HashKVResponse> HashAsync(long revision, CancellationToken stop) =>
+        CallAsync(Maintenance + "HashKV", new Pb.HashKVRequest { Revision = revision }, Pb.HashKVResponse.Parser, HashTimeout, stop);
+
+    /// <summary>Lists, raises or disarms the alarm CORRUPT, and returns the member ids of the response.</summary>
+    public async Task<ulong[]> CorruptAlarmAsync(Pb.AlarmRequest.Types.AlarmAction action, ulong member, CancellationToken stop)
+    {
+        var request = new Pb.AlarmRequest { Action = action, MemberID = member, Alarm = Pb.AlarmType.Corrupt };
+        var response = await CallAsync(Maintenance + "Alarm", request, Pb.AlarmResponse.Parser, ShortTimeout, stop);
+        return [.. response.Alarms.Where(alarm => alarm.Alarm == Pb.AlarmType.Corrupt).Select(alarm => alarm.MemberID)];
+    }
+
+    /// <summary>All changes from a revision on, until the connection ends. The last response may say that it was compacted.</summary>
+    public async IAsyncEnumerable<Pb.WatchResponse> WatchAsync(long from, [EnumeratorCancellation] CancellationToken stop)
+    {
+        await using var call = connection.Open("etcdserverpb.Watch/Watch", Pb.WatchResponse.Parser, GrpcMetadata.LeaderRequired, stop);
+        var create = new Pb.WatchCreateRequest { Key = FirstKey, RangeEnd = FirstKey, StartRevision = from, Fragment = true };
+        await call.SendAsync(new Pb.WatchRequest { CreateRequest = create }, stop);
+        while (true)
+        {
+            var response = await connection.NextAsync(call, stop);
+            if (response is { Canceled: true, CompactRevision: 0 })
+                throw new LutraException(LutraError.Unavailable, $"{connection.Name} cancelled the watch: {response.CancelReason}.");
+            yield return response;
+        }
+    }
+
+    /// <summary>Passes each piece of a snapshot to <paramref name="write"/>, with the number of bytes that remain.</summary>
+    public async Task SnapshotAsync(Action<ReadOnlyMemory<byte>, ulong> write, CancellationToken stop)
+    {
+        await using var call = connection.Open(Maintenance + "Snapshot", Pb.SnapshotResponse.Parser, default, stop);
+        await call.SendAsync(new Pb.SnapshotRequest(), stop);
+        call.Complete();
+
+        // Lutra reads its whole store before the first piece.
+        for (var timeout = HashTimeout; await WithTimeoutAsync(NextAsync, timeout, stop) is { } piece; timeout = LongTimeout)
+            write(piece.Blob.Memory, piece.RemainingBytes);
+
+        async ValueTask<Pb.SnapshotResponse?> NextAsync(CancellationToken either)
+        {
+            try
+            {
+                return await call.ReadAsync(either);
+            }
+            catch (GrpcException failure)
+            {
+                throw GrpcErrors.ToException(failure, isWrite: false, connection.Name);
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        channel.Dispose();
+        login.Dispose();
+    }
+
+    private async Task<T> CallAsync<T>(string method, IMessage request, MessageParser<T> parser, TimeSpan timeout, CancellationToken stop)
+        where T : class, IMessage<T>
+    {
+        if (user is not null && logins == 0)
+            await LoginAsync(loginsBefore: 0, stop);
+        var loginsBefore = logins;
+        try
+        {
+            return await SendAsync(method, request, parser, timeout, stop);
+        }
+        catch (LutraException refused)
+            when (refused.Error is LutraError.UserRequired or LutraError.InvalidToken or LutraError.AuthRevisionOld)
+        {
+            if (user is null)
+            {
+                throw new LutraException(
+                    refused.Error, $"{connection.Name} requires a user with the role root: set {OptionTable.FollowUser.Flag}.");
+            }
+            await LoginAsync(loginsBefore, stop);
+            return await SendAsync(method, request, parser, timeout, stop);
+        }
+    }
+
+    private async Task LoginAsync(int loginsBefore, CancellationToken stop)
+    {
+        await login.WaitAsync(stop);
+        try
+        {
+            if (logins != loginsBefore)
+                return;
+
+            // etcd 3.4 refuses a login that carries an invalid token.
+            token = null;
+            var request = new Pb.AuthenticateRequest { Name = user!.User, Password = user.Password };
+            token = (await SendAsync("etcdserverpb.Auth/Authenticate", request, Pb.AuthenticateResponse.Parser, ShortTimeout, stop)).Token;
+            logins++;
+        }
+        catch (LutraException needless) when (needless.Error == LutraError.AuthNotEnabled)
+        {
+            logins++;
+        }
+        finally
+        {
+            login.Release();
+        }
+    }
+
+    private Task<T> SendAsync<T>(string method, IMessage request, MessageParser<T> parser, TimeSpan timeout, CancellationToken stop)
+        where T : class, IMessage<T> =>
+        WithTimeoutAsync(either => connection.ReadAsync(method, request, parser, static reply => reply, either), timeout, stop);
+
+    private async Task<T> WithTimeoutAsync<T>(Func<CancellationToken, ValueTask<T>> call, TimeSpan timeout, CancellationToken stop)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        either.CancelAfter(timeout);
+        try
+        {
+            return await call(either.Token);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw new LutraException(LutraError.Unavailable, $"The request to {connection.Name} timed out.");
+        }
+    }
+}

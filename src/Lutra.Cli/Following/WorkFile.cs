@@ -1,0 +1,103 @@
+using Lutra.Keyspace.Following;
+using Lutra.Keyspace.Snapshots.Etcd;
+using Lutra.Storage.Files;
+
+namespace Lutra.Cli.Following;
+
+/// <summary>A temporary file in the node's directory. It never takes the disk space that the node reserves for itself.</summary>
+internal sealed class WorkFile : IDisposable
+{
+    private const int RoomCheckBytes = 4 * 1024 * 1024;
+
+    private readonly string folder;
+    private readonly string name;
+    private readonly FileStream stream;
+    private IFile? reader;
+    private long checkedUpTo;
+
+    /// <param name="name">What a killed process has left under this name is replaced.</param>
+    public WorkFile(FollowContext context, string name)
+    {
+        (folder, this.name) = (FolderOf(context.Node.Options), name);
+        Directory.CreateDirectory(folder);
+        stream = new FileStream(Path.Combine(folder, name), FileMode.Create, FileAccess.ReadWrite, FileShare.ReadWrite);
+    }
+
+    /// <summary>Deletes what a killed process has left.</summary>
+    public static void DeleteAll(LutraNodeOptions options)
+    {
+        if (Directory.Exists(FolderOf(options)))
+            Directory.Delete(FolderOf(options), recursive: true);
+    }
+
+    /// <param name="remainingBytes">How much more is known to follow.</param>
+    /// <exception cref="IOException">The disk is nearly full.</exception>
+    public void Append(ReadOnlySpan<byte> bytes, long remainingBytes = 0)
+    {
+        if (stream.Position + bytes.Length > checkedUpTo)
+        {
+            DirectoryDestination.RequireRoom(OsFiles.RoomOf(folder), bytes.Length + remainingBytes, folder);
+            checkedUpTo = stream.Position + RoomCheckBytes;
+        }
+
+        stream.Write(bytes);
+    }
+
+    /// <summary>What was appended, from its start.</summary>
+    public Stream Rewind()
+    {
+        stream.Position = 0;
+        return stream;
+    }
+
+    /// <summary>Fills the file with a snapshot of the source, and checks that. The result is valid as long as this file.</summary>
+    /// <param name="downloaded">From 0 to 1, like the other two.</param>
+    public async Task<SourceSnapshot> DownloadAsync(
+        SourceMember member, Action<double> downloaded, Action<double> verified, Action<double> read, CancellationToken stop)
+    {
+        await member.SnapshotAsync(
+            (piece, remaining) =>
+            {
+                var remainingBytes = (long)Math.Min(remaining, 1UL << 60);
+                Append(piece.Span, remainingBytes);
+                downloaded(stream.Position / Math.Max(1.0, stream.Position + remainingBytes));
+            },
+            stop);
+        await stream.FlushAsync(stop);
+        reader = new OsFiles(folder).Open(name, writable: false);
+        var contents = await Blocking.RunAsync(() => EtcdSnapshotFile.Check(reader, skipHashCheck: false, Cancellable(verified)));
+        return new SourceSnapshot(reader, contents, Cancellable(read));
+
+        Action<double> Cancellable(Action<double> progress) => done =>
+        {
+            stop.ThrowIfCancellationRequested();
+            progress(done);
+        };
+    }
+
+    public void Dispose()
+    {
+        reader?.Dispose();
+        try
+        {
+            stream.Dispose();
+        }
+        finally
+        {
+            File.Delete(Path.Combine(folder, name));
+        }
+    }
+
+    private static string FolderOf(LutraNodeOptions options) =>
+        Path.Combine(options.Directory, Node.Label.Parse(options.Label).Text, "source");
+}
+
+/// <summary>Runs work that reads a whole store on a thread of its own, because clients need the thread pool.</summary>
+internal static class Blocking
+{
+    public static Task RunAsync(Action work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    public static Task<T> RunAsync<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+}
