@@ -1,0 +1,241 @@
+using Lutra.Acceptance.Processes;
+using static Lutra.Acceptance.Etcd.Following.FollowTests;
+using Pb = Lutra.Protocol.Etcd;
+
+namespace Lutra.Acceptance.Etcd.Following;
+
+/// <summary>lutra follow takeover loses no write, and never leaves two stores writable.</summary>
+public sealed class TakeoverTests
+{
+    private const string Alarm = "etcdserverpb.Maintenance/Alarm";
+
+    [Fact]
+    public async Task A_takeover_under_load_loses_no_write_and_watches_resume()
+    {
+        var members = Tier.Pick(1, full: 3);
+        await using var etcd = await SourceEtcd.StartAsync(members, hasTls: true);
+        await etcd.EnableAuthAsync();
+        var lease = (await etcd.Client.GrantLeaseAsync(7200)).Lease;
+        await using var lutra = new LutraStore(
+            members, [$"--follow={etcd.Endpoints}", $"--follow-user=root:{Store.RootPassword}", .. etcd.FollowOptions])
+        {
+            HasAuth = true,
+        };
+        await lutra.FollowAsync();
+        await lutra.UntilPrintsAsync("^1 .*The takeover will:.*Confirm with --yes", "follow", "takeover");
+
+        var first = await etcd.RevisionAsync() + 1;
+        var writing = WriteUntilFrozenAsync(etcd);
+        await lutra.UntilPrintsAsync(
+            "^0 (?=.*The source still answers reads).*This cluster accepts writes.*The hashes were equal", "follow", "takeover", "--yes");
+        var (acknowledged, last) = (await writing, await etcd.RevisionAsync());
+        Assert.InRange(acknowledged, first, last);
+        Assert.Equal(last + 1, (await lutra.Client.PutAsync("counter", "after")).Revision.Value);
+        Assert.Equal(7200, (await lutra.Client.KeepAliveAsync(lease)).TtlSeconds);
+        await foreach (var batch in lutra.Client.WatchAsync(new WatchOperation(KeyRange.All, new Revision(first))))
+        {
+            foreach (var happened in batch.Events)
+                Assert.Equal(first++, happened.Current.ModRevision.Value);
+            if (first > last + 1)
+                break;
+        }
+
+        await lutra.UntilPrintsAsync("^1 .*The takeover is complete", "follow", "abort");
+        await lutra.UntilAsync("/doctor", "is frozen, but still answers reads");
+        etcd.KillAll();
+        await lutra.UntilAsync("/metrics", "\nlutra_follow_source_answers 0\n");
+    }
+
+    /// <param name="call">The first call raises the alarm, and the second lists the alarms just before the promotion.</param>
+    [Theory]
+    [FullTier]
+    [InlineData(1, false, false)]
+    [InlineData(1, false, true)]
+    [InlineData(1, true, false)]
+    [InlineData(1, true, true)]
+    [InlineData(2, false, false)]
+    [InlineData(2, true, true)]
+    public async Task After_a_crash_of_everything_a_takeover_is_finished_or_aborted(int call, bool isDelivered, bool aborts)
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        using var proxy = new SourceProxy(etcd.Addresses[0]);
+        await using var lutra = new LutraStore(3, $"--follow={proxy.Address}");
+        await new RandomWrites(etcd.Client, seed: 3).RunAsync(50);
+        await lutra.FollowAsync();
+        var reached = proxy.CutAt(Alarm, call, isDelivered);
+        using (LutraProcess.Start(lutra.With("follow", "takeover", "--yes")))
+            await reached;
+        if (call > 1 || isDelivered)
+            await etcd.UntilAsync(async () => !await etcd.AcceptsWritesAsync());
+        await CrashAsync(etcd, proxy, lutra, "freezing");
+        if (aborts)
+        {
+            // Thawing is crashed too, before and after the source has disarmed the alarm.
+            await lutra.UntilAsync(async () => (await lutra.RequestAsync(HttpMethod.Post, "/follow/abort")).Length > 0);
+            reached = proxy.CutAt(Alarm, 1, isDelivered);
+            proxy.Heal();
+            await reached;
+            await CrashAsync(etcd, proxy, lutra, "thawing");
+            proxy.Heal();
+            Assert.StartsWith("0 ", Line(await lutra.RunAsync("follow", "abort")), StringComparison.Ordinal);
+            Assert.Equal((true, false), (await etcd.AcceptsWritesAsync(), await lutra.AcceptsWritesAsync()));
+            await lutra.UntilEqualAsync(etcd);
+        }
+
+        proxy.Heal();
+        await lutra.ReadyAsync();
+        Assert.Matches("^0 .*accepts writes. The hashes were equal", Line(await lutra.RunAsync("follow", "takeover", "--yes")));
+        Assert.Equal((false, true), (await etcd.AcceptsWritesAsync(), await lutra.AcceptsWritesAsync()));
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task After_a_crash_before_the_final_comparison_the_source_stays_frozen_and_leases_expire()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        using var proxy = new SourceProxy(etcd.Addresses[0]);
+        await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
+        await lutra.FollowAsync();
+        await lutra.UntilAsync("/follow", "\"last_equal\"");
+        var reached = proxy.CutAt("etcdserverpb.Maintenance/HashKV", 1, delivers: false);
+        await etcd.Client.PutExpiringAsync("leased", "1", TimeSpan.FromSeconds(10));
+        await lutra.RequestAsync(HttpMethod.Post, "/follow/takeover");
+        await reached;
+        await CrashAsync(etcd, proxy, lutra, "taken_over");
+        Assert.False(await etcd.AcceptsWritesAsync());
+        await lutra.UntilAsync(async () => await lutra.Client.GetAsync("leased") is null);
+        proxy.Heal();
+        await lutra.UntilAsync("/follow", "\"final\":true");
+        Assert.Matches("^0 .*The hashes were equal", Line(await lutra.RunAsync("follow", "takeover")));
+
+        // A script that disarms all alarms does not leave the source writable.
+        var alarms = await etcd.CallAsync("Maintenance/Alarm", new Pb.AlarmRequest(), Pb.AlarmResponse.Parser);
+        var disarm = new Pb.AlarmRequest
+        {
+            Action = Pb.AlarmRequest.Types.AlarmAction.Deactivate,
+            MemberID = Assert.Single(alarms.Alarms).MemberID,
+            Alarm = Pb.AlarmType.Corrupt,
+        };
+        await etcd.CallAsync("Maintenance/Alarm", disarm, Pb.AlarmResponse.Parser);
+        await etcd.UntilAsync(async () => !await etcd.AcceptsWritesAsync());
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task A_forced_takeover_jumps_the_revision_and_freezes_the_source_when_it_returns()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        using var proxy = new SourceProxy(etcd.Addresses[0]);
+        await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
+        var kept = (await etcd.Client.PutAsync("kept", "1")).Revision;
+        await lutra.FollowAsync();
+        proxy.Cut();
+        await etcd.Client.PutAsync("lost", "1");
+        Assert.Matches("^5 .*takeover --force", Line(await lutra.RunAsync("follow", "takeover", "--yes")));
+        Assert.Matches(
+            $"^0 This cluster has revision {kept}. What .* may be lost.*only cut off.*by force. This cluster accepts writes",
+            Line(await lutra.RunAsync("follow", "takeover", "--force", "--yes")));
+        Assert.InRange((await lutra.Client.PutAsync("new", "1")).Revision.Value, 1_000_000_000, long.MaxValue);
+        Assert.Equal(kept, (await lutra.Client.GetAsync("kept"))?.ModRevision);
+
+        proxy.Heal();
+        await lutra.UntilAsync("/doctor", "It has 1 revision that this cluster never received");
+        await etcd.UntilAsync(async () => !await etcd.AcceptsWritesAsync());
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task Of_two_followers_only_one_takes_over()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        await using var one = new LutraStore(1, $"--follow={etcd.Endpoints}");
+        await using var other = new LutraStore(1, $"--follow={etcd.Endpoints}");
+        await Task.WhenAll(one.FollowAsync(), other.FollowAsync());
+        Assert.StartsWith("0 ", Line(await one.RunAsync("follow", "takeover", "--yes")), StringComparison.Ordinal);
+        Assert.Matches("^1 .*has not taken over.*another one has taken over", Line(await other.RunAsync("follow", "takeover", "--yes")));
+        Assert.Equal(
+            (false, true, false), (await etcd.AcceptsWritesAsync(), await one.AcceptsWritesAsync(), await other.AcceptsWritesAsync()));
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task A_standby_follows_Lutra_and_the_old_site_can_follow_it_in_turn()
+    {
+        await using var old = new LutraStore(1);
+        await old.FollowAsync();
+        var writes = new RandomWrites(old.Client, seed: 4);
+        await writes.RunAsync(200);
+        await using var standby = new LutraStore(1, $"--follow={old.Endpoints}");
+        await standby.FollowAsync();
+        await writes.RunAsync(200);
+        await standby.UntilEqualAsync(old);
+        Assert.Matches("^0 .*accepts writes. The hashes were equal", Line(await standby.RunAsync("follow", "takeover", "--yes")));
+        Assert.False(await old.AcceptsWritesAsync());
+
+        old.KillAll();
+        Directory.Delete(Path.Combine(old.Folder, "1"), recursive: true);
+        old.Options = [$"--follow={standby.Endpoints}"];
+        await old.FollowAsync();
+        await new RandomWrites(standby.Client, seed: 5).RunAsync(100);
+        await old.UntilEqualAsync(standby);
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task The_way_back_to_etcd_keeps_the_revisions()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
+        await etcd.Client.PutAsync("before", "1");
+        await lutra.FollowAsync();
+        Assert.StartsWith("0 ", Line(await lutra.RunAsync("follow", "takeover", "--yes")), StringComparison.Ordinal);
+        etcd.KillAll();
+        await lutra.Client.PutExpiringAsync("after", "1", TimeSpan.FromHours(2));
+        var expected = await lutra.PortraitAsync();
+
+        // The alarm stops the writers, and travels in the snapshot.
+        var freeze = new Pb.AlarmRequest { Action = Pb.AlarmRequest.Types.AlarmAction.Activate, Alarm = Pb.AlarmType.Corrupt };
+        await lutra.CallAsync("Maintenance/Alarm", freeze, Pb.AlarmResponse.Parser);
+        var file = Path.Combine(etcd.Folder, "back.db");
+        await new Etcdctl(lutra.Addresses).PrintAsync("snapshot", "save", file);
+        lutra.KillAll();
+        await etcd.RestoreAsync(file);
+        etcd.StartAll();
+        await etcd.ReadyAsync();
+        await new Etcdctl(etcd.Addresses).PrintAsync("alarm", "disarm");
+        Assert.Equal(expected, await etcd.PortraitAsync());
+        Assert.True(await etcd.AcceptsWritesAsync());
+    }
+
+    /// <summary>Kills both sides, and starts them again without a connection between them.</summary>
+    private static async Task CrashAsync(SourceEtcd etcd, SourceProxy proxy, LutraStore lutra, string phase)
+    {
+        lutra.KillAll();
+        proxy.Cut();
+        etcd.StartAll();
+        lutra.StartAll();
+        await etcd.ReadyAsync();
+        await lutra.UntilPhaseAsync(phase);
+        await lutra.UntilAsync(async () => await lutra.AcceptsWritesAsync() == (phase == "taken_over"));
+    }
+
+    /// <summary>Returns the revision of the last acknowledged write.</summary>
+    private static async Task<long> WriteUntilFrozenAsync(Store source)
+    {
+        for (var last = 0L; ;)
+        {
+            try
+            {
+                last = (await source.Client.PutAsync("counter", $"{last}")).Revision.Value;
+            }
+            catch (LutraException frozen) when (frozen.Error == LutraError.Corrupt)
+            {
+                return last;
+            }
+            catch (LutraException slow) when (slow.Error == LutraError.OutcomeUnknown)
+            {
+                // etcd gives up on a write after seconds.
+            }
+        }
+    }
+}
