@@ -70,6 +70,17 @@ backup:
     # A Secret with the key "ca.crt", for an endpoint with a private CA.
     caSecret: ""
 
+follow:
+  # Begin as a read-only copy of the etcd at these endpoints, such as [https://etcd1:2379], until "lutra follow takeover".
+  # Its users are copied, so auth.enabled must be false.
+  endpoints: []
+  # A Secret with the key "user": NAME:PASSWORD of a user of the source with the role root.
+  userSecret: ""
+  # A Secret with the key "ca.crt", which has signed the source's certificates.
+  caSecret: ""
+  # A Secret with the keys "tls.crt" and "tls.key": the client certificate for the source.
+  certSecret: ""
+
 # Such as 1536Mi. Default: half of resources.limits.memory, from 256Mi to 4Gi.
 memoryLimit: ""
 # The maximum size of the store, such as 8Gi. Default: none.

@@ -62,7 +62,27 @@ public sealed class RenderingTests
         Assert.Equal("role", pod.ServiceAccountName);
     }
 
+    [Fact]
+    public void Follow_values_become_options_and_volumes()
+    {
+        var manifests = Render(
+            "--set=auth.enabled=false,follow.endpoints={a:1,b:2},follow.userSecret=u,follow.caSecret=c,follow.certSecret=k");
+        var pod = KubernetesYaml.LoadAllFromString(manifests, strict: true).OfType<V1StatefulSet>().Single().Spec.Template.Spec;
+        Assert.Equal(
+            [
+                "--follow=a:1,b:2", "--follow-user-file=/follow-user/user", "--follow-cacert=/follow-ca/ca.crt",
+                "--follow-cert=/follow-cert/tls.crt", "--follow-key=/follow-cert/tls.key",
+            ],
+            pod.Containers[0].Args.Where(argument => argument.StartsWith("--follow", StringComparison.Ordinal)));
+        Assert.Equal(
+            ["/follow-ca c", "/follow-cert k", "/follow-user u"],
+            pod.Containers[0].VolumeMounts.Where(mount => mount.Name.StartsWith("follow", StringComparison.Ordinal))
+                .Select(mount => $"{mount.MountPath} {pod.Volumes.Single(volume => volume.Name == mount.Name).Secret.SecretName}"));
+    }
+
     [Theory]
+    [InlineData("follow.endpoints={a:1}", "needs auth.enabled=false")]
+    [InlineData("follow.userSecret=u", "need follow.endpoints")]
     [InlineData("backup.retention=7d", "need backup.destination")]
     [InlineData("backup.destination=s3://b,backup.retention=7", "retention")]
     [InlineData("backup.destination=/backup", "backup.existingClaim must")]

@@ -5,6 +5,7 @@
 {{- $interfaces := ternary "[::]" "0.0.0.0" .Values.ipv6 }}
 {{- $certificate := ternary "$(POD_NAME)" "tls" (eq $mode "perPod") }}
 {{- $backup := .Values.backup | default dict }}
+{{- $follow := .Values.follow | default dict }}
 {{- $s3 := $backup.s3 | default dict }}
 {{- $security := .Values.podSecurityContext | default dict }}
 {{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
@@ -104,6 +105,19 @@ spec:
             {{- if .Values.auth.enabled }}
             - --initial-root-password-file=/auth/password
             {{- end }}
+            {{- with $follow.endpoints }}
+            - {{ printf "--follow=%s" (join "," .) | quote }}
+            {{- end }}
+            {{- if $follow.userSecret }}
+            - --follow-user-file=/follow-user/user
+            {{- end }}
+            {{- if $follow.caSecret }}
+            - --follow-cacert=/follow-ca/ca.crt
+            {{- end }}
+            {{- if $follow.certSecret }}
+            - --follow-cert=/follow-cert/tls.crt
+            - --follow-key=/follow-cert/tls.key
+            {{- end }}
             - --auto-compaction-mode={{ .Values.retention.mode }}
             - --auto-compaction-retention={{ include "lutra.scalar" .Values.retention.keep }}
             {{- with .Values.memoryLimit }}
@@ -190,6 +204,9 @@ spec:
           {{- if .Values.auth.enabled }}{{ $_ := set $secrets "auth" (include "lutra.authSecret" .) }}{{ end }}
           {{- with $backup.keySecret }}{{ $_ := set $secrets "backup-key" . }}{{ end }}
           {{- with $s3.caSecret }}{{ $_ := set $secrets "backup-ca" . }}{{ end }}
+          {{- with $follow.userSecret }}{{ $_ := set $secrets "follow-user" . }}{{ end }}
+          {{- with $follow.caSecret }}{{ $_ := set $secrets "follow-ca" . }}{{ end }}
+          {{- with $follow.certSecret }}{{ $_ := set $secrets "follow-cert" . }}{{ end }}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }

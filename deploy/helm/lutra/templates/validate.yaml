@@ -36,11 +36,18 @@
 {{- if eq (hasPrefix "/" $destination) (empty $backup.existingClaim) }}
 {{- fail "backup.existingClaim must be set if, and only if, backup.destination is a path." }}
 {{- end }}
+{{- $follow := .Values.follow | default dict }}
+{{- if and (not $follow.endpoints) (or $follow.userSecret $follow.caSecret $follow.certSecret) }}
+{{- fail "follow.userSecret, follow.caSecret and follow.certSecret need follow.endpoints." }}
+{{- end }}
+{{- if and $follow.endpoints .Values.auth.enabled }}
+{{- fail "follow.endpoints needs auth.enabled=false, because users and authentication are copied from the source." }}
+{{- end }}
 {{- $hasUser := and (.Values.podSecurityContext).runAsUser (not (.Capabilities.APIVersions.Has "security.openshift.io/v1")) }}
 {{- if and $backup.setOwner (not (and $backup.existingClaim $hasUser)) }}
 {{- fail "backup.setOwner needs backup.existingClaim and podSecurityContext.runAsUser, and is not available on OpenShift." }}
 {{- end }}
-{{- if regexMatch "^/(data|tmp|certs|peers|auth|backup-key|backup-ca)(/|$)" $destination }}
+{{- if regexMatch "^/(data|tmp|certs|peers|auth|backup-key|backup-ca|follow-user|follow-ca|follow-cert)(/|$)" $destination }}
 {{- fail (printf "backup.destination cannot be %s, where another volume is mounted. Use a path such as /backup." $destination) }}
 {{- end }}
 {{- if and (values ($backup.s3 | default dict) | compact) (not (hasPrefix "s3://" $destination)) }}
