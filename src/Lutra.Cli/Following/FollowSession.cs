@@ -110,7 +110,7 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
             RepeatAsync(mirrors.Leases.SyncAsync, PollInterval, ended.Token),
             RepeatAsync(mirrors.Compaction.SyncAsync, PollInterval, ended.Token),
             RepeatAsync(CheckAsync, SettingsInterval, ended.Token),
-            new SourceComparer(link, mirrors).RunAsync(ended.Token),
+            new SourceComparer(link, mirrors, source).RunAsync(ended.Token),
         ];
         var first = await Task.WhenAny(parts);
         await ended.CancelAsync();

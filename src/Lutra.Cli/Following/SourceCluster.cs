@@ -24,6 +24,30 @@ internal sealed class SourceCluster(FollowSettings settings) : IDisposable
             return queued ??= ProbeAfterAsync(running);
     }
 
+    /// <summary>
+    /// A member of the same cluster for a hash, which delays that member's writes. If possible it neither leads nor feeds the session.
+    /// </summary>
+    public async Task<SourceMember> ChooseForHashAsync(SourceMember feeding, ulong cluster, CancellationToken stop)
+    {
+        foreach (var member in Members.Where(member => member != feeding))
+        {
+            try
+            {
+                if ((await member.PositionAsync(stop)).Cluster == cluster
+                    && await member.StatusAsync(stop) is var status && status.Leader != status.Header?.MemberId)
+                {
+                    return member;
+                }
+            }
+            catch (LutraException)
+            {
+                // The next member is asked.
+            }
+        }
+
+        return feeding;
+    }
+
     /// <summary>Prefers the next member, after a failure that a probe would not show.</summary>
     public void Rotate()
     {

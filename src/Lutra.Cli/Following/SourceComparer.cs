@@ -7,7 +7,7 @@ namespace Lutra.Cli.Following;
 /// <summary>
 /// Compares the store with the source after each copy, at an interval, and on request. Each time the source reads all its data.
 /// </summary>
-internal sealed class SourceComparer(SourceLink link, Mirrors mirrors)
+internal sealed class SourceComparer(SourceLink link, Mirrors mirrors, SourceCluster source)
 {
     // A compaction between the two hashes makes them incomparable.
     private const int AttemptsMax = 3;
@@ -23,7 +23,7 @@ internal sealed class SourceComparer(SourceLink link, Mirrors mirrors)
             await Task.Delay(FollowContext.PollInterval, stop);
             var state = context.State;
             var isDue = Stopwatch.GetElapsedTime(since) >= wait;
-            if (state.Phase != FollowPhase.Following || !(isDue || state.ComparisonRequest > state.LastComparison?.Request))
+            if (state.Phase != FollowPhase.Following || !(isDue || state.ComparisonRequest > (state.LastComparison?.Request ?? 0)))
                 continue;
             if (state.LastComparison is not null)
                 await mirrors.Accounts.RefreshAsync(stop);
@@ -67,7 +67,8 @@ internal sealed class SourceComparer(SourceLink link, Mirrors mirrors)
         for (var attempt = 1; ; attempt++)
         {
             await link.RevisionAsync(stop);
-            var theirs = await link.Member.HashAsync(revision: 0, stop);
+            var member = await source.ChooseForHashAsync(link.Member, context.State.SourceCluster, stop);
+            var theirs = await member.HashAsync(revision: 0, stop);
             var (revision, floor) = (theirs.Header?.Revision ?? 0, Math.Max(0, theirs.CompactRevision));
             await context.ReachAsync(revision, stop);
             if (floor > context.Keyspace.CompactRevision.Value)
@@ -78,13 +79,13 @@ internal sealed class SourceComparer(SourceLink link, Mirrors mirrors)
                 if ((ours.CompactRevision.Value, ours.Hash) == (floor, theirs.Hash))
                     return new SourceComparison(ComparisonOutcome.Equal, revision, theirs.Hash, default);
                 if (ours.CompactRevision.Value == floor)
-                    return await ExplainAsync(context, link.Member, revision, theirs.Hash, stop);
+                    return await ExplainAsync(context, member, revision, theirs.Hash, stop);
 
                 // A source that was restored may be compacted less than this cluster for good.
-                if (attempt >= AttemptsMax && await link.Member.HashAsync(revision: 0, stop) is var again
+                if (attempt >= AttemptsMax && await member.HashAsync(revision: 0, stop) is var again
                     && again.CompactRevision == theirs.CompactRevision)
                 {
-                    return await ExplainAsync(context, link.Member, revision, theirs.Hash, stop);
+                    return await ExplainAsync(context, member, revision, theirs.Hash, stop);
                 }
             }
             catch (LutraException refused) when (refused.Error == LutraError.Compacted)

@@ -20,12 +20,16 @@ internal sealed class SourceMember : IDisposable
     private static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan HashTimeout = TimeSpan.FromMinutes(30);
 
+    // etcd applies no write while it hashes, so other calls to that member wait for the hash, up to this long.
+    private static readonly TimeSpan HashStallMax = TimeSpan.FromMinutes(5);
+
     private readonly ClientCredentials? user;
     private readonly GrpcChannel channel;
     private readonly EtcdConnection connection;
     private readonly SemaphoreSlim login = new(1);
     private volatile string? token;
     private volatile int logins;
+    private int hashes;
 
     /// <exception cref="Tls.TlsException">A certificate or key file is invalid.</exception>
     public SourceMember(Uri endpoint, FollowSettings settings)
@@ -42,6 +46,8 @@ internal sealed class SourceMember : IDisposable
 
     /// <summary>How often the member was asked for a token.</summary>
     public int Logins => logins;
+
+    private bool IsHashing => Volatile.Read(ref hashes) > 0;
 
     /// <summary>A linearizable read. Afterwards the member has applied everything that was committed before.</summary>
     public async Task<SourcePosition> PositionAsync(CancellationToken stop)
@@ -88,8 +94,19 @@ internal sealed class SourceMember : IDisposable
         CallAsync(Maintenance + "Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser, ShortTimeout, stop);
 
     /// <param name="revision">0: the newest.</param>
-    public Task<Pb.HashKVResponse> HashAsync(long revision, CancellationToken stop) =>
-        CallAsync(Maintenance + "HashKV", new Pb.HashKVRequest { Revision = revision }, Pb.HashKVResponse.Parser, HashTimeout, stop);
+    public async Task<Pb.HashKVResponse> HashAsync(long revision, CancellationToken stop)
+    {
+        Interlocked.Increment(ref hashes);
+        try
+        {
+            var request = new Pb.HashKVRequest { Revision = revision };
+            return await CallAsync(Maintenance + "HashKV", request, Pb.HashKVResponse.Parser, HashTimeout, stop);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref hashes);
+        }
+    }
 
     /// <summary>Lists, raises or disarms the alarm CORRUPT, and returns the member ids of the response.</summary>
     public async Task<ulong[]> CorruptAlarmAsync(Pb.AlarmRequest.Types.AlarmAction action, ulong member, CancellationToken stop)
@@ -198,10 +215,20 @@ internal sealed class SourceMember : IDisposable
     private async Task<T> WithTimeoutAsync<T>(Func<CancellationToken, ValueTask<T>> call, TimeSpan timeout, CancellationToken stop)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        either.CancelAfter(timeout);
         try
         {
-            return await call(either.Token);
+            var answer = call(either.Token).AsTask();
+            for (var waited = timeout; !answer.IsCompleted; waited += timeout)
+            {
+                var wasHashing = IsHashing;
+                await ((Task)answer).WaitAsync(timeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!(wasHashing || IsHashing) || waited >= HashStallMax)
+                    break;
+            }
+
+            if (!answer.IsCompleted)
+                await either.CancelAsync();
+            return await answer;
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
