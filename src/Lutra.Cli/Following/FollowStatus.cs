@@ -60,9 +60,9 @@ internal sealed class FollowStatus
 
     public void ShowObstacles(string[] found) => Locked(() => obstacles = found);
 
-    /// <param name="revision">Null if no member answers.</param>
-    public void ShowFormerSource(long? revision, bool isFrozen) =>
-        Locked(() => (sourceRevision, formerSource) = (revision, (revision is not null, isFrozen)));
+    /// <param name="revision">Null if no member tells it.</param>
+    public void ShowFormerSource(bool answers, long? revision, bool isFrozen) =>
+        Locked(() => (sourceRevision, formerSource) = (revision, (answers, isFrozen)));
 
     public void AddTo(FollowReport report)
     {

@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Following;
+using AlarmAction = Lutra.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Cli.Following;
@@ -10,27 +11,44 @@ internal static class FormerSource
     /// <summary>Finds out whether the source still runs, and freezes it if it is not frozen. Any node may do that.</summary>
     public static async Task GuardAsync(FollowContext context, SourceCluster source, FollowState state, CancellationToken stop)
     {
-        var running = (await Task.WhenAll(source.Members.Select(GuardAsync))).OfType<Pb.StatusResponse>().ToArray();
-        context.Status.ShowFormerSource(running.Max(status => (long?)status.Header.Revision), running.All(SourceFence.IsFrozen));
+        var running = (await Task.WhenAll(source.Members.Select(GuardAsync))).OfType<RunningMember>().ToArray();
+        context.Status.ShowFormerSource(running.Length > 0, running.Max(seen => seen.Revision), running.All(seen => seen.IsFrozen));
 
-        async Task<Pb.StatusResponse?> GuardAsync(SourceMember member)
+        async Task<RunningMember?> GuardAsync(SourceMember member)
         {
-            Pb.StatusResponse? status = null;
+            RunningMember? seen = null;
             try
             {
-                status = await member.StatusAsync(stop) is var any && any.Header?.ClusterId == state.SourceCluster ? any : null;
-                if (status is null || SourceFence.IsFrozen(status))
-                    return status;
-                await member.CorruptAlarmAsync(Pb.AlarmRequest.Types.AlarmAction.Activate, state.Fence, stop);
-                status = await member.StatusAsync(stop) is { Header: not null } frozen ? frozen : status;
-                context.Warn($"The former source was not frozen. It is now, at revision {status.Header.Revision}.");
+                var status = await member.StatusAsync(stop);
+                if (status.Header?.ClusterId != state.SourceCluster)
+                    return null;
+
+                // Without a majority it answers no more than this, and nothing is written or disarmed.
+                seen = new RunningMember(status.Header.Revision, SourceFence.ListsAlarm(status));
+                if (seen.IsFrozen && await member.IsFrozenAsync(stop))
+                    return seen;
+                seen = seen with { IsFrozen = false };
+
+                // Only an alarm that is new has an effect.
+                if (SourceFence.ListsAlarm(status))
+                    await member.CorruptAlarmAsync(AlarmAction.Deactivate, state.Fence, stop);
+                await member.CorruptAlarmAsync(AlarmAction.Activate, state.Fence, stop);
+                if (!await member.IsFrozenAsync(stop))
+                    return seen;
+                seen = new RunningMember((await member.StatusAsync(stop)).Header?.Revision, IsFrozen: true);
+                context.Warn($"The former source was not frozen. It is now, at revision {seen.Revision}.");
+            }
+            catch (LutraException refused)
+                when (refused.Error is LutraError.LoginFailed or LutraError.UserRequired or LutraError.InvalidToken or LutraError.Denied)
+            {
+                return new RunningMember(seen?.Revision, IsFrozen: false);
             }
             catch (LutraException)
             {
                 // It is down, or has no majority.
             }
 
-            return status;
+            return seen;
         }
     }
 
@@ -77,4 +95,7 @@ internal static class FormerSource
             }
         }
     }
+
+    /// <param name="Revision">Null if the member refuses the login.</param>
+    private sealed record RunningMember(long? Revision, bool IsFrozen);
 }

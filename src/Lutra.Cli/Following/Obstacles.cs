@@ -20,7 +20,7 @@ internal sealed class Obstacles(SourceLink link, SourceFence fence)
         var status = await link.Member.StatusAsync(stop);
         if (options.QuotaBytes > 0 && Math.Max(status.DbSizeQuota, status.DbSizeInUse) is var needed && needed > options.QuotaBytes)
             found.Add($"The source may hold {Figures.Size(needed)}, which is more than {options.Names[OptionTable.Quota]}.");
-        if (SourceFence.IsFrozen(status) && await fence.ClearAbandonedAsync(stop))
+        if (SourceFence.ListsAlarm(status) && await fence.ClearAbandonedAsync(stop))
             found.Add(SourceFence.ForeignAlarm);
         return [.. found];
     }

@@ -15,7 +15,7 @@ internal sealed class SourceFence(SourceLink link, Mirrors mirrors)
 
     private readonly FollowContext context = link.Context;
 
-    public static bool IsFrozen(Pb.StatusResponse status) =>
+    public static bool ListsAlarm(Pb.StatusResponse status) =>
         status.Errors.Any(error => error.Contains("CORRUPT", StringComparison.Ordinal));
 
     /// <summary>Returns once the cluster has taken over.</summary>
@@ -81,6 +81,10 @@ internal sealed class SourceFence(SourceLink link, Mirrors mirrors)
         if (!alarms.All(state.Owns))
         {
             await GiveUpAsync(ForeignAlarm, stop);
+        }
+        else if (alarms.Contains(fence) && !await link.Member.IsFrozenAsync(stop))
+        {
+            await GiveUpAsync("The source accepts changes despite the alarm CORRUPT, probably because of an alarm NOSPACE.", stop);
         }
         else if (alarms.Contains(fence) && await link.RevisionAsync(stop) == final)
         {

@@ -116,6 +116,24 @@ internal sealed class SourceMember : IDisposable
         return [.. response.Alarms.Where(alarm => alarm.Alarm == Pb.AlarmType.Corrupt).Select(alarm => alarm.MemberID)];
     }
 
+    /// <summary>
+    /// Whether the member refuses to revoke a lease that does not exist. The list of alarms proves nothing: before etcd 3.6, raising or
+    /// disarming NOSPACE ends the effect of CORRUPT.
+    /// </summary>
+    public async Task<bool> IsFrozenAsync(CancellationToken stop)
+    {
+        try
+        {
+            var request = new Pb.LeaseRevokeRequest { ID = Random.Shared.NextInt64(1, long.MaxValue) };
+            await CallAsync(Lease + "LeaseRevoke", request, Pb.LeaseRevokeResponse.Parser, ShortTimeout, stop);
+            return false;
+        }
+        catch (LutraException refused) when (refused.Error is LutraError.Corrupt or LutraError.LeaseNotFound)
+        {
+            return refused.Error == LutraError.Corrupt;
+        }
+    }
+
     /// <summary>All changes from a revision on, until the connection ends. The last response may say that it was compacted.</summary>
     public async IAsyncEnumerable<Pb.WatchResponse> WatchAsync(long from, [EnumeratorCancellation] CancellationToken stop)
     {

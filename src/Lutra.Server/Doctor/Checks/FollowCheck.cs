@@ -124,12 +124,19 @@ internal static class FollowCheck
 
     private static IEnumerable<Finding> AfterTakeover(ClusterView cluster, FollowReport state)
     {
+        if (state.LastComparison is { Final: true, Outcome: ComparisonOutcomes.KeysDiffer } differs)
+        {
+            yield return new Finding(
+                FindingLevel.Problem, FollowText.Of(differs), "Compare both stores at that revision before you stop the source.");
+        }
+
         var running =
             cluster.Reports.Select(node => node.Following).OfType<FollowReport>().Where(seen => seen.SourceAnswers == true).ToArray();
         if (running.Length == 0)
             yield break;
         var lost = running.Max(seen => seen.SourceRevision) - state.FinalRevision;
         var advice = (lost > 0 ? $"It has {Logging.Figures.Count(lost.Value, "revision")} that this cluster never received. " : "")
+            + (lost is null ? "It refuses this cluster's login, so it can be neither checked nor frozen. " : "")
             + "Move its clients to this cluster, stop it, and remove it from the nodes' options.";
         yield return running.Any(seen => seen.SourceFrozen != true)
             ? new Finding(FindingLevel.Problem, $"The former source {state.Source} is not frozen, and may accept writes.", advice)
@@ -141,10 +148,5 @@ internal static class FollowCheck
             {
                 Over = "The former source no longer answers as a frozen store.",
             };
-        if (state.LastComparison is { Final: true, Outcome: ComparisonOutcomes.KeysDiffer } differs)
-        {
-            yield return new Finding(
-                FindingLevel.Problem, FollowText.Of(differs), "Compare both stores at that revision before you stop the source.");
-        }
     }
 }

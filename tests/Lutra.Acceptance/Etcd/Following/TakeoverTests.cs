@@ -145,6 +145,38 @@ public sealed class TakeoverTests
 
     [Fact]
     [FullTier]
+    public async Task A_source_that_an_alarm_NOSPACE_has_thawed_is_frozen_again()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
+        await lutra.FollowAsync();
+        Assert.StartsWith("0 ", Line(await lutra.RunAsync("follow", "takeover", "--yes")), StringComparison.Ordinal);
+        foreach (var action in new[] { Pb.AlarmRequest.Types.AlarmAction.Activate, Pb.AlarmRequest.Types.AlarmAction.Deactivate })
+        {
+            var request = new Pb.AlarmRequest { Action = action, MemberID = 1, Alarm = Pb.AlarmType.Nospace };
+            await etcd.CallAsync("Maintenance/Alarm", request, Pb.AlarmResponse.Parser);
+        }
+
+        await etcd.UntilAsync(async () => !await etcd.AcceptsWritesAsync());
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task A_former_source_that_refuses_the_login_is_a_problem()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        using var proxy = new SourceProxy(etcd.Addresses[0]);
+        await using var lutra = new LutraStore(1, $"--follow={proxy.Address}", "--follow-user=root:wrong");
+        await lutra.FollowAsync();
+        proxy.Cut();
+        Assert.StartsWith("0 ", Line(await lutra.RunAsync("follow", "takeover", "--force", "--yes")), StringComparison.Ordinal);
+        await etcd.EnableAuthAsync();
+        proxy.Heal();
+        await lutra.UntilAsync("/doctor", "is not frozen, and may accept writes");
+    }
+
+    [Fact]
+    [FullTier]
     public async Task Of_two_followers_only_one_takes_over()
     {
         await using var etcd = await SourceEtcd.StartAsync();
