@@ -7,6 +7,8 @@ namespace Lutra.Bench;
 /// <summary>A process that is measured. It ends with this one.</summary>
 internal sealed class ChildProcess : IDisposable
 {
+    private static readonly System.Collections.Concurrent.ConcurrentDictionary<int, bool> givenPorts = new();
+
     private readonly Process process;
 
     public ChildProcess(string program, params string[] arguments)
@@ -44,11 +46,17 @@ internal sealed class ChildProcess : IDisposable
 
     public System.Collections.Concurrent.ConcurrentQueue<string> Errors { get; } = [];
 
+    /// <summary>Never returns a port twice: the system may, because the process that is to use it has not bound it yet.</summary>
     public static int FreePort()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
+        while (true)
+        {
+            using var listener = new TcpListener(IPAddress.Loopback, 0);
+            listener.Start();
+            var port = ((IPEndPoint)listener.LocalEndpoint).Port;
+            if (givenPorts.TryAdd(port, true))
+                return port;
+        }
     }
 
     /// <summary>Polls until the response is 200.</summary>

@@ -65,6 +65,7 @@ internal sealed record Deployment(int Nodes, int RoundTripMillis)
         }
         catch
         {
+            await Console.Error.WriteLineAsync(string.Join('\n', processes.SelectMany(process => process.Errors)));
             cluster.Dispose();
             throw;
         }
