@@ -102,10 +102,10 @@ public sealed class TableStore : IDisposable
     public bool HasRoom => current.HasRoom;
 
     /// <summary>The applier is filling the last memtable before it must pause. Thread-safe.</summary>
-    public bool IsFlushBehind => current.Latest.TableVersion.Waiting.Length == CurrentTableVersion.WaitingMax;
+    public bool IsFlushBehind => current.Latest.TableVersion.Waiting.Length >= CurrentTableVersion.WaitingMax;
 
     /// <summary>The batch should be published after the current log entry, so that only large entries are spilled. Applier only.</summary>
-    public bool IsBatchFull => batchBytes > options.SpillBytes / 2;
+    public bool IsBatchFull => batchBytes > options.SpillBytes / 2 || current.Successor is not null;
 
     /// <summary>A log entry that has more to put should call <see cref="EndSlice"/> first. Applier only.</summary>
     public bool IsSliceFull => sliceBytes > options.SpillBytes / 8;
@@ -161,6 +161,12 @@ public sealed class TableStore : IDisposable
         else
             (batch ??= current.BeginBatch()).Put(key, version, value);
     }
+
+    /// <summary>
+    /// Drops all entries, also unpublished ones. Readers see that after <see cref="Publish"/>, together with the puts until then, which
+    /// must fit into memory. One manifest edit makes both durable. Not in a batch that was spilled. Applier only.
+    /// </summary>
+    internal void Clear() => batch = current.BeginSuccessor();
 
     /// <summary>
     /// Interrupts a batch, and spills it to disk if it is large. Put more once <see cref="HasRoom"/> is true. Values from
@@ -329,7 +335,9 @@ public sealed class TableStore : IDisposable
         return new TableView(held.TableVersion, held.Visible, held.Applied, cache, maintenance);
     }
 
-    private TableVersion HoldUnpublished() => current.Spilled?.HoldOver(current) ?? current.Hold().TableVersion;
+    private TableVersion HoldUnpublished() => current.Successor is { } successor
+        ? new TableVersion(successor, [], [], Durable)
+        : current.Spilled?.HoldOver(current) ?? current.Hold().TableVersion;
 
     private void EndRead()
     {

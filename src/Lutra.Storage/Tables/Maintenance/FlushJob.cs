@@ -6,6 +6,9 @@ internal sealed class FlushJob(
     Memtable memtable, TableBuild? build, TableBuild? blobs, Func<ManifestTable, Table> open, CurrentTableVersion current,
     TableEvents events) : TableJob
 {
+    /// <summary>The store was cleared, so its tables take the place of all others.</summary>
+    public bool ReplacesAll => memtable.HidesOlder;
+
     public override bool IsBusy => build is { IsBusy: true } || blobs is { IsBusy: true };
 
     /// <summary>The size of its tables, once they are prepared.</summary>
@@ -21,7 +24,8 @@ internal sealed class FlushJob(
             CoveragePoints.EmptyMemtableFlushed.Hit();
             return manifest;
         }
-        var tables = build?.Result is { } table ? [table, .. manifest.Tables] : manifest.Tables;
+        var older = ReplacesAll ? [] : manifest.Tables;
+        var tables = build?.Result is { } table ? [table, .. older] : older;
         tables = blobs?.Result is { } blobTable ? [.. tables, blobTable] : tables;
         return manifest with { Applied = memtable.Applied, Tables = tables };
     }
@@ -30,6 +34,8 @@ internal sealed class FlushJob(
     {
         var table = build?.Result is { } record ? open(record) : null;
         var blobTable = blobs?.Result is { } blobRecord ? open(blobRecord) : null;
+        foreach (var old in ReplacesAll ? current.Latest.TableVersion.Tables : [])
+            old.IsObsolete = true;
         var hasRoomAgain = current.ReplaceFlushed(memtable, table, blobTable);
         table?.Release();
         blobTable?.Release();

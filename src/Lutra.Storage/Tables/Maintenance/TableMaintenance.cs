@@ -226,8 +226,11 @@ internal sealed class TableMaintenance : IStage
             retries.Succeeded();
         if (job is FlushJob flushed)
             flushedSinceSample += flushed.LengthBytes;
-        if (job == install)
+        if (job == install || job is FlushJob { ReplacesAll: true })
+        {
+            merges.Abandon();
             (sampleIsWanted, isDamaged) = (true, false);
+        }
         Forget(job, hasFailed: false);
         job.Finish();
         merges.RemoveEnded();

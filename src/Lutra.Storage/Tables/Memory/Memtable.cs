@@ -55,6 +55,9 @@ internal sealed class Memtable
 
     public int LongestValueBytes { get; private set; }
 
+    /// <summary>The store was cleared before its first put. Readers ignore all older data, and its flush drops them.</summary>
+    public bool HidesOlder { get; init; }
+
     /// <summary>This memtable and all older data contain the log up to this position; set before the flush.</summary>
     public LogPosition Applied { get; set; }
 

@@ -39,10 +39,13 @@ internal sealed class CurrentTableVersion
     /// <summary>The open batch if it was spilled, otherwise null.</summary>
     public SpilledBatch? Spilled => spilled;
 
+    /// <summary>The memtable of the open batch if that has cleared the store, otherwise null. Applier only.</summary>
+    public Memtable? Successor { get; private set; }
+
     // While the disk is full, committed entries are applied in memory for as long as possible.
     private bool MayGrow => diskIsFull && published.TableVersion.Active.EntryBytes - options.MemtableBytes < options.MoreBytesWhenFull;
 
-    /// <summary>Incremented just before and just after another state is installed.</summary>
+    /// <summary>Incremented just before and just after another state is installed, or the store is cleared.</summary>
     public int InstallationSteps => Volatile.Read(ref installationSteps);
 
     public bool IsInstalling
@@ -77,12 +80,25 @@ internal sealed class CurrentTableVersion
         }
     }
 
+    /// <summary>Like <see cref="BeginBatch"/>, for a batch that replaces everything, including what it has put so far.</summary>
+    public Memtable BeginSuccessor()
+    {
+        lock (swap)
+        {
+            RequireNoInstallation();
+            if (spilled is not null)
+                throw new InvalidOperationException("A spilled batch cannot clear the store.");
+            batchIsOpen = true;
+            return Successor = new Memtable { HidesOlder = true };
+        }
+    }
+
     /// <summary>Continues the open batch on disk.</summary>
     public void Spill()
     {
         lock (swap)
         {
-            if (!MayGrow)
+            if (!MayGrow && Successor is null)
                 spilled ??= new SpilledBatch(published.TableVersion.Active, options.SpillBytes);
         }
     }
@@ -96,6 +112,8 @@ internal sealed class CurrentTableVersion
             if (applied.Index < published.Applied.Index)
                 throw new InvalidOperationException($"The applied position must not decrease (from {published.Applied} to {applied}).");
             batchIsOpen = false;
+            if (Successor is { } successor)
+                return PublishSuccessor(successor, applied);
             if (spilled is { } batch)
                 PublishSpilled(batch, applied);
             else
@@ -124,7 +142,8 @@ internal sealed class CurrentTableVersion
             var version = published.TableVersion;
             if (version.Waiting[^1] != flushed)
                 throw new InvalidOperationException("Memtables are flushed in the order in which they were filled.");
-            Table[] tables = table is null ? version.Tables : [table, .. version.Tables];
+            var older = flushed.HidesOlder ? [] : version.Tables;
+            Table[] tables = table is null ? older : [table, .. older];
             tables = blobs is null ? tables : [.. tables, blobs];
             Replace(new TableVersion(version.Active, version.Waiting[..^1], tables, flushed.Applied));
             var hadRoom = hasRoom;
@@ -191,6 +210,20 @@ internal sealed class CurrentTableVersion
             RotateWhereDue();
             return hasRoom && !hadRoom;
         }
+    }
+
+    // The active memtable is dropped without a flush: after a crash the log is replayed from the durable position.
+    private bool PublishSuccessor(Memtable successor, LogPosition applied)
+    {
+        var old = published.TableVersion;
+        (Successor, successor.Applied) = (null, applied);
+        var version = new TableVersion(new Memtable(), [successor, .. old.Waiting], old.Tables, old.Durable);
+        Interlocked.Increment(ref installationSteps);
+        Volatile.Write(ref published, new Published(version, 0, applied));
+        Interlocked.Increment(ref installationSteps);
+        old.Release();
+        RotateWhereDue();
+        return true;
     }
 
     private void PublishSpilled(SpilledBatch batch, LogPosition applied)

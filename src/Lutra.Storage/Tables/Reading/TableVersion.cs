@@ -8,6 +8,9 @@ namespace Lutra.Storage.Tables;
 /// </summary>
 internal sealed class TableVersion
 {
+    // What readers see. Until a store that was cleared has been flushed, the rest is still its durable state.
+    private readonly Memtable[] readableWaiting;
+    private readonly TableRun[] readableRuns;
     private int holders = 1;
 
     /// <summary>The creator holds the first reference.</summary>
@@ -23,6 +26,8 @@ internal sealed class TableVersion
         var blobsAt = Array.FindLastIndex(tables, table => !table.HasBlobs) + 1;
         Runs = TableRun.Split(new ArraySegment<Table>(tables, 0, blobsAt));
         Blobs = new BlobTables(tables[blobsAt..]);
+        var cleared = Array.FindIndex(waiting, memtable => memtable.HidesOlder);
+        (readableWaiting, readableRuns) = cleared < 0 ? (waiting, Runs) : (waiting[..(cleared + 1)], []);
         foreach (var table in tables)
             table.Hold();
     }
@@ -75,7 +80,7 @@ internal sealed class TableVersion
     {
         if (Active.TryGet(key, versionMax, visible, out version, out value))
             return true;
-        foreach (var memtable in Waiting)
+        foreach (var memtable in readableWaiting)
         {
             if (memtable.TryGet(key, versionMax, uint.MaxValue, out version, out value))
                 return true;
@@ -83,7 +88,7 @@ internal sealed class TableVersion
         if (Tables.Length == 0)
             return false;
         var hash = KeyHash.Of(key);
-        foreach (var run in Runs)
+        foreach (var run in readableRuns)
         {
             if (!run.TryGet(key, hash, versionMax, skipsLarge, out var found))
                 continue;
@@ -117,9 +122,9 @@ internal sealed class TableVersion
     public EntryCursor[] OpenCursors(uint visible, ScanMemory? scan)
     {
         var cursors = new List<EntryCursor>(1 + Waiting.Length + (2 * Runs.Length)) { new MemtableCursor(Active, visible) };
-        foreach (var memtable in Waiting)
+        foreach (var memtable in readableWaiting)
             cursors.Add(new MemtableCursor(memtable, uint.MaxValue));
-        foreach (var run in Runs)
+        foreach (var run in readableRuns)
             run.OpenCursors(cursors, scan, Blobs);
         return [.. cursors];
     }
@@ -127,12 +132,12 @@ internal sealed class TableVersion
     /// <summary>Newest first.</summary>
     public KeySource[] OpenKeys(uint visible)
     {
-        var sources = new KeySource[1 + Waiting.Length + Runs.Length];
+        var sources = new KeySource[1 + readableWaiting.Length + readableRuns.Length];
         var place = 0;
         sources[place++] = new MemtableKeySource(Active, visible);
-        foreach (var memtable in Waiting)
+        foreach (var memtable in readableWaiting)
             sources[place++] = new MemtableKeySource(memtable, uint.MaxValue);
-        foreach (var run in Runs)
+        foreach (var run in readableRuns)
             sources[place++] = new TableKeySource(run, Blobs);
         return sources;
     }
