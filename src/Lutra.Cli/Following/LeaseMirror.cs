@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Lutra.Keyspace;
 using Lutra.Keyspace.Following;
 
@@ -8,10 +9,28 @@ internal sealed class LeaseMirror(SourceLink link) : IDisposable
 {
     private const int LookupsAtOnce = 32;
 
+    // A takeover does not keep the source frozen for longer to look up leases that it has just looked up.
+    private static readonly TimeSpan FrozenLookupsMax = TimeSpan.FromSeconds(1);
+
     // An older list must not be written after a newer one.
     private readonly SemaphoreSlim turn = new(1);
 
-    public async Task SyncAsync(CancellationToken stop)
+    /// <summary>Copies which leases exist, and the time to live of new ones.</summary>
+    public Task SyncAsync(CancellationToken stop) => SyncAsync(TimeSpan.Zero, stop);
+
+    /// <summary>Also looks up all known leases, because one may have been revoked and granted again between two lists.</summary>
+    public Task RefreshAsync(CancellationToken stop) => SyncAsync(TimeSpan.MaxValue, stop);
+
+    /// <summary>The same for as many as the pause of a takeover allows.</summary>
+    public Task RefreshBrieflyAsync(CancellationToken stop) => SyncAsync(FrozenLookupsMax, stop);
+
+    public void Dispose() => turn.Dispose();
+
+    /// <inheritdoc cref="FollowApplier.ProvisionalTtlSeconds"/>
+    private static bool IsProvisional(GrantedLease lease) => lease.RemainingSeconds != 0;
+
+    /// <param name="refreshMax">For how long known leases are looked up again.</param>
+    private async Task SyncAsync(TimeSpan refreshMax, CancellationToken stop)
     {
         await turn.WaitAsync(stop);
         try
@@ -19,30 +38,31 @@ internal sealed class LeaseMirror(SourceLink link) : IDisposable
             // etcd lists the leases that the member has applied.
             await link.RevisionAsync(stop);
             var missing = (await link.Member.LeasesAsync(stop)).Leases.Select(lease => lease.ID).ToHashSet();
-            var ended = new List<(long, long)>();
+            var (ended, known) = (new List<(long, long)>(), new List<(long Lease, long TtlSeconds)>());
             foreach (var lease in OwnLeases())
             {
                 if (!missing.Contains(lease.Lease))
                     ended.Add((lease.Lease, 0));
-                else if (!IsProvisional(lease))
-                    missing.Remove(lease.Lease);
+                else if (!IsProvisional(lease) && missing.Remove(lease.Lease) && refreshMax > TimeSpan.Zero)
+                    known.Add((lease.Lease, lease.TtlSeconds));
             }
 
             foreach (var some in ended.Chunk(FollowRules.ItemsMax))
                 await link.Context.WriteAsync(new LeasesCommand(link.Session, [.. some]), stop);
             foreach (var some in missing.Chunk(FollowRules.ItemsMax))
                 await link.Context.WriteAsync(new LeasesCommand(link.Session, [.. await LookUpAsync(some, stop)]), stop);
+            var began = Stopwatch.GetTimestamp();
+            foreach (var some in known.Chunk(FollowRules.ItemsMax).TakeWhile(_ => Stopwatch.GetElapsedTime(began) < refreshMax))
+            {
+                if ((await LookUpAsync([.. some.Select(one => one.Lease)], stop)).Except(some).ToArray() is [_, ..] changed)
+                    await link.Context.WriteAsync(new LeasesCommand(link.Session, [.. changed]), stop);
+            }
         }
         finally
         {
             turn.Release();
         }
     }
-
-    public void Dispose() => turn.Dispose();
-
-    /// <inheritdoc cref="FollowApplier.ProvisionalTtlSeconds"/>
-    private static bool IsProvisional(GrantedLease lease) => lease.RemainingSeconds != 0;
 
     private IEnumerable<GrantedLease> OwnLeases()
     {

@@ -27,7 +27,7 @@ internal sealed class SourceComparer(SourceLink link, Mirrors mirrors, SourceClu
                 continue;
             if (state.LastComparison is not null)
                 await mirrors.Accounts.RefreshAsync(stop);
-            await mirrors.Leases.SyncAsync(stop);
+            await mirrors.Leases.RefreshAsync(stop);
             await RecordAsync(context, await CompareAsync(stop) with { Request = state.ComparisonRequest }, stop);
             (since, wait) = (Stopwatch.GetTimestamp(), context.Settings.CompareInterval);
         }

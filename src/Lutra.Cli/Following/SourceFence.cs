@@ -67,14 +67,14 @@ internal sealed class SourceFence(SourceLink link, Mirrors mirrors)
     {
         // All that takes long is done while the source still accepts writes.
         await mirrors.Accounts.RefreshAsync(stop);
-        await mirrors.Leases.SyncAsync(stop);
+        await mirrors.Leases.RefreshAsync(stop);
         await link.CatchUpAsync(stop);
         if (context.State is not { Phase: FollowPhase.Freezing } state || state.Fence != fence)
             return;
         context.Inform($"Freezing {context.Settings.Source}.");
         await link.Member.CorruptAlarmAsync(AlarmAction.Activate, fence, stop);
         var final = await link.CatchUpAsync(stop);
-        await Task.WhenAll(mirrors.Leases.SyncAsync(stop), mirrors.Compaction.SyncAsync(stop), mirrors.Accounts.SyncAsync(stop));
+        await Task.WhenAll(mirrors.Leases.RefreshBrieflyAsync(stop), mirrors.Compaction.SyncAsync(stop), mirrors.Accounts.SyncAsync(stop));
 
         // Of two followers that take over at once, at least one sees the alarm of the other.
         var alarms = await link.Member.CorruptAlarmAsync(AlarmAction.Get, member: 0, stop);
