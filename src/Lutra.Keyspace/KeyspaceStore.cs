@@ -77,6 +77,12 @@ public sealed class KeyspaceStore : IDisposable
     /// <summary>The oldest revision that can be read; 0 if nothing was compacted.</summary>
     public Revision CompactRevision => Volatile.Read(ref published).CompactRevision;
 
+    /// <inheritdoc cref="StateRecord.ClearedAt"/>
+    internal ulong ClearedAt => Volatile.Read(ref published).State.ClearedAt;
+
+    /// <inheritdoc cref="HeldHistory.KeptFloor"/>
+    internal long KeptFloor => held.KeptFloor;
+
     /// <summary>Rises while an entry works through many keys. Thread-safe.</summary>
     internal long Progress => applier.Progress;
 
@@ -220,14 +226,18 @@ public sealed class KeyspaceStore : IDisposable
     internal long KeepHistory() => held.KeepForever();
 
     /// <summary>The state for a read that has taken its hold. Thread-safe.</summary>
+    /// <exception cref="LutraException">Unavailable: a follower has no copy.</exception>
     internal ReadState BeginRead()
     {
         var now = Volatile.Read(ref published);
+        now.Following?.RequireCopy();
         if (now.Applied == tables.Applied)
             return new ReadState(now.State, now.Applied, counter, pinNewest, Measures);
 
         // The tables are published first, and a watch may already have seen them.
         using var view = Pin();
+        if (view.State.ClearedAt != now.State.ClearedAt)
+            view.RequireWholeCopy();
         return view.Reads;
     }
 

@@ -89,6 +89,18 @@ public sealed class KeyspaceView : IDisposable
     /// <summary>The oldest revision whose changes the owner of a hold can read. It stays so for this view, even if the hold ends.</summary>
     internal long FloorWith(HistoryHold? hold) => Math.Min(State.Floor, hold?.Floor ?? long.MaxValue);
 
+    /// <summary>Throws <see cref="LutraException"/> if a follower has discarded the history in which a watch began.</summary>
+    /// <param name="clearedAt">The <see cref="StateRecord.ClearedAt"/> of that history.</param>
+    internal void CheckSameHistory(ulong clearedAt)
+    {
+        if (clearedAt == State.ClearedAt)
+            return;
+
+        // etcd's clients recognise a compaction by a revision above 0.
+        const string Message = "This cluster has discarded its history, because its source was restored or replaced. Read the keys again.";
+        throw new LutraException(LutraError.Compacted, Message) { CompactRevision = new Revision(Math.Max(1, State.Floor)) };
+    }
+
     /// <summary>Throws <see cref="LutraException"/> if the changes of a revision were compacted and are not held.</summary>
     internal void CheckWatchable(long revision, long? floor = null)
     {
@@ -157,11 +169,11 @@ public sealed class KeyspaceView : IDisposable
     /// <summary>The piece of the history that begins at <paramref name="from"/>, as far as this view knows it.</summary>
     public HistoryPiece HistoryFrom(HistoryPlace from) => new(from, HistoryPlace.End, Applied.Index, State.Revision, State.Floor);
 
-    /// <summary>Whether it knows the piece: it has applied as much and compacted no more.</summary>
+    /// <summary>Whether it knows the piece: it has applied as much, and has compacted or discarded no more.</summary>
     public bool Knows(HistoryPiece piece)
     {
         ArgumentNullException.ThrowIfNull(piece);
-        return Applied.Index >= piece.Applied && State.Floor <= piece.Floor;
+        return Applied.Index >= piece.Applied && State.Floor <= piece.Floor && State.ClearedAt <= piece.Applied.Value;
     }
 
     /// <summary>A cursor for reading everything once.</summary>
@@ -180,14 +192,19 @@ public sealed class KeyspaceView : IDisposable
     internal RevisionOrder OpenLiveKeysByRevision(long revision, long sortedBytesMax) =>
         new(tables, keptAt: revision, changesFrom: revision + 1, upTo: revision, State.Floor, sortedBytesMax);
 
-    /// <summary>
-    /// Throws <see cref="LutraException"/> if the store follows another and holds only a part of a copy or of a revision.
-    /// </summary>
-    internal void RequireWholeCopy()
-    {
-        if (Following is { Staged: not null } or { HasCopy: false })
-            throw new LutraException(LutraError.Unavailable, "At this point the cluster is in the middle of copying its source.");
-    }
+    /// <inheritdoc cref="FollowState.RequireCopy"/>
+    internal void RequireWholeCopy() => Following?.RequireCopy();
+
+    /// <inheritdoc cref="Attachments.At"/>
+    internal IEnumerable<byte[]> PublishedAttachments(long sortedBytesMax = Attachments.SortedBytesMax) =>
+        Attachments.At(tables, State.Revision, sortedBytesMax);
+
+    /// <summary>The changes of one revision, which may be staged. Dispose the reader before this view.</summary>
+    internal ChangeReader ChangesOf(long revision) => new(tables, new ChangePosition(revision), revision, State.Floor);
+
+    /// <summary>The revision of the key's newest version at or below <paramref name="revision"/>; 0 if it has none.</summary>
+    internal long LastChangeOf(ReadOnlySpan<byte> key, long revision) =>
+        tables.TryGetVersion([TableKeys.User, .. key], (ulong)revision, out var version) ? (long)version : 0;
 
     /// <summary>Whether the tables have this version of a key, published or staged.</summary>
     internal bool Has(ForeignChange change)

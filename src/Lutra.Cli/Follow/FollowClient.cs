@@ -29,6 +29,11 @@ internal sealed class FollowClient(ReportClient reports, IReadOnlyList<string> e
     public async Task<IEnumerable<string>> FindingsAsync(int width) =>
         (await reports.FindingsAsync(endpoints, _ => { }, cancellationToken)).Reply.Findings.SelectMany(finding => finding.Lines(width));
 
+    /// <summary>Where the nodes have saved copies that the cluster has discarded, as sentences.</summary>
+    public async Task<IEnumerable<string>> SavedCopiesAsync() =>
+        (await reports.FindingsAsync(endpoints, _ => { }, cancellationToken)).Reply.Findings.Select(finding => finding.Text)
+            .Where(text => text.StartsWith(Server.Doctor.Checks.SavedCopyCheck.Cause, StringComparison.Ordinal));
+
     /// <summary>Has the leader compare the hashes now.</summary>
     public async Task<FollowReport> CompareAsync()
     {
@@ -44,6 +49,7 @@ internal sealed class FollowClient(ReportClient reports, IReadOnlyList<string> e
         {
             { Failure: { } failure } => $"{failure} If it is lost for good, see 'lutra follow takeover --force'.",
             { Configured: false, Phase: not FollowPhases.TakenOver } => "The node was started without --follow.",
+            { Phase: FollowPhases.Diverged } => Server.Doctor.FollowText.Summary(state),
             _ => $"{Server.Doctor.FollowText.Summary(state)} {state.Reason}".TrimEnd(),
         });
 

@@ -39,7 +39,7 @@ internal sealed class FollowStatusCommand() : FollowClientCommand(
             ? FollowText.Of(state.LastComparison)
             : null;
         string?[] lines = [FollowText.Summary(state), state.Failure, comparison, .. state.Obstacles];
-        foreach (var line in lines.OfType<string>())
+        foreach (var line in lines.OfType<string>().Concat(state.Discarded ? await cluster.SavedCopiesAsync() : []))
             await text.WriteLineAsync(line);
         return ExitCode.Ok;
     }

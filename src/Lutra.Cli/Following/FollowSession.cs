@@ -51,13 +51,8 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
             {
                 await fence.GiveUpAsync(reason, stop);
                 HasCopied = true;
-                if (!await new SourceCopy(link, mirrors).RunAsync(reason, stop))
-                {
-                    // The source may be put right, so it is checked again.
-                    context.Status.ClearSessionFailure();
-                    await Task.Delay(context.Settings.CompareInterval, stop);
+                if (!await new SourceCopy(link, mirrors, source).RunAsync(reason, stop))
                     return;
-                }
             }
 
             try
@@ -93,6 +88,9 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
         var state when state.SourceCluster != position.Cluster =>
             $"The source was restored or replaced: its cluster id is {position.Cluster:x}, and was {state.SourceCluster:x}.",
         _ when position.Revision < context.Revision => "The source was restored or replaced: its revision has decreased.",
+
+        // A source that was restored to the store's revision may continue with other changes than the staged ones.
+        { Staged: not null } => "A large revision of the source was interrupted.",
         _ => null,
     };
 

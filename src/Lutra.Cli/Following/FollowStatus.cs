@@ -34,6 +34,9 @@ internal sealed class FollowStatus
     {
         lock (gate)
         {
+            // The store would never reach the revisions that a restored source had before.
+            if (revision < sourceRevision)
+                probes.Clear();
             (sourceRevision, ofProbe) = (revision, null);
             if (storeRevision is not { } reached)
             {

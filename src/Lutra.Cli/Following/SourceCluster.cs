@@ -48,6 +48,25 @@ internal sealed class SourceCluster(FollowSettings settings) : IDisposable
         return feeding;
     }
 
+    /// <summary>Whether any endpoint confirms a revision of this cluster.</summary>
+    public async Task<bool> HasAsync(ulong cluster, CancellationToken stop)
+    {
+        foreach (var member in Members)
+        {
+            try
+            {
+                if ((await member.PositionAsync(stop)).Cluster == cluster)
+                    return true;
+            }
+            catch (LutraException)
+            {
+                // The next member is asked.
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Prefers the next member, after a failure that a probe would not show.</summary>
     public void Rotate()
     {

@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Following;
 using Lutra.Keyspace.Snapshots.Etcd;
+using Lutra.Node.Api;
 using Lutra.Storage.Files;
 
 namespace Lutra.Cli.Following;
@@ -19,8 +20,12 @@ internal sealed class WorkFile : IDisposable
     public WorkFile(FollowContext context, string name)
     {
         (folder, this.name) = (FolderOf(context.Node.Options), name);
-        Directory.CreateDirectory(folder);
-        stream = new FileStream(Path.Combine(folder, name), FileMode.Create, FileAccess.ReadWrite, FileShare.ReadWrite);
+
+        // Created like the store's own files, for the owner only, because it has the source's keys and password hashes.
+        var files = new OsFiles(folder);
+        File.Delete(Path.Combine(folder, name));
+        files.Create(name).Dispose();
+        stream = new FileStream(Path.Combine(folder, name), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
     }
 
     /// <summary>Deletes what a killed process has left.</summary>
@@ -28,6 +33,7 @@ internal sealed class WorkFile : IDisposable
     {
         if (Directory.Exists(FolderOf(options)))
             Directory.Delete(FolderOf(options), recursive: true);
+        SavedCopies.Of(options)?.DeleteUnfinished();
     }
 
     /// <param name="remainingBytes">How much more is known to follow.</param>

@@ -98,9 +98,12 @@ internal sealed class CommandApplier
     public Outcome? Continue(in DecodedCommand command, ref StateRecord state, LogPosition position)
     {
         CoveragePoints.EntryContinued.Hit();
-        var outcome = command.Command is RevokeLeaseCommand revoke
-            ? Revoked(leases.ContinueRevoke(revoke, keys, ref state, position.Index.Value))
-            : Written(written ?? execution.Continue(), ref state, position.Index.Value);
+        var outcome = command.Command switch
+        {
+            RevokeLeaseCommand revoke => Revoked(leases.ContinueRevoke(revoke, keys, ref state, position.Index.Value)),
+            FollowCommand follow => Following.Apply(follow, ref state, position.Index.Value),
+            _ => Written(written ?? execution.Continue(), ref state, position.Index.Value),
+        };
         if (outcome is not { } done)
             return null;
         if (command.Envelope.IdempotencyKey is { } key)

@@ -22,6 +22,8 @@ internal sealed class LeaseTable(TableStore tables)
 
     private LeaseChanges changes = new();
 
+    public static ReadOnlyMemory<byte> AttachedRecord { get; } = new[] { Attached };
+
     public static bool IsAttached(ReadOnlySpan<byte> value) => value is [Attached];
 
     public static bool IsDetached(ReadOnlySpan<byte> value) => value is [Detached];
@@ -144,6 +146,13 @@ internal sealed class LeaseTable(TableStore tables)
         {
             End(lease, ref state, index);
         }
+    }
+
+    /// <summary>Reports the end of every lease, because the tables are about to be cleared.</summary>
+    public void ReportAllEnded(TableView view)
+    {
+        for (var after = 0L; LeaseReader.Leases(view, after, countMax: 1000) is [.., var last] page; after = last.Lease)
+            page.ForEach(granted => changes.Add(new LeaseChange(granted.Lease, null)));
     }
 
     public void Attach(long lease, ReadOnlySpan<byte> key, ulong index) => tables.Put(KeyOf(lease, key), index, [Attached]);

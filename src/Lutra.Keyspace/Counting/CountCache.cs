@@ -40,12 +40,5 @@ internal sealed class CountCache
         }
     }
 
-    /// <summary>Another state was installed.</summary>
-    public void Clear()
-    {
-        lock (gate)
-            Array.Clear(known);
-    }
-
     private readonly record struct Known(long Revision, byte[]? From, byte[]? End, long Count);
 }

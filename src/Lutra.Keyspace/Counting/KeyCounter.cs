@@ -24,14 +24,17 @@ internal sealed class KeyCounter(int bucketKeys)
     private CountBuckets? buckets;
     private Shown[] shown = [];
     private ulong lastChange;
-
-    /// <summary>Counts of ranges at one revision, for readers that go on with them.</summary>
-    public CountCache Known { get; } = new();
-
-    /// <summary>Where the live keys of some ranges begin.</summary>
-    public QueueHeads Heads { get; } = new(bucketKeys);
+    private RangeCaches? caches;
 
     public long FarKeys => (long)bucketKeys * FarBuckets;
+
+    /// <summary>What readers have found out about the revisions of a state's history. Thread-safe.</summary>
+    public RangeCaches CachesOf(in StateRecord state)
+    {
+        if (Volatile.Read(ref caches) is not { } found || found.ClearedAt != state.ClearedAt)
+            Volatile.Write(ref caches, found = new RangeCaches(state.ClearedAt, new CountCache(), new QueueHeads(bucketKeys)));
+        return found;
+    }
 
     /// <summary>The counts of the state at <paramref name="applied"/>, or null. Thread-safe.</summary>
     public KeyCounts? At(LogPosition applied)
@@ -132,8 +135,7 @@ internal sealed class KeyCounter(int bucketKeys)
         buckets = null;
         Volatile.Write(ref building, null);
         Volatile.Write(ref shown, []);
-        Known.Clear();
-        Heads.Clear();
+        Volatile.Write(ref caches, null);
     }
 
     private void TakeOver()
@@ -149,3 +151,8 @@ internal sealed class KeyCounter(int bucketKeys)
 
     private sealed record Shown(LogPosition Applied, KeyCounts Counts);
 }
+
+/// <param name="ClearedAt">Identifies the history; see <see cref="StateRecord.ClearedAt"/>.</param>
+/// <param name="Known">Counts of ranges at one revision, for readers that go on with them.</param>
+/// <param name="Heads">Where the live keys of some ranges begin.</param>
+internal sealed record RangeCaches(ulong ClearedAt, CountCache Known, QueueHeads Heads);

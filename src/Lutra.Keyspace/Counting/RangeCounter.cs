@@ -11,6 +11,7 @@ internal sealed class RangeCounter(KeyCounter counter, LogPosition applied, KeyR
 {
     private readonly byte[] end = range.End!.Value.ToArray();
     private readonly byte[] start = range.From.ToArray();
+    private readonly RangeCaches caches = counter.CachesOf(state);
     private KeyCounts? newest = at == state.Revision ? counter.At(applied) : null;
     private long? total;
     private long tombstones;
@@ -34,17 +35,18 @@ internal sealed class RangeCounter(KeyCounter counter, LogPosition applied, KeyR
     /// <summary>The key at which a scan may start, because no earlier one of the range is live.</summary>
     public byte[] Start(TableView view, ref long budget)
     {
-        var head = counter.Heads.Find(view, start, at, state.Floor, ref budget);
+        var head = caches.Heads.Find(view, start, at, state.Floor, ref budget);
         tombstones = head?.Tombstones ?? 0;
         return head?.First ?? start;
     }
 
     /// <summary>A scan passed this many more tombstones, and has found no live key before <paramref name="key"/>.</summary>
-    public void Skipped(long count, ReadOnlySpan<byte> key) => counter.Heads.Add(start, key, at, tombstones += count);
+    public void Skipped(long count, ReadOnlySpan<byte> key) => caches.Heads.Add(start, key, at, tombstones += count);
 
     /// <param name="first">The first live key of the range.</param>
     public void Begin(ReadOnlySpan<byte> first) =>
-        total = start is [] or [0] && end.Length == 0 && at == state.Revision ? state.Keys : newest is null ? counter.Known.Find(at, first, end) : null;
+        total = start is [] or [0] && end.Length == 0 && at == state.Revision ? state.Keys
+            : newest is null ? caches.Known.Find(at, first, end) : null;
 
     /// <summary>Called for each key after the response until it returns the number of keys in the range.</summary>
     /// <param name="before">The number of keys before this one.</param>
@@ -59,7 +61,7 @@ internal sealed class RangeCounter(KeyCounter counter, LogPosition applied, KeyR
     public void End(long count)
     {
         if (rest is var (from, before) && count - before >= counter.FarKeys)
-            counter.Known.Add(at, from, end, count - before);
+            caches.Known.Add(at, from, end, count - before);
         rest = null;
     }
 }

@@ -23,6 +23,9 @@ internal sealed class FollowApplier(
     private readonly ForeignKeys keys = new(tables, leases);
     private readonly ByteWriter record = new();
 
+    // Set while a forced takeover needs more slices.
+    private StagedRollback? rollback;
+
     /// <summary>Null if the cluster has never followed a source.</summary>
     public FollowState? State { get; private set; }
 
@@ -41,7 +44,8 @@ internal sealed class FollowApplier(
         command is WriteCommand or CompactCommand or GrantLeaseCommand or RevokeLeaseCommand or CheckpointLeasesCommand
             or (AuthCommand and not GrantTokenCommand) or AlarmCommand { Raises: true };
 
-    public Outcome Apply(FollowCommand command, ref StateRecord state, ulong index)
+    /// <returns>Null if the slice is full: call it again with the same command.</returns>
+    public Outcome? Apply(FollowCommand command, ref StateRecord state, ulong index)
     {
         var before = State;
         var refusal = command switch
@@ -50,11 +54,13 @@ internal sealed class FollowApplier(
             _ when State is null => Refused("This cluster does not follow another store."),
             RequestComparisonCommand => Set(State with { ComparisonRequest = index }),
             ComparedCommand compared => Compared(State, compared.Comparison with { TimeMillis = state.TimeMillis }),
-            TakeoverCommand takeover => Takeover(State, takeover.Action, ref state),
+            TakeoverCommand takeover => Takeover(State, takeover.Action, ref state, index),
             SessionCommand session when session.Session == State.Session && State.IsReadOnly =>
                 Apply(State, session, ref state, index),
             _ => Refused("The session with the source has ended."),
         };
+        if (rollback is not null)
+            return null;
         if (!ReferenceEquals(before, State))
         {
             record.Clear();
@@ -81,12 +87,12 @@ internal sealed class FollowApplier(
         LastEqual = comparison.Outcome == ComparisonOutcome.Equal ? comparison : following.LastEqual,
     });
 
-    private Refusal? Takeover(FollowState following, TakeoverAction action, ref StateRecord state) => (action, following.Phase) switch
+    private Refusal? Takeover(FollowState following, TakeoverAction step, ref StateRecord state, ulong at) => (step, following.Phase) switch
     {
         (TakeoverAction.Abort, FollowPhase.TakenOver) => Refused("The takeover is complete, and this cluster may have accepted writes."),
         (TakeoverAction.Abort, FollowPhase.Freezing) => Set(following with { Phase = FollowPhase.Thawing, Reason = "It was aborted." }),
         (TakeoverAction.Abort, _) or (_, FollowPhase.TakenOver) or (TakeoverAction.Begin, FollowPhase.Freezing) => null,
-        (TakeoverAction.Force, _) => Force(following, ref state),
+        (TakeoverAction.Force, _) => Force(following, ref state, at),
         (_, FollowPhase.Copying) => Refused("The copy of the source is not complete yet."),
         (_, FollowPhase.Diverged) => Refused($"The source has diverged. {following.Reason}"),
         (_, FollowPhase.Thawing) => Refused("The last takeover is still being aborted."),
@@ -95,13 +101,25 @@ internal sealed class FollowApplier(
     };
 
     // The source may have used later revisions, so these are skipped, as after a restore.
-    private Refusal? Force(FollowState following, ref StateRecord state)
+    private Refusal? Force(FollowState following, ref StateRecord state, ulong index)
     {
-        if (!following.HasCopy || following.Staged is not null)
+        if (!following.HasCopy)
             return Refused("The copy of the source is incomplete, so this cluster cannot take over. Restore a backup instead.");
-        var first = RevisionClock.FirstRevision(state.TimeMillis, state.Revision);
+
+        // A part of the revision after the complete one may be staged, and the rollback needs one more.
+        var first = RevisionClock.FirstRevision(state.TimeMillis, following.Staged?.Complete + 2 ?? state.Revision);
+        if (following.Staged is not null)
+        {
+            leases.BeginRequest();
+            if (!(rollback ??= new StagedRollback(tables, keys, state.Revision, first - 1)).Step(index))
+                return null;
+            rollback = null;
+            counter.Invalidate(index);
+        }
+
         Set(following with
         {
+            Staged = null,
             Phase = FollowPhase.TakenOver,
             Fence = following.Fence + 1,
             FinalRevision = state.Revision,
@@ -120,7 +138,8 @@ internal sealed class FollowApplier(
             case ChangesCommand changes when phase != FollowPhase.Diverged:
                 return Change(following, changes, ref state, index);
             case LeasesCommand source when phase != FollowPhase.Diverged:
-                foreach (var (lease, ttlSeconds) in source.Leases)
+                // The published revision may need a lease whose keys only staged changes have deleted.
+                foreach (var (lease, ttlSeconds) in source.Leases.Where(one => one.TtlSeconds != 0 || following.Staged is null))
                     leases.Replace(lease, ttlSeconds == 0 ? null : new LeaseRecord(ttlSeconds, RemainingSeconds: 0), ref state, index);
                 return null;
             case AccountsCommand accounts when phase != FollowPhase.Diverged:
@@ -138,6 +157,10 @@ internal sealed class FollowApplier(
                 return null;
             case DivergedCommand diverged when phase is FollowPhase.Copying or FollowPhase.Following or FollowPhase.Diverged:
                 return Set(following with { Phase = FollowPhase.Diverged, Reason = diverged.Reason });
+            case DiscardCommand discard when phase is FollowPhase.Copying or FollowPhase.Diverged && discard.Revision == state.Revision:
+                Clear(ref state, index);
+                var empty = following with { HasCopy = false, Staged = null, LastComparison = null, LastEqual = null };
+                return Set(empty with { Phase = FollowPhase.Copying, Reason = discard.Reason });
             case GiveUpCommand giveUp when phase == FollowPhase.Freezing && giveUp.Fence == following.Fence:
                 return Set(following with { Phase = FollowPhase.Thawing, Reason = giveUp.Reason });
             case ThawedCommand thawed when phase == FollowPhase.Thawing && thawed.Fence == following.Fence:
@@ -193,6 +216,29 @@ internal sealed class FollowApplier(
             return;
         State = following with { Staged = null };
         state = state with { Keys = state.Keys + staged.Keys };
+        counter.Invalidate(index);
+    }
+
+    // Users and roles stay until those of the next copy replace them, so that the cluster is never without authentication.
+    private void Clear(ref StateRecord state, ulong index)
+    {
+        var kept = AuthTable.EntriesOf(auth.State).ToList();
+        using (var view = tables.PinUnpublished())
+        {
+            foreach (var key in (ReadOnlySpan<byte[]>)[TableKeys.Configuration.ToArray(), TableKeys.Alarms.ToArray()])
+            {
+                if (view.TryGet(key, ulong.MaxValue, out _, out var value))
+                    kept.Add((key, value.ToArray()));
+            }
+
+            leases.ReportAllEnded(view);
+        }
+
+        tables.Clear();
+        foreach (var (key, value) in kept)
+            tables.Put(key, index, value);
+        state = StateRecord.Initial with { FeatureLevel = state.FeatureLevel, TimeMillis = state.TimeMillis, ClearedAt = index };
+        stamps.Begin(newest: null);
         counter.Invalidate(index);
     }
 

@@ -24,6 +24,7 @@ internal static class FollowCodec
         GiveUp = 12,
         Thawed = 13,
         Promote = 14,
+        Discard = 15,
     }
 
     private enum ChangeKind : byte
@@ -74,6 +75,10 @@ internal static class FollowCodec
             case DivergedCommand diverged:
                 target.Text(diverged.Reason);
                 break;
+            case DiscardCommand discard:
+                target.Varint(discard.Revision);
+                target.Text(discard.Reason);
+                break;
             case GiveUpCommand giveUp:
                 target.UInt64(giveUp.Fence);
                 target.Text(giveUp.Reason);
@@ -105,6 +110,7 @@ internal static class FollowCodec
         Kind.BeginCopy => new BeginCopyCommand(source.Varint(), source.UInt64(), Text(ref source)),
         Kind.EndCopy => new EndCopyCommand(source.Varint(), source.VarintSigned(), source.VarintSigned()),
         Kind.Diverged => new DivergedCommand(source.Varint(), Text(ref source)),
+        Kind.Discard => new DiscardCommand(source.Varint(), source.VarintSigned(), Text(ref source)),
         Kind.GiveUp => new GiveUpCommand(source.Varint(), source.UInt64(), Text(ref source)),
         Kind.Thawed => new ThawedCommand(source.Varint(), source.UInt64()),
         Kind.Promote => new PromoteCommand(source.Varint(), source.UInt64(), source.VarintSigned()),
@@ -124,6 +130,7 @@ internal static class FollowCodec
         BeginCopyCommand => Kind.BeginCopy,
         EndCopyCommand => Kind.EndCopy,
         DivergedCommand => Kind.Diverged,
+        DiscardCommand => Kind.Discard,
         GiveUpCommand => Kind.GiveUp,
         ThawedCommand => Kind.Thawed,
         PromoteCommand => Kind.Promote,

@@ -54,6 +54,10 @@ internal sealed record EndCopyCommand(ulong Session, long Revision, long Floor) 
 
 internal sealed record DivergedCommand(ulong Session, string Reason) : SessionCommand(Session);
 
+/// <summary>Drops all keys, leases and history, so that a source with another history can be copied. Users and roles stay.</summary>
+/// <param name="Revision">The store's revision, which the leader has saved.</param>
+internal sealed record DiscardCommand(ulong Session, long Revision, string Reason) : SessionCommand(Session);
+
 /// <summary>The leader gives up the takeover with this fence.</summary>
 internal sealed record GiveUpCommand(ulong Session, ulong Fence, string Reason) : SessionCommand(Session);
 

@@ -18,6 +18,7 @@ internal static class FollowRules
         AttachCommand attach => Require(IsText(attach.Source), "the endpoints are too long"),
         BeginCopyCommand copy => Require(IsText(copy.Reason), "the reason is too long"),
         DivergedCommand diverged => Require(IsText(diverged.Reason), "the reason is too long"),
+        DiscardCommand discard => Require(IsText(discard.Reason), "the reason is too long"),
         GiveUpCommand giveUp => Require(IsText(giveUp.Reason), "the reason is too long"),
         EndCopyCommand end => Require(IsRevision(end.Revision) && end.Floor >= 0 && end.Floor <= end.Revision, "a revision is invalid"),
         ChangesCommand changes => Check(changes),

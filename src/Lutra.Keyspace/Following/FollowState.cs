@@ -8,7 +8,7 @@ internal enum FollowPhase : byte
 
     Following = 2,
 
-    /// <summary>The source has lost or rewritten revisions that this cluster has. Nothing is applied.</summary>
+    /// <summary>The source has lost or rewritten revisions that this cluster has, and cannot save. Nothing is applied.</summary>
     Diverged = 3,
 
     /// <summary>A takeover has begun, so the source may be frozen.</summary>
@@ -38,7 +38,7 @@ internal sealed record FollowState(FollowPhase Phase, string Source, ulong Sourc
     /// <summary>Null unless the tables have versions above the store's revision.</summary>
     public StagedChanges? Staged { get; init; }
 
-    /// <summary>Whether the first copy is complete.</summary>
+    /// <summary>False during the first copy, and during the one after a <see cref="DiscardCommand"/>.</summary>
     public bool HasCopy { get; init; }
 
     /// <summary>The log index of the last <see cref="RequestComparisonCommand"/>.</summary>
@@ -68,6 +68,13 @@ internal sealed record FollowState(FollowPhase Phase, string Source, ulong Sourc
     /// <summary>Whether this cluster raised the alarm in a takeover that was aborted.</summary>
     public bool HasAbandoned(ulong alarmMember) =>
         Owns(alarmMember) && (Phase is FollowPhase.Freezing or FollowPhase.TakenOver ? alarmMember < Fence : alarmMember <= Fence);
+
+    /// <summary>Throws <see cref="LutraException"/> if the store follows another and has no complete revision of it.</summary>
+    public void RequireCopy()
+    {
+        if (!HasCopy)
+            throw new LutraException(LutraError.Unavailable, "At this point the cluster is in the middle of copying its source.");
+    }
 
     public static Refusal RefusalOfWrites(string source) => new(
         LutraError.ReadOnly,

@@ -48,6 +48,7 @@ internal sealed class SourceSnapshot(IFile file, EtcdSnapshotContents contents, 
 
     /// <summary>Why the snapshot does not continue the follower's history, as a sentence; null if it does.</summary>
     /// <param name="complete">The follower has all changes up to this revision.</param>
+    /// <exception cref="LutraException">Unavailable: only a snapshot after the source's running compaction can tell.</exception>
     public string? FindDivergence(KeyspaceView follower, long complete)
     {
         if (Revision < complete)
@@ -60,13 +61,26 @@ internal sealed class SourceSnapshot(IFile file, EtcdSnapshotContents contents, 
             {
                 if (!revision.Changes.All(follower.Has))
                     return $"The source has a change at revision {revision.Revision} that this cluster does not have.";
+
+                // A restore that raises the revision marks the lost revisions as compacted, but leaves the versions that they replaced.
+                if (revision.Revision < Floor && revision.Changes.Any(change => IsReplaced(change, revision.Revision)))
+                {
+                    return reader.IsCompacting
+                        ? throw new LutraException(LutraError.Unavailable, "The source has not finished its compaction.")
+                        : $"The source lacks later changes of a key that was written at revision {revision.Revision}.";
+                }
             }
         }
 
         // Only a compaction removes versions.
+        if (Floor <= complete && !BeginsAsStaged(follower, complete + 1))
+            return $"The source lacks changes that this cluster has received of revision {complete + 1}.";
         return Floor <= complete && Vanished(follower, complete).Any()
             ? $"The source lacks keys that this cluster has at revision {complete}."
             : null;
+
+        bool IsReplaced(ForeignChange change, long revision) =>
+            follower.LastChangeOf(change.Key.Span, Math.Min(Floor, complete + 1)) > revision;
     }
 
     /// <summary>The commands that stage what a follower lacks. After any of them, a later snapshot can continue the copy.</summary>
@@ -88,6 +102,20 @@ internal sealed class SourceSnapshot(IFile file, EtcdSnapshotContents contents, 
         foreach (var full in Revisions(after: complete).SelectMany(commands.Add))
             yield return full;
         yield return commands.Flush(upTo: Revision);
+    }
+
+    /// <summary>Whether a revision begins with the part of it that the follower has staged, if any.</summary>
+    private bool BeginsAsStaged(KeyspaceView follower, long revision)
+    {
+        using var ours = follower.ChangesOf(revision);
+        using var theirs = Revisions(after: revision - 1, revision).SelectMany(part => part.Changes).GetEnumerator();
+        for (; ours.Revision.Value > 0; ours.Next())
+        {
+            if (!theirs.MoveNext() || !theirs.Current.Key.Span.SequenceEqual(ours.Key.Span) || !follower.Has(theirs.Current))
+                return false;
+        }
+
+        return true;
     }
 
     /// <summary>The follower's live keys whose versions are not in the snapshot.</summary>

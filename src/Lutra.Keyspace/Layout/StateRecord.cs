@@ -30,16 +30,23 @@ internal readonly record struct StateRecord(
     /// <summary>The state was restored, and its revision jumps ahead when its new cluster is created.</summary>
     public bool AwaitsJump { get; init; }
 
+    /// <summary>
+    /// The log index at which a follower last discarded its copy; 0 if it never has. Revisions of states that differ in this are unrelated.
+    /// </summary>
+    public ulong ClearedAt { get; init; }
+
     private const byte Layout = 1;
 
     // Earlier releases refuse this one. They would not jump, and so would differ from the other members.
     private const byte LayoutAwaitingJump = 2;
 
+    private const byte LayoutCleared = 3;
+
     public StateRecord WithFloorAtMost(long floor) => this with { Floor = Math.Min(Floor, floor) };
 
     public void Write(ByteWriter target)
     {
-        target.Byte(AwaitsJump ? LayoutAwaitingJump : Layout);
+        target.Byte(AwaitsJump ? LayoutAwaitingJump : ClearedAt > 0 ? LayoutCleared : Layout);
         target.Varint(Revision);
         target.Varint(Floor + 1);
         target.Varint((ulong)FeatureLevel);
@@ -48,20 +55,23 @@ internal readonly record struct StateRecord(
         target.Varint(0L);
         target.Varint(Leases);
         target.Varint(Keys);
+        if (ClearedAt > 0 && !AwaitsJump)
+            target.Varint(ClearedAt);
     }
 
     public static StateRecord Read(ReadOnlyMemory<byte> bytes)
     {
         var source = new ByteReader(bytes);
         var layout = source.Byte();
-        if (layout is not (Layout or LayoutAwaitingJump))
-            throw new FormatException($"The tables use keyspace format {layout}; this version of Lutra supports formats 1 and 2.");
+        if (layout is not (Layout or LayoutAwaitingJump or LayoutCleared))
+            throw new FormatException($"The tables use keyspace format {layout}; this version of Lutra supports formats 1 to 3.");
         var (revision, floor, level) = (source.VarintSigned(), source.VarintSigned() - 1, source.VarintUInt32());
         var (timeMillis, idempotencyNumber) = (source.VarintSigned(), source.Varint());
         // 0.1.0 counted open sessions here.
         source.Varint();
         var record = new StateRecord(revision, floor, level, timeMillis, idempotencyNumber, Leases: source.VarintSigned(), Keys: source.VarintSigned());
+        var clearedAt = layout == LayoutCleared ? source.Varint() : 0;
         source.ExpectEnd();
-        return record with { AwaitsJump = layout == LayoutAwaitingJump };
+        return record with { AwaitsJump = layout == LayoutAwaitingJump, ClearedAt = clearedAt };
     }
 }

@@ -11,7 +11,7 @@ internal sealed class HeldHistory
 
     private readonly Lock gate = new();
     private readonly Queue<(Floor Floor, long CompactedAtMillis)> older = new();
-    private Floor current = new(long.MaxValue, installations: 0);
+    private Floor current = new(long.MaxValue, installations: 0, clearedAt: 0);
     private long keptFloor = long.MaxValue;
 
     /// <summary>The highest compacted revision that a merge may act on.</summary>
@@ -21,6 +21,16 @@ internal sealed class HeldHistory
         {
             lock (gate)
                 return Math.Min(keptFloor, older.TryPeek(out var oldest) ? oldest.Floor.Revision : current.Revision);
+        }
+    }
+
+    /// <summary>After <see cref="KeepForever"/>: the revision from which no change is missing.</summary>
+    public long KeptFloor
+    {
+        get
+        {
+            lock (gate)
+                return keptFloor;
         }
     }
 
@@ -69,10 +79,14 @@ internal sealed class HeldHistory
     {
         lock (gate)
         {
-            if (state.Floor != current.Revision || installations != current.Installations)
+            if (state.ClearedAt != current.ClearedAt)
+                ExpireAll();
+            if (current.HasExpired && keptFloor != long.MaxValue)
+                keptFloor = state.Floor;
+            if (current.HasExpired || state.Floor != current.Revision || installations != current.Installations)
             {
-                older.Enqueue((current, state.TimeMillis));
-                current = new Floor(state.Floor, installations);
+                older.Enqueue((current, current.HasExpired ? long.MinValue : state.TimeMillis));
+                current = new Floor(state.Floor, installations, state.ClearedAt);
             }
 
             return Trim(state.TimeMillis - HoldMillisMax);
@@ -88,12 +102,15 @@ internal sealed class HeldHistory
     }
 
     /// <summary>A compacted revision, and the reads that began while it was the newest.</summary>
-    public sealed class Floor(long revision, int installations)
+    public sealed class Floor(long revision, int installations, ulong clearedAt)
     {
         public long Revision => revision;
 
         /// <summary>Identifies the tables in which it is the compacted revision. Tables that are installed later may have a higher one.</summary>
         public int Installations => installations;
+
+        /// <inheritdoc cref="StateRecord.ClearedAt"/>
+        public ulong ClearedAt => clearedAt;
 
         public int Readers { get; set; }
 

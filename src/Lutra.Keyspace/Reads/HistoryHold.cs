@@ -35,7 +35,7 @@ internal sealed class HistoryHold : IDisposable
         var view = tables.Pin();
         try
         {
-            if (floor.HasExpired || (tables.InstallationSteps != installations && KeyspaceView.StateOf(view).Floor > floor.Revision))
+            if (floor.HasExpired || (tables.InstallationSteps != installations && !IsIn(KeyspaceView.StateOf(view))))
                 throw new LutraException(LutraError.Unavailable, "The revision was compacted before the response had been read. Retry the request.");
             return view;
         }
@@ -52,4 +52,6 @@ internal sealed class HistoryHold : IDisposable
             tables.Reclaim();
         isDisposed = true;
     }
+
+    private bool IsIn(in StateRecord state) => state.Floor <= floor.Revision && state.ClearedAt == floor.ClearedAt;
 }

@@ -43,9 +43,6 @@ internal sealed class QueueHeads(int tombstonesMin)
             Volatile.Write(ref heads[SlotOf(from)], new Head(from.ToArray(), first.ToArray(), revision, tombstones));
     }
 
-    /// <summary>Another state was installed.</summary>
-    public void Clear() => Array.Clear(heads);
-
     private static uint SlotOf(ReadOnlySpan<byte> from) => Storage.Checksums.Crc32C.Compute(from) % Slots;
 
     /// <summary>At <paramref name="Revision"/> no key from <paramref name="From"/> to before <paramref name="First"/> is live.</summary>

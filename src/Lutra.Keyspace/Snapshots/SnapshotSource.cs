@@ -13,10 +13,14 @@ public sealed class SnapshotSource : ISnapshotEntries, IDisposable
     private readonly KeyspaceMergePass alive = new(includesOldest: true);
     private readonly TableCursor cursor;
     private readonly ByteWriter state = new();
+
+    // Replaces the attachments in the tables if those include changes that a follower has staged; otherwise null.
+    private readonly IEnumerator<byte[]>? attachments;
     private byte[] lastUserKey = [];
     private int lastUserKeyBytes;
     private bool hasBegun;
     private bool isAtState;
+    private bool isAtAttachment;
     private bool hasEnded;
 
     /// <param name="view">Must outlive this source.</param>
@@ -26,17 +30,18 @@ public sealed class SnapshotSource : ISnapshotEntries, IDisposable
         ArgumentNullException.ThrowIfNull(view);
         view.RequireWholeCopy();
         cursor = view.OpenScan(out var estimatedBytes);
-        view.State.Write(state);
+        (view.State with { ClearedAt = 0 }).Write(state);
+        attachments = view.Following?.Staged is null ? null : view.PublishedAttachments().GetEnumerator();
         Header = new SnapshotHeader(cluster, view.Applied, view.Revision, nowMillis, estimatedBytes);
     }
 
     public SnapshotHeader Header { get; }
 
-    public ReadOnlySpan<byte> Key => isAtState ? TableKeys.State : cursor.Key;
+    public ReadOnlySpan<byte> Key => isAtState ? TableKeys.State : isAtAttachment ? attachments!.Current : cursor.Key;
 
-    public ulong Version => isAtState ? Header.Position.Index.Value : cursor.Version;
+    public ulong Version => isAtState || isAtAttachment ? Header.Position.Index.Value : cursor.Version;
 
-    public ReadOnlyMemory<byte> Value => isAtState ? state.WrittenMemory : cursor.Value;
+    public ReadOnlyMemory<byte> Value => isAtState ? state.WrittenMemory : isAtAttachment ? LeaseTable.AttachedRecord : cursor.Value;
 
     public bool Next()
     {
@@ -48,15 +53,15 @@ public sealed class SnapshotSource : ISnapshotEntries, IDisposable
             hasBegun = isAtState = true;
             return true;
         }
-        for (var found = isAtState ? cursor.Seek([], ulong.MaxValue) : cursor.Next(); found; found = cursor.Next())
+        for (var found = isAtState ? cursor.Seek([], ulong.MaxValue) : isAtAttachment || cursor.Next(); found; found = cursor.Next())
         {
             isAtState = false;
+            isAtAttachment = cursor.Key[0] > TableKeys.LeaseKeys && attachments?.MoveNext() == true;
+            if (isAtAttachment)
+                return true;
             if (cursor.Key[0] >= TableKeys.Revisions)
                 break;
-
-            // A cluster that is restored from a follower follows nothing.
-            var isOmitted = cursor.Key.SequenceEqual(TableKeys.State) || cursor.Key.SequenceEqual(TableKeys.Following);
-            if (alive.Keep(cursor.Key, cursor.Version, cursor.Value.Span) && !isOmitted && Exists())
+            if (alive.Keep(cursor.Key, cursor.Version, cursor.Value.Span) && !IsOmitted() && Exists())
                 return true;
         }
         isAtState = false;
@@ -64,7 +69,20 @@ public sealed class SnapshotSource : ISnapshotEntries, IDisposable
         return false;
     }
 
-    public void Dispose() => cursor.Dispose();
+    public void Dispose()
+    {
+        attachments?.Dispose();
+        cursor.Dispose();
+    }
+
+    // A cluster that is restored from a follower follows nothing, and has nothing that the follower had only staged.
+    private bool IsOmitted() => cursor.Key[0] switch
+    {
+        TableKeys.Small => cursor.Key.SequenceEqual(TableKeys.State) || cursor.Key.SequenceEqual(TableKeys.Following),
+        TableKeys.LeaseKeys => attachments is not null,
+        TableKeys.User => cursor.Version > (ulong)Header.Revision.Value,
+        _ => false,
+    };
 
     private bool Exists()
     {

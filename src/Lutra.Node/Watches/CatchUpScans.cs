@@ -24,6 +24,13 @@ internal sealed class CatchUpScans(KeyspaceStore keyspace, WatchTuning tuning, W
         groups[at].Add(watcher);
     }
 
+    /// <summary>Suspends all watches.</summary>
+    public void Dissolve()
+    {
+        groups.ForEach(static group => group.Dissolve());
+        groups.Clear();
+    }
+
     public void Step(KeyspaceView view)
     {
         if (groups.Count > 0)

@@ -9,7 +9,8 @@ internal readonly record struct ReadProgress(ChangePosition Position, long Batch
 
 /// <summary>Everything that determines the next part of a watch's unread changes.</summary>
 /// <param name="HasPrevious">The previous values of its first revision are not compacted.</param>
-internal readonly record struct PartRequest(ReadProgress From, ChangePosition End, bool HasPrevious, WatchInterest Interest, bool AllowsPartial);
+internal readonly record struct PartRequest(
+    ReadProgress From, ChangePosition End, bool HasPrevious, WatchInterest Interest, bool AllowsPartial, ulong ClearedAt);
 
 /// <summary>A batch that was read from the tables.</summary>
 /// <param name="LastRevision">Where the last revision among its events begins.</param>

@@ -52,7 +52,8 @@ internal sealed class UnreadChanges(WatchHub hub, Watcher watcher, ChangePositio
         if (events.Count == 0)
         {
             var floor = Math.Min(hub.CompactRevision.Value, watcher.History?.Floor ?? long.MaxValue);
-            request = new(new(position, BatchBytesMax, IsSplit), end, position.Revision > floor, watcher.Interest, watcher.AllowsPartial);
+            var from = new ReadProgress(position, BatchBytesMax, IsSplit);
+            request = new(from, end, position.Revision > floor, watcher.Interest, watcher.AllowsPartial, watcher.ClearedAt);
         }
 
         if (hub.RecentParts.Find(request) is not { } known)
@@ -72,6 +73,7 @@ internal sealed class UnreadChanges(WatchHub hub, Watcher watcher, ChangePositio
     private Part? Read()
     {
         using var view = hub.Pin();
+        view.CheckSameHistory(watcher.ClearedAt);
         using var changes = view.ChangesFrom(position, view.FloorWith(watcher.History));
         for (var (scanned, readBytes) = (0, 0); (position = changes.Position).IsBefore(end); changes.Next(), scanned++)
         {

@@ -26,6 +26,7 @@ internal sealed class WatchHub : IStage
     private readonly WatchGroup live;
     private readonly CatchUpScans behind;
     private long dispatched;
+    private ulong clearedAt;
     private volatile bool isPaused;
 
     private readonly Lock gate = new();
@@ -54,9 +55,6 @@ internal sealed class WatchHub : IStage
 
     public Revision CompactRevision => keyspace.CompactRevision;
 
-    /// <summary>Watches that have caught up were given everything up to this revision.</summary>
-    public long Dispatched => Volatile.Read(ref dispatched);
-
     /// <summary>The number of open watches.</summary>
     public int Count
     {
@@ -70,6 +68,9 @@ internal sealed class WatchHub : IStage
     /// <summary>Open watches that are slow or have not caught up.</summary>
     public int Behind => Math.Max(0, Count - live.Count);
 
+    /// <summary>Watches that have caught up were given everything up to this revision; 0 if the hub serves another history.</summary>
+    public long DispatchedFor(Watcher watcher) => Volatile.Read(ref clearedAt) == watcher.ClearedAt ? Volatile.Read(ref dispatched) : 0;
+
     /// <summary>A new revision is visible to readers. Called by the applier.</summary>
     public void Published()
     {
@@ -81,8 +82,9 @@ internal sealed class WatchHub : IStage
     /// <param name="from">The first wanted revision; none: after the newest one here.</param>
     public Watcher Open(WatchOperation watch, Revision from, Action signal, IWatchMemory? memory = null)
     {
+        var history = keyspace.ClearedAt;
         if (from.Value > 0)
-            CheckAvailable(from.Value);
+            CheckAvailable(from.Value, history);
         var next = from.Value > 0 ? from.Value : keyspace.Revision.Value + 1;
         lock (gate)
         {
@@ -90,7 +92,7 @@ internal sealed class WatchHub : IStage
                 throw new LutraException(LutraError.Stopped, "The node is stopping.");
             if (open.Count >= watchesMax)
                 throw new LutraException(LutraError.Overloaded, $"Too many watches: this node has {open.Count}, and the limit is {watchesMax}.");
-            var watcher = new Watcher(this, Volatile.Read(ref lastNumber) + 1, watch, next, signal, memory);
+            var watcher = new Watcher(this, Volatile.Read(ref lastNumber) + 1, watch, next, signal, memory) { ClearedAt = history };
             Volatile.Write(ref lastNumber, watcher.Number);
             open.Add(watcher);
             return watcher;
@@ -122,9 +124,11 @@ internal sealed class WatchHub : IStage
     public bool IsLive(WatchGroup? group) => group == live;
 
     /// <summary>Returns the newest revision. Throws <see cref="LutraException"/> if <paramref name="revision"/> was compacted and is not held.</summary>
-    public long CheckAvailable(long revision, HistoryHold? history = null)
+    /// <param name="watchClearedAt">See <see cref="Watcher.ClearedAt"/>.</param>
+    public long CheckAvailable(long revision, ulong watchClearedAt, HistoryHold? history = null)
     {
         using var view = Pin();
+        view.CheckSameHistory(watchClearedAt);
         view.CheckWatchable(revision, view.FloorWith(history));
         return view.Revision.Value;
     }
@@ -134,6 +138,8 @@ internal sealed class WatchHub : IStage
         if (live.Count == 0 && behind.IsEmpty && notified.IsEmpty)
             return false;
         using var view = Pin();
+        if (view.State.ClearedAt != clearedAt)
+            BeginHistory(view.State.ClearedAt);
         var end = new ChangePosition(view.Revision.Value + 1);
         if (live.Count == 0)
             live.Position = end;
@@ -180,11 +186,22 @@ internal sealed class WatchHub : IStage
         });
     }
 
+    /// <summary>A follower has discarded its copy. All watches are suspended, and end when they try to resume.</summary>
+    private void BeginHistory(ulong next)
+    {
+        live.Dissolve();
+        behind.Dissolve();
+        Volatile.Write(ref dispatched, 0);
+        Volatile.Write(ref clearedAt, next);
+    }
+
     private void Place(Watcher watcher)
     {
         var from = new ChangePosition(watcher.Before + 1);
         if (watcher.IsClosed)
             watcher.Group?.Remove(watcher);
+        else if (watcher.ClearedAt != clearedAt)
+            watcher.Suspend(from.Revision);
         else if (from.IsBefore(live.Position))
             behind.Add(watcher, from);
         else

@@ -43,6 +43,9 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
 
     public long Number => number;
 
+    /// <summary>Identifies the history to which its revisions belong; see <see cref="StateRecord.ClearedAt"/>.</summary>
+    public ulong ClearedAt { get; init; }
+
     /// <summary>The same for all watches of a connection.</summary>
     public IWatchMemory? Account => memory;
 
@@ -125,7 +128,7 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
                 return null;
             if (failure is not null)
                 ExceptionDispatchInfo.Throw(failure);
-            resumedAtEnd = hub.CheckAvailable(next, history ??= hub.Hold()) < next;
+            resumedAtEnd = hub.CheckAvailable(next, ClearedAt, history ??= hub.Hold()) < next;
             isSuspended = false;
         }
 
@@ -137,7 +140,7 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     public Revision Progress()
     {
         // Read first: a watch that is live after this has been given everything up to it.
-        var dispatched = hub.Dispatched;
+        var dispatched = hub.DispatchedFor(this);
         lock (gate)
         {
             if (isSuspended || queue.Count > 0 || Before > hub.Revision)

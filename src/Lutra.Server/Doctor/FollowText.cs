@@ -13,7 +13,7 @@ internal static class FollowText
         FollowPhases.Connecting => $"Waiting for {report.Source}.",
         FollowPhases.Refused => $"{report.Source} is not followed, because this cluster has data of its own.",
         FollowPhases.Copying => $"Copying {report.Source}{(report.CopyStep is { } step ? $": {step}, {report.CopyPercent} %" : "")}.",
-        FollowPhases.Diverged => $"Stopped following {report.Source} at revision {report.Revision}.",
+        FollowPhases.Diverged => $"Stopped following {report.Source} at revision {report.Revision}. {report.Reason}",
         FollowPhases.Freezing => $"Taking over from {report.Source}.",
         FollowPhases.Thawing => $"Aborting the takeover from {report.Source}.",
         FollowPhases.TakenOver =>

@@ -1,13 +1,12 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Following;
-using Lutra.Keyspace.Snapshots;
 
 namespace Lutra.Keyspace.Tests.Following;
 
 /// <summary>Copies and streamed revisions leave a follower with the history of its source.</summary>
 public sealed class FollowCopyTests
 {
-    private const long Lease = 5;
+    internal const long Lease = 5;
 
     [Fact]
     public void Interrupted_copies_gaps_and_restarts_end_in_equal_hashes()
@@ -55,6 +54,36 @@ public sealed class FollowCopyTests
     }
 
     [Fact]
+    public void A_restore_is_found_although_it_has_raised_and_compacted_the_revision()
+    {
+        using var source = new KeyspaceFixture();
+        using var restored = new KeyspaceFixture();
+        using var follower = new Follower();
+        source.Put("a", "1");
+        source.Put("a", "lost");
+        follower.Copy(source);
+        restored.Put("a", "1");
+        for (var write = 0; write < 5; write++)
+            restored.Put("b");
+        restored.Compact(restored.Store.Revision.Value);
+        Assert.Equal("The source lacks later changes of a key that was written at revision 2.", follower.Copy(restored));
+    }
+
+    [Fact]
+    public void A_revision_that_was_staged_in_part_must_be_the_same_in_the_source()
+    {
+        using var source = new KeyspaceFixture();
+        using var follower = new Follower();
+        source.Put("a");
+        follower.Copy(source);
+        follower.Do(new ChangesCommand(follower.Session, 2, 2, [new ForeignChange(Text.Bytes("a"), ForeignChange.Deletion(3, 0))]));
+        Assert.Equal("The source lacks changes that this cluster has received of revision 3.", follower.Copy(source));
+        source.Delete("a");
+        Assert.Null(follower.Copy(source));
+        Assert.Equal(Portrait(source), Portrait(follower.Fixture));
+    }
+
+    [Fact]
     public void A_revision_is_never_skipped_or_applied_twice()
     {
         using var source = new KeyspaceFixture();
@@ -93,7 +122,7 @@ public sealed class FollowCopyTests
     }
 
     [Fact]
-    public void A_gap_ends_the_holds_of_readers_and_a_half_copy_gives_no_snapshot()
+    public void A_gap_ends_the_holds_of_readers()
     {
         using var source = new KeyspaceFixture();
         using var follower = new Follower();
@@ -104,8 +133,6 @@ public sealed class FollowCopyTests
         source.Put("b");
         source.Compact(source.Put("c").Revision.Value);
         follower.Copy(source, commandsMax: 1, changesMax: 1);
-        using (var view = follower.Fixture.Store.Pin())
-            Assert.Equal(LutraError.Unavailable, Assert.Throws<LutraException>(() => new SnapshotSource(view, default, 0)).Error);
         Assert.Equal(-1, hold.Floor);
         follower.Copy(source);
         Assert.Equal(long.MaxValue, hold.Floor);
@@ -115,7 +142,7 @@ public sealed class FollowCopyTests
         session, after, revision,
         [new ForeignChange(Text.Bytes("k"), new KeyVersion(revision, false, 0, 2, revision - 1, lease, Text.Bytes("v")))]);
 
-    private static void Write(KeyspaceFixture source, Random random)
+    internal static void Write(KeyspaceFixture source, Random random)
     {
         for (var writes = random.Next(6); writes > 0; writes--)
         {
@@ -130,7 +157,7 @@ public sealed class FollowCopyTests
             random.Next(3) == 0 ? Text.Delete(key) : Text.Put(key, new string('v', random.Next(500)), random.Next(2) * Lease);
     }
 
-    private static string Portrait(KeyspaceFixture store)
+    internal static string Portrait(KeyspaceFixture store)
     {
         using var view = store.Store.Pin();
         var counted = view.Range(new RangeOperation(KeyRange.All, CountOnly: true)).Count;

@@ -1,18 +1,20 @@
 using Lutra.Keyspace.Following;
 using Lutra.Keyspace.Tests.Snapshots.Etcd;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Tests.Following;
 
 /// <summary>A keyspace that follows another one, through the commands that a node would write.</summary>
 internal sealed class Follower : IDisposable
 {
-    public Follower()
+    public Follower(TableOptions? tables = null)
     {
+        Fixture = new KeyspaceFixture(tables ?? KeyspaceFixture.Small) { Compresses = true };
         Fixture.Do(new Commands.SetFeatureLevelCommand(KeyspaceLimits.FollowingFeatureLevel));
         Attach();
     }
 
-    public KeyspaceFixture Fixture { get; } = new(KeyspaceFixture.Small) { Compresses = true };
+    public KeyspaceFixture Fixture { get; }
 
     public FollowState State => Fixture.Store.Following!;
 
@@ -25,6 +27,12 @@ internal sealed class Follower : IDisposable
     public void Do(FollowCommand command) => Assert.Null(Fixture.Do(command).Refusal);
 
     public void Refuses(FollowCommand command) => Assert.Equal(LutraError.ChangeRefused, Fixture.Do(command).Refusal?.Error);
+
+    public void Discard()
+    {
+        Do(new BeginCopyCommand(Session, State.SourceCluster, ""));
+        Do(new DiscardCommand(Session, Revision, "The source was replaced."));
+    }
 
     /// <summary>Returns why the source has diverged, or null.</summary>
     /// <param name="commandsMax">The copy is interrupted after this many commands.</param>
@@ -42,6 +50,7 @@ internal sealed class Follower : IDisposable
         }
 
         Do(new BeginCopyCommand(Session, SourceCluster: 1, ""));
+        Do(new LeasesCommand(Session, [.. snapshot.Leases().Select(lease => (lease.Lease, lease.TtlSeconds))]));
         foreach (var command in snapshot.CommandsFor(Fixture.Store, Session, complete, changesMax))
         {
             if (commandsMax-- == 0)

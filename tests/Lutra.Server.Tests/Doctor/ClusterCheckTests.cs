@@ -27,6 +27,9 @@ public sealed class ClusterCheckTests
     [InlineData("\"repairing\":true", "Node 2 is replacing its data with a copy from another member.")]
     [InlineData("\"certificate_faults\":[\"x\"]", "Node 2 cannot load its changed certificate files.")]
     [InlineData("\"stalled_snapshots\":[{\"stalled\":30000}]", "Node 2 has 1 stalled backup download, the longest for 30 s.")]
+    [InlineData(
+        "\"saved_copies\":[\"a.db\"]",
+        "The source was restored or replaced, and lost revisions that this cluster had. They are saved on node 2 in a.db.")]
     [InlineData("\"leader\":null", "Node 2 has no leader.")]
     [InlineData("\"version\":\"0.1.0\"", "The nodes run different versions: 0.1.0, 0.2.0.")]
     [InlineData("\"now\":1000000010000", "The clocks of the nodes are 10 seconds apart.")]

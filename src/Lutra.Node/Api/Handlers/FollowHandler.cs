@@ -33,7 +33,7 @@ internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOpt
     public async ValueTask ConfirmReadAsync(Consistency consistency, CancellationToken cancellationToken)
     {
         if (State is not { HasCopy: true } state)
-            throw new LutraException(LutraError.Unavailable, $"This cluster follows {Source}, and its first copy is not complete yet.");
+            throw new LutraException(LutraError.Unavailable, $"This cluster follows {Source}, and its copy is not complete yet.");
         if (consistency != Consistency.Linearizable)
             return;
         var (before, deadlineMillis) = (Revision, clock.NowMillis + options.RequestTimeoutMillis);
@@ -86,6 +86,7 @@ internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOpt
             Configured = options.Follower is not null,
             Reason = state is { Reason.Length: > 0 } ? state.Reason : null,
             Revision = Revision,
+            Discarded = loop.Replica?.Keyspace.ClearedAt > 0,
             Applied = state is { HasCopy: true, IsReadOnly: true } ? TimeOfNewestRevision() : null,
             ComparisonRequest = state?.ComparisonRequest ?? 0,
             LastComparison = Of(state?.LastComparison, isForRoot),

@@ -29,6 +29,8 @@ internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts cl
         report.AddMetrics(metrics);
         report.AddBackup(metrics, isForRoot);
         report.Following = host.Following.Report(isForRoot);
+        if (report.Following is not null && SavedCopies.Of(options)?.List() is [_, ..] saved)
+            report.SavedCopies = isForRoot ? saved : [.. saved.Select(path => Path.GetFileName(path))];
         foreach (var credentials in (host.Tls as PeerTls)?.VerifiedCredentials ?? [])
             report.AddCertificates(credentials, forPeers: true, isForRoot);
 

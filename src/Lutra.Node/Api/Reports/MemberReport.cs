@@ -203,6 +203,9 @@ internal sealed record MemberReport
     /// <summary>Null unless the cluster follows another store or has taken over from one.</summary>
     public FollowReport? Following { get; set; }
 
+    /// <summary>The files of <see cref="Api.SavedCopies"/>, with their directory only for root. Null if there are none.</summary>
+    public string[]? SavedCopies { get; set; }
+
     /// <summary>The node has no cluster yet, or has not opened its data.</summary>
     [JsonIgnore]
     public bool IsWaiting => Role == "waiting";

@@ -36,7 +36,7 @@ internal sealed partial class MemberReportJson : JsonSerializerContext
         object?[]?[] lists =
         [
             report.Waiting, report.Alarms, report.Peers, report.Different, report.Capacity, report.Clients, report.Certificates,
-            report.CertificateFaults, report.Refusals, report.StalledSnapshots, report.Following?.Obstacles,
+            report.CertificateFaults, report.Refusals, report.StalledSnapshots, report.SavedCopies, report.Following?.Obstacles,
         ];
         return !lists.Any(list => list?.Any(item => item is null) == true);
     }

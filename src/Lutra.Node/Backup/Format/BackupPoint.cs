@@ -12,6 +12,12 @@ internal readonly record struct BackupPoint(long Index, long Revision, long Time
 
     public long TimeMillis { get; init; } = Math.Clamp(TimeMillis, 0, TimeMillisMax);
 
+    /// <summary>
+    /// The log index at which a follower last discarded its copy, so that its revisions began anew; 0 if it never has. Only the names of
+    /// log objects record it.
+    /// </summary>
+    public long ClearedAt { get; init; }
+
     public DateTimeOffset Time => DateTimeOffset.FromUnixTimeMilliseconds(TimeMillis);
 
     /// <summary>RFC 3339 in UTC, as <c>--time</c> accepts it.</summary>

@@ -21,7 +21,8 @@ internal readonly partial record struct LogObject(BackupPoint End, int Count, bo
 
     public long First => End.Index - Count + 1;
 
-    public string Name => $"{PrefixOf(First)}-{Count:D5}-{End.Revision}-{End.TimeMillis:D13}{(IsStart ? "-start" : "")}";
+    public string Name => $"{PrefixOf(First)}-{Count:D5}-{End.Revision}-{End.TimeMillis:D13}{(IsStart ? "-start" : "")}"
+        + (End.ClearedAt > 0 ? $"-since-{End.ClearedAt}" : "");
 
     /// <summary>The effort to replay it, in bytes of a base copy: requests and entries cost more than their size.</summary>
     public long Cost => SizeBytes + (256L * Count) + (64 * 1024);
@@ -35,7 +36,8 @@ internal readonly partial record struct LogObject(BackupPoint End, int Count, bo
         if (Pattern().Match(found.Name) is not { Success: true, Groups: var parts })
             return null;
         var (first, count) = (Number(1), (int)Number(2));
-        var parsed = new LogObject(new BackupPoint(first + count - 1, Number(3), Number(4)), count, parts[5].Success) { SizeBytes = found.SizeBytes };
+        var end = new BackupPoint(first + count - 1, Number(3), Number(4)) { ClearedAt = parts[6].Success ? Number(6) : 0 };
+        var parsed = new LogObject(end, count, parts[5].Success) { SizeBytes = found.SizeBytes };
         return first > 0 && count <= CountMax && parsed.Name == found.Name ? parsed : null;
 
         long Number(int group) => long.Parse(parts[group].ValueSpan, CultureInfo.InvariantCulture);
@@ -50,6 +52,6 @@ internal readonly partial record struct LogObject(BackupPoint End, int Count, bo
 
     public bool IsBefore(LogObject other) => (End.Index, -Count, End.TimeMillis).CompareTo((other.End.Index, -other.Count, other.End.TimeMillis)) < 0;
 
-    [GeneratedRegex("/([0-9]{16})-([0-9]{5})-([0-9]{1,18})-([0-9]{13,15})(-start)?$")]
+    [GeneratedRegex("/([0-9]{16})-([0-9]{5})-([0-9]{1,18})-([0-9]{13,15})(-start)?(?:-since-([0-9]{1,16}))?$")]
     private static partial Regex Pattern();
 }

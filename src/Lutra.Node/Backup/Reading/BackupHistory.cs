@@ -5,7 +5,8 @@ namespace Lutra.Node.Backup;
 
 /// <summary>
 /// The history that a backup has recorded, with times and users, rebuilt in temporary files. The compactions in its log discard nothing,
-/// so it reaches back as far as that of the base copy with which the replay began. Read-only, and for one thread at a time.
+/// so it reaches back as far as that of the base copy with which the replay began, or to the last copy or forced takeover
+/// of a follower that skipped revisions. Read-only, and for one thread at a time.
 /// </summary>
 internal sealed class BackupHistory : ILutraHistory, IDisposable
 {
@@ -13,7 +14,7 @@ internal sealed class BackupHistory : ILutraHistory, IDisposable
 
     private readonly Replay replay;
     private readonly IDisposable files;
-    private long floor;
+    private readonly long floor;
 
     /// <param name="plan">Leads to the last point of the history.</param>
     /// <param name="from">The time or revision that it should reach back to; null: as far as the unbroken log does.</param>
@@ -23,8 +24,8 @@ internal sealed class BackupHistory : ILutraHistory, IDisposable
         // The copies that are too new come last, oldest first. They serve if no other can be read, and cover less.
         BaseCopy[] early = [.. plan.Bases.Where(copy => copy.Point.Revision <= from?.Revision || copy.Point.Time <= from?.Time)];
         plan = plan with { Bases = [.. early, .. plan.Bases.Except(early).Reverse()] };
-        replay = Replay.Run(plan, context, (imported, _) => floor = imported.Keyspace.KeepHistory());
-        this.files = files;
+        replay = Replay.Run(plan, context, (imported, _) => imported.Keyspace.KeepHistory());
+        (floor, this.files) = (replay.Keyspace.KeptFloor, files);
     }
 
     /// <summary>The last point of the history.</summary>

@@ -194,5 +194,6 @@ internal sealed class Replay : IDisposable
         return !IsAtEnd(plan);
     }
 
-    private bool IsAtEnd(RestorePlan plan) => Point is var point && (point.Index >= plan.Until.Index || point.Revision >= plan.Revision);
+    private bool IsAtEnd(RestorePlan plan) =>
+        Point is var point && (point.Index >= plan.Until.Index || (point.Revision >= plan.Revision && point.Index >= plan.Since));
 }

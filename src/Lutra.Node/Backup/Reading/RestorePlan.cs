@@ -15,6 +15,9 @@ internal sealed record RestorePlan(Survey Survey, IReadOnlyList<BaseCopy> Bases,
     /// <summary>The replay ends when it has reached this revision.</summary>
     public long Revision { get; init; } = long.MaxValue;
 
+    /// <summary>Revisions before this log index belong to another history than <see cref="Revision"/>.</summary>
+    public long Since { get; init; }
+
     /// <summary>After this log index, the replay ends before the first entry with a later time.</summary>
     public (long After, long Millis)? Time { get; init; }
 

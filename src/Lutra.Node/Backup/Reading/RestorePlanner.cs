@@ -99,10 +99,18 @@ internal static class RestorePlanner
             ? From(survey, interval, copy => copy.Index <= index, interval.End with { Index = index })
             : null;
 
-    private static RestorePlan? ForRevision(Survey survey, long revision) =>
-        survey.Intervals.LastOrDefault(each => each.Start.Revision <= revision && revision <= Math.Max(each.End.Revision, each.Bases[^1].Point.Revision)) is { } interval
-            ? From(survey, interval, copy => copy.Revision <= revision, interval.End) with { Revision = revision }
-            : null;
+    // If a follower has discarded its copy, only the revisions since then are meant. Earlier points are named by time or index.
+    private static RestorePlan? ForRevision(Survey survey, long revision)
+    {
+        var clearedAt = survey.LogEnd?.ClearedAt ?? 0;
+        var interval = survey.Intervals.LastOrDefault(
+            each => IsEarlier(each.Start) && (Reaches(each.End) || Reaches(each.Bases[^1].Point)));
+        return interval is null ? null : From(survey, interval, IsEarlier, interval.End) with { Revision = revision, Since = clearedAt };
+
+        bool IsEarlier(BackupPoint point) => point.Index < clearedAt || point.Revision <= revision;
+
+        bool Reaches(BackupPoint point) => point.Index >= clearedAt && point.Revision >= revision;
+    }
 
     private static RestorePlan? ForTime(Survey survey, TimeCrossing crossing, long timeMillis)
     {
@@ -143,6 +151,8 @@ internal static class RestorePlanner
             var isLate = surveys.All(survey => request.Time > survey.End?.Time);
             var cause = isLate ? " It is after the end of the backup; omit --time to restore the newest point." : damage;
             var hint = string.Concat(surveys.Select(survey => BeforeGap(survey, request.Revision)));
+            if (request.Revision is not null && surveys.Any(survey => survey.LogEnd?.ClearedAt > 0))
+                hint += " The cluster has copied a restored or replaced source. Name the points before that with --time or --index.";
             return new BackupException($"{request} cannot be restored.{cause}{hint} The backup has:{Describe(surveys)}");
         }
 

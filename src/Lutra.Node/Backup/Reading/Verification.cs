@@ -109,6 +109,10 @@ internal sealed class Verification
         try
         {
             using var replay = Replay.Run(RestorePlanner.PlanNewest(survey), context.Between(0.6, 0.85), (imported, copy) => imported.RequireHashOf(copy));
+
+            // A follower in the middle of a copy has no state to restore, which is no fault of its backup.
+            if (replay.Keyspace.Following is { HasCopy: false })
+                return (replay.Point, null);
             BackupRestore.MakeNode(replay, Timeline.Name, context.EmptyDirectory("node"), new RestoreOptions(), random, context.Between(0.85, 1).Progress);
             return (replay.Point, null);
         }

@@ -25,7 +25,7 @@ internal sealed record BackupContext(
     {
         var timeMillis = Clock.WallMillis;
         using var view = Replica.Keyspace.Pin();
-        return new BackupPoint((long)view.Applied.Index.Value, view.Revision.Value, timeMillis);
+        return new BackupPoint((long)view.Applied.Index.Value, view.Revision.Value, timeMillis) { ClearedAt = (long)view.State.ClearedAt };
     }
 
     /// <summary>The interval of some periodic work: a quarter of the retention, so that a short one is honoured too.</summary>

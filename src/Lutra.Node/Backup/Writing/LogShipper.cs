@@ -79,7 +79,8 @@ internal sealed class LogShipper(BackupContext context, Archive archive)
     }
 
     /// <summary>Whether this node was the last to upload, and has applied more. Thread-safe.</summary>
-    public bool IsBehind => shipped is { Term: > 0 } own && own.Term == context.Replica.Standing?.Term && own.Head?.End.Revision < context.Replica.Keyspace.Revision.Value;
+    public bool IsBehind => shipped is { Term: > 0, Head.End: var end } own && own.Term == context.Replica.Standing?.Term
+        && (end.Revision < context.Replica.Keyspace.Revision.Value || (ulong)end.ClearedAt < context.Replica.Keyspace.ClearedAt);
 
     private void Follow()
     {
@@ -294,7 +295,11 @@ internal sealed class LogShipper(BackupContext context, Archive archive)
             var last = (long)entries[^1].Index.Value;
             var revision = last == applied.Index ? applied.Revision : 0;
             var timeMillis = entries.Reverse().Select(entry => LogContent.TimeOf(entry)).FirstOrDefault(time => time is not null) ?? head.End.TimeMillis;
-            Put(timeline, new LogObject(new BackupPoint(last, Math.Max(revision, head.End.Revision), timeMillis), entries.Count), new LogContent(link!.Value, entries, revision));
+            var known = revision > 0 ? applied : head.End;
+            if (head.End.Index < applied.ClearedAt && applied.ClearedAt <= last)
+                known = applied with { Revision = Math.Max(1, revision) };
+            var end = known with { Index = last, TimeMillis = timeMillis };
+            Put(timeline, new LogObject(end, entries.Count), new LogContent(link!.Value, entries, revision));
         }
 
         quietRounds = shipped.Head == before ? quietRounds + 1 : 0;

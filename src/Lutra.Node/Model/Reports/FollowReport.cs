@@ -39,6 +39,9 @@ internal sealed record FollowReport
     /// <summary>Leader only: what would stop a takeover or fail clients after it, as sentences.</summary>
     public string[] Obstacles { get; set; } = [];
 
+    /// <summary>Whether the cluster has ever discarded a copy, because the source had lost revisions of it.</summary>
+    public bool Discarded { get; set; }
+
     /// <summary>The number of the last request for a comparison.</summary>
     public ulong ComparisonRequest { get; set; }
 

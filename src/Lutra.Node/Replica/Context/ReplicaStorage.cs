@@ -31,7 +31,7 @@ internal sealed class ReplicaStorage : IDisposable
         Recovered = LogRecovery.Recover(Log, Keyspace);
         IsUnused = identity.Initial.Members.Length == 1 && Recovered.Configuration.Members.Length == 1
             && Recovered.Configuration.IsVoter(identity.Node) && Keyspace.Revision == FirstRevision && Keyspace.Auth.Revision == 1
-            && Recovered.Tail.All(LogRecovery.IsInternal);
+            && Keyspace.ClearedAt == 0 && Recovered.Tail.All(LogRecovery.IsInternal);
         OpenedAt = Keyspace.Applied;
         ReplayedBytes = Recovered.Tail.Sum(entry => (long)entry.SizeBytes);
         lastAuthEntry = LogRecovery.LastAuthEntry(Recovered.Tail);

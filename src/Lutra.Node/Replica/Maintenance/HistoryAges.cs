@@ -38,9 +38,13 @@ internal sealed class HistoryAges : IDisposable
 
     public void Tick()
     {
-        if (keyspace.CompactRevision.Value > compaction.Revision)
+        // A follower may discard its copy, and then its revisions begin anew. So their ages count from the takeover.
+        var isFollower = keyspace.Following is { IsReadOnly: true };
+        if (keyspace.CompactRevision.Value > compaction.Revision || (isFollower && keyspace.CompactRevision.Value < compaction.Revision))
             compaction = (keyspace.CompactRevision.Value, NowMillis);
         Volatile.Write(ref expiredRevision, timeline?.Advance(NowMillis, keyspace.Revision.Value) ?? 0);
+        if (isFollower)
+            timeline?.Clear();
         if (NowMillis < nextSaveMillis)
             return;
         nextSaveMillis = NowMillis + SaveEveryMillis;

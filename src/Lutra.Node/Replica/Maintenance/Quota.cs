@@ -53,7 +53,7 @@ internal sealed class Quota(long limitBytes, TableStore tables, KeyspaceStore ke
         if (sizeBytes + refusedBytes <= limitBytes)
             refusedBytes = 0;
         var compactedAt = keyspace.CompactRevision.Value;
-        if (!IsReached || compactedAt <= squeezedAt)
+        if (!IsReached || compactedAt == squeezedAt)
             return;
         CoveragePoints.AllTablesMerged.Hit();
         squeezedAt = compactedAt;

@@ -24,6 +24,8 @@ internal sealed class RevisionTimeline(TimeSpan period)
         return IsExpired(0, nowMillis) ? samples[0].Revision : 0;
     }
 
+    public void Clear() => samples.Clear();
+
     public RevisionAge[] AgesAt(long nowMillis) => [.. samples.Select(sample => new RevisionAge(sample.Revision, nowMillis - sample.AtMillis))];
 
     /// <summary>Extends the timeline into the past with the samples of another process, oldest first.</summary>

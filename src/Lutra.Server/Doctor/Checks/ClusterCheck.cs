@@ -21,6 +21,7 @@ internal static class ClusterCheck
             .. SnapshotCheck.Of(cluster),
             .. BackupCheck.Of(cluster),
             .. FollowCheck.Of(cluster),
+            .. SavedCopyCheck.Of(cluster),
         ];
         return [.. found.OrderBy(finding => finding.Level)];
     }

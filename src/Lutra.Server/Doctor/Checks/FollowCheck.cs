@@ -71,14 +71,16 @@ internal static class FollowCheck
         {
             FollowPhases.Copying when state.Reason is { } reason => new Finding(
                 FindingLevel.Warning, "This cluster is copying its source again.",
-                $"{reason} Until the copy is complete, it serves revision {state.Revision} and cannot take over.")
+                $"{reason} Until the copy is complete, " + (state is { Discarded: true, Revision: 1 }
+                    ? "it serves no keys and cannot take over."
+                    : $"it serves revision {state.Revision} and can take over only by force."))
             {
                 Over = "The new copy of the source has ended.",
             },
             FollowPhases.Diverged => new Finding(
                 FindingLevel.Problem, $"The history of {state.Source} does not continue that of this cluster.",
                 $"{state.Reason} This cluster keeps its data, which may be the only copy. To use it, run 'lutra follow takeover --force'. "
-                + $"To follow the source as it is now, {CopyAnew}")
+                + "Otherwise it copies the source again as soon as it can save its data.")
             {
                 Over = "This cluster has left the phase diverged.",
             },

@@ -159,43 +159,6 @@ public sealed class FollowTests
 
     [Fact]
     [FullTier]
-    public async Task A_restored_source_is_followed_only_if_it_has_lost_nothing()
-    {
-        await using var etcd = await SourceEtcd.StartAsync();
-        await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}", "--follow-compare-interval=1s");
-        await etcd.Client.PutAsync("a", "1");
-        var older = await etcd.SaveAsync();
-        await etcd.Client.PutAsync("b", "1");
-        await lutra.FollowAsync();
-        await etcd.RestoreAsync(await etcd.SaveAsync(), token: "another");
-        etcd.StartAll();
-        await etcd.ReadyAsync();
-        await etcd.Client.PutAsync("c", "1");
-        await lutra.UntilEqualAsync(etcd);
-        Assert.Contains("The source was restored or replaced", lutra.Output, StringComparison.Ordinal);
-
-        // The same cluster id and a higher revision, but another history.
-        var newest = await etcd.SaveAsync();
-        lutra.KillAll();
-        await etcd.RestoreAsync(older, token: "another");
-        etcd.StartAll();
-        await etcd.ReadyAsync();
-        for (var round = 0; round < 5; round++)
-            await etcd.Client.PutAsync("other", "1");
-        lutra.StartAll();
-        await lutra.UntilPhaseAsync("diverged");
-        Assert.NotNull(await lutra.Client.GetAsync("c", Serializable));
-        Assert.Null(await lutra.Client.GetAsync("other", Serializable));
-        Assert.Matches("^1 .*does not continue that of this cluster", Line(await lutra.RunAsync("doctor")));
-        Assert.Matches("^5 .*Stopped following", Line(await lutra.RunAsync("follow", "takeover", "--yes")));
-
-        await etcd.RestoreAsync(newest);
-        etcd.StartAll();
-        await lutra.UntilEqualAsync(etcd);
-    }
-
-    [Fact]
-    [FullTier]
     public async Task A_difference_names_the_first_key_and_refuses_a_takeover()
     {
         await using var etcd = await SourceEtcd.StartAsync();

@@ -81,6 +81,15 @@ internal sealed class SourceEtcd : Store
             $"--initial-advertise-peer-urls={peers[0]}", $"--initial-cluster-token={token}");
     }
 
+    /// <summary>Replaces the only member by an empty one with the same cluster id.</summary>
+    public Task EmptyAsync()
+    {
+        KillAll();
+        Directory.Delete(Data(0), recursive: true);
+        StartAll();
+        return ReadyAsync();
+    }
+
     protected override string[] CommandOf(int member) =>
     [
         program, $"--name=m{member}", $"--data-dir={Data(member)}", "--log-level=error", "--logger=zap", "--bcrypt-cost=4",
