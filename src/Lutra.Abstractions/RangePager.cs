@@ -9,13 +9,13 @@ namespace Lutra;
 /// <param name="read">Reads one page.</param>
 internal sealed class RangePager(Func<RangeOperation, CancellationToken, ValueTask<RangeResult>> read)
 {
-    // Well below the 4 MiB that gRPC clients and proxies accept by default.
-    private const long PageBytes = 2 * 1024 * 1024;
-
     public RangePager(ILutraClient client, ReadOptions options = default)
         : this((page, cancellationToken) => client.RangeAsync(page, options, cancellationToken))
     {
     }
+
+    /// <summary>The size that pages aim at. The default is well below the 4 MiB that gRPC clients and proxies accept by default.</summary>
+    public long PageBytes { get; init; } = 2 * 1024 * 1024;
 
     public int PageKeysMax { get; init; } = 500;
 
@@ -76,8 +76,8 @@ internal sealed class RangePager(Func<RangeOperation, CancellationToken, ValueTa
     private long NextPageKeys(long pageKeys, RangeResult page) =>
         page.KeyValues.Sum(found => (long)found.Key.Length + found.Value.Length) switch
         {
-            > PageBytes => Math.Max(1, pageKeys / 2),
-            < PageBytes / 2 => Math.Min(PageKeysMax, pageKeys * 2),
+            var bytes when bytes > PageBytes => Math.Max(1, pageKeys / 2),
+            var bytes when bytes < PageBytes / 2 => Math.Min(PageKeysMax, pageKeys * 2),
             _ => pageKeys,
         };
 }

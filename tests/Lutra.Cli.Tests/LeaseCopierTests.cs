@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Reflection;
 using Lutra.Cli.Transfer.FromEtcd;
+using Lutra.Client;
 
 namespace Lutra.Cli.Tests;
 
@@ -22,7 +23,8 @@ public sealed class LeaseCopierTests : IAsyncLifetime
     public async Task A_lease_that_expires_during_the_copy_is_granted_again()
     {
         var target = DispatchProxy.Create<ILutraClient, Target>();
-        await using var source = new EtcdSource([new Uri($"http://{served.Address}")], null, null, TimeSpan.FromMinutes(1));
+        await using var source = new LutraClient(
+            new LutraClientOptions { Endpoints = [new Uri($"http://{served.Address}")], Timeout = TimeSpan.FromMinutes(1) });
         await using var copies = new LeaseCopier(source, target, TimeProvider.System);
         Assert.True(await copies.CopyAsync(Lease, TestContext.Current.CancellationToken));
         Assert.True(await copies.CopyAsync(Lease, TestContext.Current.CancellationToken));

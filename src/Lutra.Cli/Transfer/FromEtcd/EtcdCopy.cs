@@ -21,7 +21,8 @@ internal sealed record EtcdCopyPlan(byte[] Prefix, byte[] IntoPrefix, bool Overw
 /// Copies the keys of a running etcd at one revision and verifies the result. Reads both sides in key order and writes only differences, so
 /// repeating an interrupted copy costs little.
 /// </summary>
-internal sealed class EtcdCopy(EtcdSource source, ILutraClient target, EtcdCopyPlan plan, LeaseCopier leases, CancellationToken cancellationToken) : IDisposable
+internal sealed class EtcdCopy(
+    ILutraClient source, ILutraClient target, EtcdCopyPlan plan, LeaseCopier leases, CancellationToken cancellationToken) : IDisposable
 {
     private readonly CopyDigest wanted = new();
     private readonly BatchWriter batches = new(target, leases, cancellationToken);
@@ -47,7 +48,7 @@ internal sealed class EtcdCopy(EtcdSource source, ILutraClient target, EtcdCopyP
     /// </summary>
     public async Task BeginAsync()
     {
-        var counted = await source.CallAsync(client => client.RangeAsync(new RangeOperation(plan.SourceRange, CountOnly: true), default, cancellationToken), cancellationToken);
+        var counted = await source.RangeAsync(new RangeOperation(plan.SourceRange, CountOnly: true), default, cancellationToken);
         (Revision, Total) = (counted.Revision, counted.Count);
         var there = await target.RangeAsync(new RangeOperation(plan.TargetRange, CountOnly: true), default, cancellationToken);
         if (there.Count > 0 && !plan.Overwrites)
@@ -62,8 +63,8 @@ internal sealed class EtcdCopy(EtcdSource source, ILutraClient target, EtcdCopyP
     public async Task<long> RunAsync(Action<double> moved)
     {
         var at = (await target.RangeAsync(new RangeOperation(plan.TargetRange, CountOnly: true), default, cancellationToken)).Revision;
-        await using var theirs = KeysOf(AskSource, plan.SourceRange, Revision).GetAsyncEnumerator(cancellationToken);
-        await using var ours = KeysOf(AskTarget, plan.TargetRange, at).GetAsyncEnumerator(cancellationToken);
+        await using var theirs = KeysOf(source, plan.SourceRange, Revision).GetAsyncEnumerator(cancellationToken);
+        await using var ours = KeysOf(target, plan.TargetRange, at).GetAsyncEnumerator(cancellationToken);
         var (hasTheirs, hasOurs) = (await NextAsync(theirs, moved), await ours.MoveNextAsync());
         while (hasTheirs || hasOurs)
         {
@@ -89,7 +90,7 @@ internal sealed class EtcdCopy(EtcdSource source, ILutraClient target, EtcdCopyP
     {
         using var found = new CopyDigest();
         var at = (await target.RangeAsync(new RangeOperation(plan.TargetRange, CountOnly: true), default, cancellationToken)).Revision;
-        await foreach (var each in KeysOf(AskTarget, plan.TargetRange, at))
+        await foreach (var each in KeysOf(target, plan.TargetRange, at))
         {
             found.Add(each.Key.Span, each.Value.Span, each.Lease);
             moved(found.Keys + found.LeasedKeys);
@@ -107,15 +108,9 @@ internal sealed class EtcdCopy(EtcdSource source, ILutraClient target, EtcdCopyP
     private static bool IsSame(KeyValue theirs, KeyValue ours) => theirs.Lease == ours.Lease && theirs.Value.Span.SequenceEqual(ours.Value.Span);
 
     // The first page is small, because etcd holds a whole response in memory and the size of the values is not known yet.
-    private IAsyncEnumerable<KeyValue> KeysOf(
-        Func<RangeOperation, CancellationToken, ValueTask<RangeResult>> read, KeyRange range, Revision revision) =>
-        new RangePager(read) { FirstPageKeys = 50, PageKeysMax = 5000 }
+    private IAsyncEnumerable<KeyValue> KeysOf(ILutraClient store, KeyRange range, Revision revision) =>
+        new RangePager(store) { FirstPageKeys = 50, PageKeysMax = 5000 }
             .KeysAsync(new RangeOperation(range, Revision: revision), cancellationToken);
-
-    private ValueTask<RangeResult> AskSource(RangeOperation page, CancellationToken token) =>
-        new(source.CallAsync(client => client.RangeAsync(page, default, token), token));
-
-    private ValueTask<RangeResult> AskTarget(RangeOperation page, CancellationToken token) => target.RangeAsync(page, default, token);
 
     /// <summary>Moves to the next key whose lease, if any, still exists.</summary>
     private async Task<bool> NextAsync(IAsyncEnumerator<KeyValue> theirs, Action<double> moved)

@@ -51,7 +51,14 @@ internal sealed class FromEtcdOptions
         var endpoints = parsed.GetValue(from)!.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (endpoints.Length == 0)
             throw new LutraException(LutraError.InvalidArgument, "--from-etcd is empty. Specify an endpoint, such as: --from-etcd localhost:2379");
-        await using var source = new EtcdSource([.. endpoints.Select(each => Endpoints.Parse(each, tls is null ? "http" : "https"))], tls, UserOf(parsed), timeout);
+        await using var source = new LutraClient(new LutraClientOptions
+        {
+            Endpoints = [.. endpoints.Select(each => Endpoints.Parse(each, tls is null ? "http" : "https"))],
+            Tls = tls,
+            TlsNames = new(ca.Name, certificate.Name, key.Name),
+            Credentials = UserOf(parsed),
+            Timeout = timeout,
+        });
         await using var leases = new LeaseCopier(source, client, TimeProvider.System);
         using var copy = new EtcdCopy(source, client, plan, leases, cancellationToken);
         await copy.BeginAsync();
@@ -119,14 +126,14 @@ internal sealed class FromEtcdOptions
         ["same"] = fault is null,
     };
 
-    private (string Name, string Password)? UserOf(ParseResult parsed)
+    private ClientCredentials? UserOf(ParseResult parsed)
     {
         var said = parsed.GetValue(user) ?? Environment.GetEnvironmentVariable("LUTRA_FROM_USER");
         if (string.IsNullOrEmpty(said))
             return null;
         var colon = said.IndexOf(':', StringComparison.Ordinal);
         return colon > 0
-            ? (said[..colon], said[(colon + 1)..])
+            ? new ClientCredentials(said[..colon], said[(colon + 1)..])
             : throw new LutraException(LutraError.InvalidArgument, "--from-user must be NAME:PASSWORD. To hide the password from other processes, use LUTRA_FROM_USER.");
     }
 

@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Lutra.Cli.Transfer.FromEtcd;
 
 /// <summary>Copies etcd's leases with their ids. Keeps them alive during the copy, because their holders still talk to etcd.</summary>
-internal sealed class LeaseCopier(EtcdSource source, ILutraClient target, TimeProvider time) : IAsyncDisposable
+internal sealed class LeaseCopier(ILutraClient source, ILutraClient target, TimeProvider time) : IAsyncDisposable
 {
     private const int AtOnce = 16;
     private const int TriesMax = 10;
@@ -25,7 +25,7 @@ internal sealed class LeaseCopier(EtcdSource source, ILutraClient target, TimePr
         keeping = KeepAliveAsync(stop.Token);
         if (!all)
             return;
-        var leases = await source.CallAsync(client => client.LeasesAsync(cancellationToken), cancellationToken);
+        var leases = await source.LeasesAsync(cancellationToken);
         await Parallel.ForEachAsync(leases, Several(cancellationToken), async (lease, ending) => await CopyAsync(lease, ending));
     }
 
@@ -37,7 +37,7 @@ internal sealed class LeaseCopier(EtcdSource source, ILutraClient target, TimePr
         LeaseStatus found;
         try
         {
-            found = await source.CallAsync(client => client.LeaseAsync(lease, false, cancellationToken), cancellationToken);
+            found = await source.LeaseAsync(lease, false, cancellationToken);
         }
         catch (LutraException ended) when (ended.Error == LutraError.LeaseNotFound)
         {

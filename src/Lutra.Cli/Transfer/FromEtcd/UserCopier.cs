@@ -3,7 +3,7 @@ using Lutra.Keyspace.Auth;
 namespace Lutra.Cli.Transfer.FromEtcd;
 
 /// <summary>Copies roles and users. etcd does not reveal passwords, so the copies get random ones.</summary>
-internal sealed class UserCopier(EtcdSource source, ILutraUsers target, CancellationToken cancellationToken)
+internal sealed class UserCopier(ILutraClient source, ILutraUsers target, CancellationToken cancellationToken)
 {
     public int Users { get; private set; }
 
@@ -16,15 +16,15 @@ internal sealed class UserCopier(EtcdSource source, ILutraUsers target, Cancella
     {
         try
         {
-            foreach (var name in await source.CallAsync(client => client.Users.RolesAsync(cancellationToken), cancellationToken))
+            foreach (var name in await source.Users.RolesAsync(cancellationToken))
             {
-                await MakeAsync(ChangesOf(await source.CallAsync(client => client.Users.RoleAsync(name, cancellationToken), cancellationToken)));
+                await MakeAsync(ChangesOf(await source.Users.RoleAsync(name, cancellationToken)));
                 Roles++;
             }
 
-            foreach (var name in await source.CallAsync(client => client.Users.UsersAsync(cancellationToken), cancellationToken))
+            foreach (var name in await source.Users.UsersAsync(cancellationToken))
             {
-                await MakeAsync(ChangesOf(await source.CallAsync(client => client.Users.UserAsync(name, cancellationToken), cancellationToken)));
+                await MakeAsync(ChangesOf(await source.Users.UserAsync(name, cancellationToken)));
                 Users++;
             }
         }
