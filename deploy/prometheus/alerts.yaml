@@ -125,3 +125,16 @@ groups:
           severity: warning
         annotations:
           summary: "The backup of {{ $labels.job }} has not been verified for more than two intervals."
+      - alert: LutraFollowBehind
+        expr: lutra_follow_lag_seconds > 10 or lutra_follow_failing == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} does not keep up with the store that it follows. Run lutra doctor."
+      - alert: LutraFollowDiffers
+        expr: max by (namespace, job) (lutra_follow_keys_differ) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The keys of {{ $labels.job }} differ from those of the store that it follows. Run lutra doctor."

@@ -1,3 +1,4 @@
+using Lutra.Acceptance.Etcd.Following;
 using Lutra.Acceptance.Processes;
 using Lutra.Client;
 
@@ -173,6 +174,35 @@ public sealed class AlertTests
         using var http = new HttpClient();
         (await http.PostAsync(new Uri(cluster.Urls[0], "/backup/acknowledge"), null)).EnsureSuccessStatusCode();
         await prometheus.QuietAsync("LutraBackupHasGap", "LutraBackupDisagreement");
+    }
+
+    [Fact]
+    public async Task A_follower_that_loses_its_source_and_gets_another_with_other_keys()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
+        var empty = await etcd.SaveAsync();
+        await etcd.Client.PutAsync("name", "otter");
+        await etcd.Client.PutAsync("last", "same");
+        await lutra.FollowAsync();
+        using var prometheus = new Prometheus(lutra.Addresses);
+        await prometheus.UntilAsync("lutra_follow_equal_timestamp_seconds > 0");
+        await prometheus.QuietAsync("LutraFollowBehind", "LutraFollowDiffers");
+
+        etcd.KillAll();
+        await prometheus.FiresAsync("LutraFollowBehind");
+
+        // Only the hash shows this difference, because the cluster id and the newest revision are the same.
+        lutra.KillAll();
+        await etcd.RestoreAsync(empty);
+        etcd.StartAll();
+        await etcd.ReadyAsync();
+        await etcd.Client.PutAsync("name", "beaver");
+        await etcd.Client.PutAsync("last", "same");
+        await lutra.FollowAsync();
+        await lutra.RequestAsync(HttpMethod.Post, "/follow/compare");
+        await prometheus.FiresAsync("LutraFollowDiffers");
+        await prometheus.QuietAsync("LutraFollowBehind");
     }
 
     private static Prometheus Scrape(RealCluster cluster) => new(cluster.Urls.Select(url => url.Authority));

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Text;
+using System.Text.RegularExpressions;
+using Lutra.Acceptance.Etcd.Following;
 using Lutra.Acceptance.Processes;
 using static Microsoft.Playwright.Assertions;
 
@@ -66,6 +68,23 @@ public sealed class ConsoleTests
         await Expect(console.Field("The value")).ToHaveValueAsync("third");
         await cluster.Client.PutAsync("motd", "fourth");
         await Expect(console.Field("The value")).ToHaveValueAsync("fourth");
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task A_follower_shows_its_lag_its_last_equal_hash_and_the_obstacles_to_a_takeover()
+    {
+        Tools.Require("chromium");
+        await using var etcd = await SourceEtcd.StartAsync(options: ["--max-txn-ops=5000"]);
+        await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
+        await etcd.Client.PutAsync("name", "otter");
+        await lutra.FollowAsync();
+        await using var console = await ConsolePage.OpenAsync(lutra.Urls[0], "cluster");
+
+        await Expect(console.Page.Locator(".answers")).ToContainTextAsync(
+            new Regex(@"at revision 2, at most .* behind\. The hashes were equal at revision 2: \d+"));
+        await Expect(console.Page.Locator(".findings")).ToContainTextAsync("The source accepts longer transactions than --max-txn-ops");
+        console.HasNoComplaints();
     }
 
     [Fact]
