@@ -27,6 +27,9 @@ internal sealed class KubernetesCluster : IAsyncDisposable
 
     public IKubernetes Api => server!.Client;
 
+    /// <inheritdoc cref="NamespaceNetwork.Bridge"/>
+    public string Bridge => network!.Bridge;
+
     public PodRunner Runner => runner!;
 
     public Container FirstPod => Runner.Pods[0].Container;

@@ -29,6 +29,9 @@ internal sealed class NamespaceNetwork : IDisposable
         return network;
     }
 
+    /// <summary>The address at which the nodes reach a program outside their namespaces.</summary>
+    public string Bridge => $"{subnet}.254";
+
     public string HostOf(int node) => $"{subnet}.{node + 1}";
 
     /// <summary>The command that runs a program in the node's namespace.</summary>
@@ -53,7 +56,7 @@ internal sealed class NamespaceNetwork : IDisposable
 
     private (int ExitCode, string Output) Build()
     {
-        List<string> steps = [$"link add {name} type bridge", $"addr add {subnet}.254/24 dev {name}", $"link set {name} up"];
+        List<string> steps = [$"link add {name} type bridge", $"addr add {Bridge}/24 dev {name}", $"link set {name} up"];
         for (var node = 0; node < nodes; node++)
         {
             steps.AddRange(

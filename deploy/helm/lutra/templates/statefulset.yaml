@@ -150,6 +150,9 @@ spec:
             - name: ROOT_PASSWORD
               valueFrom: { secretKeyRef: { name: {{ include "lutra.authSecret" . }}, key: password } }
             - { name: LUTRA_USER, value: "root:$(ROOT_PASSWORD)" }
+            {{- else if $follow.userSecret }}
+            - name: LUTRA_USER
+              valueFrom: { secretKeyRef: { name: {{ quote $follow.userSecret }}, key: user } }
             {{- end }}
             {{- /* As variables, so that "lutra backup" in "kubectl exec" has them too. */}}
             {{- $variables := dict "LUTRA_BACKUP_TO" $backup.destination "LUTRA_BACKUP_RETENTION" $backup.retention "LUTRA_BACKUP_VERIFY_INTERVAL" $backup.verifyInterval "AWS_ENDPOINT_URL_S3" $s3.endpoint "AWS_REGION" $s3.region }}
@@ -185,7 +188,12 @@ spec:
             failureThreshold: 6
             terminationGracePeriodSeconds: 35
           readinessProbe:
+            {{- if $follow.endpoints }}
+            # A follower whose source is lost stays in the Service, for serializable reads and a forced takeover.
+            httpGet: { path: "/readyz?exclude=source_read", port: metrics }
+            {{- else }}
             httpGet: { path: /readyz, port: metrics }
+            {{- end }}
             # Paces a rollout. Before Kubernetes 1.34, a Parallel StatefulSet does not wait for minReadySeconds.
             initialDelaySeconds: {{ ternary 0 .Values.minReadySeconds (eq (int .Values.replicas) 1) }}
             periodSeconds: 2

@@ -13,6 +13,7 @@ internal sealed class HealthChecks
     private readonly Func<LutraNode?> localNode;
     private readonly CancellationToken draining;
     private readonly RestFaceOptions options;
+    private readonly ReadinessCheck source;
 
     public HealthChecks(ILutraClient node, Func<LutraNode?> localNode, RestFaceOptions options, CancellationToken draining)
     {
@@ -23,12 +24,13 @@ internal sealed class HealthChecks
         // Calls on the node itself would wait while it starts.
         Store = node is LutraNode local ? local.As(Caller.Inside) : node;
         var serializable = new ReadinessCheck("serializable_read", stop => LookAsync(Consistency.Local, stop));
+        source = new ReadinessCheck("source_read", stop => LookAsync(Consistency.Linearizable, stop));
         Live = [AsLiveness(serializable)];
         Ready =
         [
             new ReadinessCheck("data_corruption", FindDamageAsync),
             serializable,
-            new ReadinessCheck("linearizable_read", stop => LookAsync(Consistency.Linearizable, stop)),
+            new ReadinessCheck("linearizable_read", ReachMajorityAsync),
             new ReadinessCheck("non_learner", FindLearnerAsync),
             .. options.ReadinessChecks,
         ];
@@ -38,11 +40,21 @@ internal sealed class HealthChecks
 
     public IReadOnlyList<ReadinessCheck> Live { get; }
 
-    public IReadOnlyList<ReadinessCheck> Ready { get => IsDraining ? [.. field, Shutdown] : field; }
+    public IReadOnlyList<ReadinessCheck> Ready
+    {
+        get
+        {
+            var checks = Follower is null ? field : [.. field, source];
+            return IsDraining ? [.. checks, Shutdown] : checks;
+        }
+    }
 
     public bool IsDraining => draining.IsCancellationRequested;
 
     public bool IsNodeRunning => localNode() is { Lifecycle.IsEnding: false };
+
+    /// <summary>The node, while its cluster follows another store.</summary>
+    private LutraNode? Follower => localNode() is { Lifecycle.Running.Following.IsReadOnly: true } node ? node : null;
 
     /// <summary>
     /// Makes a check pass when a running node refuses it. Such a node opens its data, waits for peers or fetches a snapshot, and a restart
@@ -83,6 +95,15 @@ internal sealed class HealthChecks
     public async ValueTask<string?> LookAsync(Consistency consistency, CancellationToken stop)
     {
         await Store.RangeAsync(Look, new ReadOptions(consistency), stop);
+        return null;
+    }
+
+    // What a linearizable read needs from a source is a check of its own, so that a probe can exclude it and still require a majority.
+    private async ValueTask<string?> ReachMajorityAsync(CancellationToken stop)
+    {
+        if (Follower is not { } node)
+            return await LookAsync(Consistency.Linearizable, stop);
+        await node.UpToDateAsync(stop);
         return null;
     }
 
