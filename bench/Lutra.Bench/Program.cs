@@ -1,5 +1,6 @@
 using Lutra.Bench;
 using Lutra.Bench.Compare;
+using Lutra.Bench.Following;
 using Lutra.Bench.Load;
 using Lutra.Bench.Neighbours;
 
@@ -17,7 +18,10 @@ return args switch
     ["kubernetes", var lutra, ("etcd" or "lutra") and var store, .. var rest] => await KubernetesBench.RunAsync(lutra, store, rest),
     ["recovery", var lutra, .. var rest] => await RecoveryBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["scale", var lutra, .. var rest] => await ScaleBench.RunAsync(lutra, LoadOptions.Parse(rest)),
-    ["backup", var lutra, .. var rest] => await BackupBench.RunAsync(lutra, rest),
+    ["backup", var lutra, .. var rest] => await BackupBench.RunAsync(lutra, LoadOptions.Parse(rest)),
+    ["follow", var lutra, "lag", .. var rest] => await LagBench.RunAsync(lutra, LoadOptions.Parse(rest)),
+    ["follow", var lutra, "large", .. var rest] => await LargeSourceBench.RunAsync(lutra, LoadOptions.Parse(rest)),
+    ["follow", var lutra, "back", .. var rest] => await WayBackBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["noisy-neighbours", var lutra, .. var rest] => await NoisyNeighbours.RunAsync(lutra, NoiseOptions.Parse(rest)),
     ["noise", var endpoints, .. var rest] => await new Generator(endpoints.Split(','), NoiseOptions.Parse(rest)).RunAsync(),
     ["echo", var port] => await EchoServer.RunAsync(int.Parse(port, System.Globalization.CultureInfo.InvariantCulture)),
@@ -27,6 +31,6 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine("bench/run compare | kubernetes etcd | kubernetes lutra | recovery | scale | backup | noisy-neighbours | "
-        + "commit | caches | rest | idle | watchers | leases | users");
+        + "follow lag | follow large | follow back | commit | caches | rest | idle | watchers | leases | users");
     return 2;
 }

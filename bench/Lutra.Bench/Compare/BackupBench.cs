@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using Lutra.Bench.Load;
 
 namespace Lutra.Bench.Compare;
 
@@ -14,10 +15,11 @@ internal static class BackupBench
     private const int Nodes = 3;
     private const int Keys = 100_000;
 
-    /// <param name="rest">Rounds (5), then seconds that count (8), as words.</param>
-    public static async Task<int> RunAsync(string lutra, string[] rest)
+    /// <param name="options"><c>--pairs</c> (5) and <c>--seconds</c> (8).</param>
+    public static async Task<int> RunAsync(string lutra, LoadOptions options)
     {
-        var (rounds, seconds) = (CompareBench.Number(rest, 0, 5), CompareBench.Number(rest, 1, 8));
+        var (rounds, seconds) = (Math.Max(1, options.Number("pairs", 5)), Math.Max(1, options.Number("seconds", 8)));
+        options.RefuseUnknown();
         var puts = ComparedWorkload.Puts(clients: 64, seconds);
         List<Measurement> ratios = [];
         for (var round = 0; round < rounds; round++)

@@ -35,9 +35,6 @@ internal static class CompareBench
         return 0;
     }
 
-    public static int Number(string[] words, int at, int otherwise) =>
-        words.Length > at && int.TryParse(words[at], NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : otherwise;
-
     private static async Task CompareAsync(string lutra, ComparedWorkload workload, Deployment deployment, int pairs)
     {
         var (ours, ratios) = (new List<Measurement>(), new List<Measurement>());

@@ -34,11 +34,18 @@ internal sealed class ComparedCluster(ChildProcess[] processes, int[] ports) : I
 
     public static async Task<ComparedCluster> LutraAsync(string lutra, string folder, int nodes, Dictionary<string, string>? environment = null, params string[] more)
     {
+        var cluster = StartLutra(lutra, folder, nodes, environment, more);
+        foreach (var endpoint in cluster.Endpoints.Split(','))
+            await ChildProcess.WaitForAsync($"http://{endpoint}/readyz", TimeSpan.FromSeconds(60));
+        return cluster;
+    }
+
+    /// <summary>Does not wait until the nodes are ready.</summary>
+    public static ComparedCluster StartLutra(string lutra, string folder, int nodes, Dictionary<string, string>? environment, string[] more)
+    {
         int[] ports = [.. Enumerable.Range(0, nodes).Select(_ => ChildProcess.FreePort())];
         string[] peers = nodes == 1 ? [] : [$"--peers={string.Join(',', ports.Select((port, at) => $"{at + 1}=localhost:{port}"))}"];
         ChildProcess[] processes = [.. ports.Select((port, at) => ChildProcess.StartNode(lutra, at + 1, port, folder, [.. peers, .. more], environment))];
-        foreach (var port in ports)
-            await ChildProcess.WaitForAsync($"http://localhost:{port}/readyz", TimeSpan.FromSeconds(60));
         return new ComparedCluster(processes, ports);
     }
 

@@ -10,9 +10,12 @@ internal sealed record Deployment(int Nodes, int RoundTripMillis)
 {
     private const string Host = "127.0.0.1";
 
+    /// <summary>More flags for etcd.</summary>
+    public string[] EtcdFlags { get; init; } = [];
+
     /// <summary>With TLS, etcd uses its faster gRPC server only if HTTP has a port of its own.</summary>
-    public Task<ComparedCluster> StartEtcdAsync(string folder) =>
-        StartAsync(ComparedCluster.Etcd, folder, () => [$"--listen-client-http-urls=https://{Host}:{ChildProcess.FreePort()}"]);
+    public Task<ComparedCluster> StartEtcdAsync(string folder) => StartAsync(
+        ComparedCluster.Etcd, folder, () => [$"--listen-client-http-urls=https://{Host}:{ChildProcess.FreePort()}", .. EtcdFlags]);
 
     public Task<ComparedCluster> StartLutraAsync(string lutra, string folder, params string[] more)
     {
