@@ -1,5 +1,6 @@
 using Lutra.Keyspace;
 using Lutra.Keyspace.Following;
+using Lutra.Node.Restore;
 using Lutra.Node.Tests.Backup;
 using Lutra.Node.Tests.Restore;
 using Lutra.Node.Watches;
@@ -77,6 +78,36 @@ public sealed class DiscardTests
             Assert.All(backup.Cluster.Nodes, node => Assert.Equal(backup.Hash, RestoreFixture.HashOf(node)));
             Assert.Equal((200, 1), (Store.Revision.Value, Store.Counts.Keys));
         }
+    }
+
+    [Fact]
+    public void A_recovery_replays_a_discard_and_leaves_out_what_is_staged()
+    {
+        Start(nodes: 1);
+        Copy("old", upTo: 5);
+        var node = backup.Leader;
+        node.Loop!.Replica!.Tables.RequestFlush();
+        backup.Run(seconds: 1);
+        node.Disk.Faults.CrashOn = ".table";
+        backup.Write(new BeginCopyCommand(Session, 1, ""));
+        node.Requests.Write(new DiscardCommand(Session, 5, ""), idempotencyKey: null, _ => { });
+        Assert.True(backup.Cluster.Scheduler.RunUntil(() => !node.IsUp, Long));
+        using (var survivor = Open())
+            Assert.Equal((1, 0, true), (survivor.Revision.Value, survivor.Keys, survivor.Committed.Index < survivor.Last.Index));
+
+        node.Start();
+        Assert.True(backup.Cluster.ElectLeader(Long) && backup.Cluster.Converge(Long));
+        Copy("new", upTo: 3);
+        backup.Write(new BeginCopyCommand(Session, 1, ""));
+        Put("staged", revision: 4);
+        node.Kill();
+        using var staged = Open();
+        using var state = staged.PinState(nowMillis: 0);
+        while (state.Entries.Next() && state.Entries.Key[0] != TableKeys.User)
+            continue;
+        Assert.Equal(3UL, state.Entries.Version);
+
+        Survivor Open() => Survivor.Open(node.Disk.Mount(backup.Cluster.Scheduler.StartProcess("recover")));
     }
 
     [Theory]
