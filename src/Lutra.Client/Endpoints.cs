@@ -26,7 +26,9 @@ public static class Endpoints
         var written = Uri.TryCreate(whole, UriKind.Absolute, out var uri);
         if (!written || uri!.Scheme is not ("http" or "https") || uri.Host.Length == 0 || uri.Query.Length > 0 || uri.Fragment.Length > 0 || uri.UserInfo.Length > 0)
             throw new LutraException(
-                LutraError.InvalidArgument, $"'{text}' is not a valid endpoint: expected host:port, such as localhost:2379, or a URL, such as http://10.0.0.7:2379/store.");
+                LutraError.InvalidArgument,
+                $"'{WithoutPassword(text)}' is not a valid endpoint: expected host:port, such as localhost:2379, "
+                + "or a URL without a user, such as http://10.0.0.7:2379/store.");
         return uri;
     }
 
@@ -39,6 +41,18 @@ public static class Endpoints
             throw new LutraException(LutraError.InvalidArgument, $"There are {parts.Length} endpoints in the list; the limit is {CountMax}.");
         Uri[] list = [.. parts.Select(part => Parse(part))];
         return list.Length > 0 ? list : throw new LutraException(LutraError.InvalidArgument, "The list of endpoints is empty.");
+    }
+
+    /// <summary>An invalid address for a message, without what may be a password.</summary>
+    internal static string WithoutPassword(string text)
+    {
+        var start = text.IndexOf("://", StringComparison.Ordinal) is >= 0 and var scheme ? scheme + 3 : 0;
+        if (text.LastIndexOf('@') is >= 0 and var at)
+            return $"{text[..(start <= at ? start : 0)]}***{text[at..]}";
+
+        // A list is split at a comma in a password too, and the part before it looks like a port.
+        var colon = text.IndexOf(':', Math.Max(start, text.IndexOf(']') + 1));
+        return start > 0 && colon >= 0 && !text[(colon + 1)..].Split('/')[0].All(char.IsAsciiDigit) ? $"{text[..colon]}:***" : text;
     }
 
     // A URL without a port has that of its scheme, as everywhere.

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Lutra.Cli.Settings;
+using Lutra.Client;
 using Lutra.Node;
 
 namespace Lutra.Cli.Etcd;
@@ -60,7 +61,7 @@ internal sealed class EtcdUrls(EtcdSettings settings)
             return socket;
         settings.Refuse(socket is not null
             ? $"{text.Origin} has {text.Text}, but unix sockets are supported only for clients. Use http://localhost:PORT."
-            : $"{text.Origin} has \"{text.Text}\", but must be a URL such as http://10.0.0.1:2379.");
+            : $"{text.Origin} has \"{Endpoints.WithoutPassword(text.Text)}\", but must be a URL such as http://10.0.0.1:2379.");
         return null;
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using Lutra.Cli.Settings;
+using Lutra.Client;
 using Lutra.Node;
 
 namespace Lutra.Cli.Etcd;
@@ -61,7 +62,7 @@ internal sealed record InitialCluster(IReadOnlyList<HttpUrl> Own, IReadOnlyList<
             }
             else if (!isMember)
             {
-                settings.Refuse($"{part.Origin} has \"{part.Text}\", but must be a list of NAME=URL.");
+                settings.Refuse($"{part.Origin} has \"{Endpoints.WithoutPassword(part.Text)}\", but must be a list of NAME=URL.");
             }
         }
     }

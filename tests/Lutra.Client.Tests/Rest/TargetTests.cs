@@ -43,7 +43,6 @@ public sealed class TargetTests
     [Theory]
     [InlineData("")]
     [InlineData("ftp://x:1")]
-    [InlineData("http://user@x:1")]
     [InlineData("http://x:1/?a=b")]
     [InlineData("x:port")]
     [InlineData("a b:1")]
@@ -53,6 +52,15 @@ public sealed class TargetTests
         Assert.Equal(LutraError.InvalidArgument, refused.Error);
         Assert.Contains($"'{text}'", refused.Message, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("https://root:secret@x:1", "https://***@x:1")]
+    [InlineData("root:secret@x:1", "***@x:1")]
+    [InlineData("http://secret@x:1", "http://***@x:1")]
+    [InlineData("ftp://root:se@cr://et@x", "ftp://***@x")]
+    [InlineData("https://root:sec,ret@x:1", "https://root:***")]
+    public void A_password_in_an_endpoint_is_not_repeated(string text, string shown) => Assert.StartsWith(
+        $"'{shown}' is", Assert.Throws<LutraException>(() => Endpoints.ParseList(text)).Message, StringComparison.Ordinal);
 
     [Fact]
     public void A_list_of_endpoints_may_have_blanks()
