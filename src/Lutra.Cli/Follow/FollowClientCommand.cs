@@ -35,13 +35,14 @@ internal sealed class FollowStatusCommand() : FollowClientCommand(
         FollowClient cluster, ParseResult parsed, TextWriter text, CancellationToken cancellationToken)
     {
         var state = await cluster.StateAsync();
-        var comparison = state.LastComparison is { Outcome: not ComparisonOutcomes.Equal } or { Final: true }
-            ? FollowText.Of(state.LastComparison)
-            : null;
+        var comparison = state is { Phase: not FollowPhases.Following, LastComparison: { } last } ? FollowText.Of(last) : null;
         string?[] lines = [FollowText.Summary(state), state.Failure, comparison, .. state.Obstacles];
         foreach (var line in lines.OfType<string>().Concat(state.Discarded ? await cluster.SavedCopiesAsync() : []))
             await text.WriteLineAsync(line);
-        return ExitCode.Ok;
+        return state is { Phase: FollowPhases.Diverged or FollowPhases.Refused } or { Failure: not null }
+            or { LastComparison.Outcome: ComparisonOutcomes.KeysDiffer }
+            ? ExitCode.Error
+            : ExitCode.Ok;
     }
 }
 

@@ -66,9 +66,10 @@ internal sealed class FollowTakeoverCommand : FollowClientCommand
             .. await cluster.FindingsAsync(int.MaxValue),
             "The takeover will:",
             $"  1. freeze {state.Source} with the alarm CORRUPT, so that its writes and health checks fail;",
-            "  2. apply its last revisions, leases and users;",
+            "  2. apply its last revisions and leases. If its users change meanwhile, the takeover is given up;",
             "  3. accept writes, and give all leases their full time to live. From here on it cannot be aborted;",
             "  4. compare the hashes at the source's final revision.",
+            FollowText.FrozenSource,
         ];
         foreach (var line in lines)
             await text.WriteLineAsync(line);
@@ -84,8 +85,15 @@ internal sealed class FollowTakeoverCommand : FollowClientCommand
         await text.WriteLineAsync(
             $"This cluster has revision {state.Revision}. What {state.Source} has written {since} may be lost.{known}");
         await text.WriteLineAsync("The revision will jump ahead and the history will be compacted, so that clients list their keys again.");
-        await text.WriteLineAsync(
-            "This cannot stop a source that is only cut off: until a node reaches and freezes it, both stores accept writes.");
+        await text.WriteLineAsync(state.SourceReplaced switch
+        {
+            true => "Another cluster answers at the source's addresses. It will not be frozen: until you stop it, both accept writes.",
+            false => "The source answers, and will be frozen just after the takeover. What it accepts until then is lost too.",
+            null => "This cannot stop a source that is only cut off: until a node reaches and freezes it, both stores accept writes.",
+        });
+        await text.WriteLineAsync(FollowText.FrozenSource);
+        if (state.FreezeExposesUsers)
+            await text.WriteLineAsync(FollowText.ExposedUsers);
     }
 
     private static async Task<ExitCode> ReportAsync(FollowClient cluster, FollowReport state, TextWriter text)
@@ -93,12 +101,16 @@ internal sealed class FollowTakeoverCommand : FollowClientCommand
         await text.WriteLineAsync($"{FollowText.Summary(state)} This cluster accepts writes.");
         if (state.Configured)
             state = await cluster.UntilAsync(now => now is { SourceAnswers: false } or { SourceAnswers: true, Forced: true }
-                or { SourceAnswers: true, LastComparison.Final: true } or { Configured: false });
+                or { SourceAnswers: true, LastComparison.Final: true } or { Configured: false } or { Failure: not null });
         if (state.LastComparison is { Final: true } comparison)
             await text.WriteLineAsync(FollowText.Of(comparison));
         else if (!state.Forced)
             ErrorOutput.Hint("The source does not respond, so the hashes at its final revision are not compared yet.");
-        if (state.SourceAnswers == true)
+        if (state.SourceReplaced == true)
+            ErrorOutput.Hint("Another cluster answers at the source's addresses, and is not frozen. Move its clients here, then stop it.");
+        if (state.Failure is { } refusal)
+            ErrorOutput.Hint($"The source can be neither checked nor frozen, and may accept writes: {refusal}");
+        else if (state.SourceAnswers == true)
             ErrorOutput.Hint("The source still answers reads, with stale data. Move its clients to this cluster now, then stop it.");
         return state.LastComparison is { Final: true, Outcome: ComparisonOutcomes.KeysDiffer } ? ExitCode.Error : ExitCode.Ok;
     }

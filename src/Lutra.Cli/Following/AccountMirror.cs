@@ -6,7 +6,8 @@ using Lutra.Storage.Bytes;
 namespace Lutra.Cli.Following;
 
 /// <summary>
-/// Makes users and roles equal to the source's. Only a snapshot reveals passwords, so each change costs one. Thread-safe.
+/// Makes users and roles equal to the source's. Only a snapshot reveals passwords, so each change costs one. Nothing is copied from
+/// a source that this cluster has frozen, because before etcd 3.6 any client can change its accounts then. Thread-safe.
 /// </summary>
 internal sealed class AccountMirror(SourceLink link) : IDisposable
 {
@@ -20,6 +21,9 @@ internal sealed class AccountMirror(SourceLink link) : IDisposable
 
     /// <summary>Also reads them from a source that cannot show that, which is etcd before 3.5.</summary>
     public Task RefreshAsync(CancellationToken stop) => SyncAsync(readsBlindly: true, stop);
+
+    /// <summary>Whether the source shows that its accounts have changed.</summary>
+    public Task<bool> DifferAsync(CancellationToken stop) => MayDifferAsync(readsBlindly: false, stop);
 
     public async Task ReplaceAsync(AuthState theirs, CancellationToken stop)
     {
@@ -75,18 +79,25 @@ internal sealed class AccountMirror(SourceLink link) : IDisposable
         await turn.WaitAsync(stop);
         try
         {
-            if (!await MayDifferAsync(readsBlindly, stop))
+            if (!await MayDifferAsync(readsBlindly, stop) || await IsFencedAsync(stop))
                 return;
-            logins = link.Member.Logins;
+            var loginsBefore = link.Member.Logins;
             await link.RevisionAsync(stop);
             using var file = new WorkFile(link.Context, "users");
-            await ReplaceAsync((await file.DownloadAsync(link.Member, _ => { }, _ => { }, _ => { }, stop)).Auth, stop);
+            var theirs = (await file.DownloadAsync(link.Member, _ => { }, _ => { }, _ => { }, stop)).Auth;
+            if (await IsFencedAsync(stop))
+                return;
+            logins = loginsBefore;
+            await ReplaceAsync(theirs, stop);
         }
         finally
         {
             turn.Release();
         }
     }
+
+    private async Task<bool> IsFencedAsync(CancellationToken stop) =>
+        (await link.Member.PositionWithAlarmsAsync(stop)).Alarms.Any(link.Context.State.Owns);
 
     private async Task<bool> MayDifferAsync(bool readsBlindly, CancellationToken stop)
     {

@@ -99,7 +99,7 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var feed = new ChangeFeed(link);
-        var obstacles = new Obstacles(link, fence);
+        var obstacles = new Obstacles(link);
         Task[] parts =
         [
             feed.WatchAsync(ended.Token),

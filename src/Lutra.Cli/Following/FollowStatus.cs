@@ -23,7 +23,8 @@ internal sealed class FollowStatus
     private Failure? ofSession;
     private (string Step, double Done)? copy;
     private string[] obstacles = [];
-    private (bool Answers, bool IsFrozen)? formerSource;
+    private FormerSourceView? formerSource;
+    private bool? isReplaced;
 
     /// <summary>The newest revision that a probe has seen; 0 before the first.</summary>
     public long SourceRevision => Locked(() => sourceRevision ?? 0);
@@ -51,7 +52,11 @@ internal sealed class FollowStatus
     }
 
     /// <returns>Whether this is news for the log.</returns>
-    public bool ProbeFailed(string message) => Locked(() => Fail(ref ofProbe, message));
+    public bool ProbeFailed(string message) => Locked(() =>
+    {
+        isReplaced = null;
+        return Fail(ref ofProbe, message);
+    });
 
     /// <inheritdoc cref="ProbeFailed"/>
     public bool SessionFailed(string message) => Locked(() => Fail(ref ofSession, message));
@@ -63,19 +68,22 @@ internal sealed class FollowStatus
 
     public void ShowObstacles(string[] found) => Locked(() => obstacles = found);
 
-    /// <param name="revision">Null if no member tells it.</param>
-    public void ShowFormerSource(bool answers, long? revision, bool isFrozen) =>
-        Locked(() => (sourceRevision, formerSource) = (revision, (answers, isFrozen)));
+    /// <summary>Whether the cluster that answered a probe is another one than the store was copied from.</summary>
+    public void ShowReplaced(bool isOther) => Locked(() => isReplaced = isOther);
+
+    public void ShowFormerSource(FormerSourceView seen) =>
+        Locked(() => (sourceRevision, isReplaced, formerSource) = (seen.Revision, seen.IsReplaced, seen));
 
     public void AddTo(FollowReport report)
     {
         lock (gate)
         {
-            report.SourceRevision = sourceRevision;
+            (report.SourceRevision, report.SourceReplaced) = (sourceRevision, isReplaced);
             if (report.Phase == FollowPhases.TakenOver)
             {
                 (report.SourceAnswers, report.SourceFrozen) =
                     (formerSource?.Answers, formerSource is { Answers: true } up ? up.IsFrozen : null);
+                report.Failure = formerSource?.Refusal;
                 return;
             }
 

@@ -20,6 +20,10 @@ internal sealed class Follower(FollowSettings settings) : IFollower, IDisposable
 
     public string Source { get; } = settings.Source;
 
+    public bool HasCredentials => settings.User is not null || settings.Tls?.Files.CertificateFile is not null;
+
+    public bool AlarmsDropAuth => source.Members.Any(member => member.AlarmsDropAuth);
+
     public async Task<SourcePosition> ReadPositionAsync() => (await source.ProbeAsync()).Position;
 
     public void AddTo(FollowReport report) => status.AddTo(report);
@@ -60,10 +64,7 @@ internal sealed class Follower(FollowSettings settings) : IFollower, IDisposable
                 }
                 else
                 {
-                    var askedAt = Stopwatch.GetTimestamp();
-                    var position = await ReadPositionAsync().WaitAsync(stop);
-                    var isCopy = StateOf(context.Node) is { IsStreaming: true } state && state.SourceCluster == position.Cluster;
-                    status.Probed(askedAt, position.Revision, isCopy ? context.Node.Revision.Value : null);
+                    await ProbeAsync(context, stop);
                     interval = ProbeInterval;
                 }
             }
@@ -75,6 +76,18 @@ internal sealed class Follower(FollowSettings settings) : IFollower, IDisposable
 
             await Task.Delay(interval, stop);
         }
+    }
+
+    private async Task ProbeAsync(FollowContext context, CancellationToken stop)
+    {
+        var askedAt = Stopwatch.GetTimestamp();
+        var (member, position) = await source.ProbeAsync().WaitAsync(stop);
+        var state = StateOf(context.Node);
+        var isCopy = state is { IsStreaming: true } && state.SourceCluster == position.Cluster;
+        status.Probed(askedAt, position.Revision, isCopy ? context.Node.Revision.Value : null);
+        status.ShowReplaced(state is { HasCopy: true } && state.SourceCluster != position.Cluster);
+        if (state is { IsReadOnly: true })
+            await SourceSteps.PerformAsync(context, member, SourceGuard.ClearAbandoned(state, position.Alarms), stop);
     }
 
     private async Task LeadAsync(FollowContext context, CancellationToken stop)

@@ -1,55 +1,28 @@
+using Lutra.Client.Connections;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Following;
-using AlarmAction = Lutra.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
+using Lutra.Server.Etcd;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Cli.Following;
 
-/// <summary>What remains to be done with the source after a takeover. Another cluster at its addresses is left alone.</summary>
+/// <summary>What remains to be done with the source after a takeover.</summary>
 internal static class FormerSource
 {
-    /// <summary>Finds out whether the source still runs, and freezes it if it is not frozen. Any node may do that.</summary>
+    /// <summary>Runs the <see cref="SourceGuard"/> on all addresses of the source, and shows what answers there.</summary>
     public static async Task GuardAsync(FollowContext context, SourceCluster source, FollowState state, CancellationToken stop)
     {
-        var running = (await Task.WhenAll(source.Members.Select(GuardAsync))).OfType<RunningMember>().ToArray();
-        context.Status.ShowFormerSource(running.Length > 0, running.Max(seen => seen.Revision), running.All(seen => seen.IsFrozen));
-
-        async Task<RunningMember?> GuardAsync(SourceMember member)
-        {
-            RunningMember? seen = null;
-            try
-            {
-                var status = await member.StatusAsync(stop);
-                if (status.Header?.ClusterId != state.SourceCluster)
-                    return null;
-
-                // Without a majority it answers no more than this, and nothing is written or disarmed.
-                seen = new RunningMember(status.Header.Revision, SourceFence.ListsAlarm(status));
-                if (seen.IsFrozen && await member.IsFrozenAsync(stop))
-                    return seen;
-                seen = seen with { IsFrozen = false };
-
-                // Only an alarm that is new has an effect.
-                if (SourceFence.ListsAlarm(status))
-                    await member.CorruptAlarmAsync(AlarmAction.Deactivate, state.Fence, stop);
-                await member.CorruptAlarmAsync(AlarmAction.Activate, state.Fence, stop);
-                if (!await member.IsFrozenAsync(stop))
-                    return seen;
-                seen = new RunningMember((await member.StatusAsync(stop)).Header?.Revision, IsFrozen: true);
-                context.Warn($"The former source was not frozen. It is now, at revision {seen.Revision}.");
-            }
-            catch (LutraException refused)
-                when (refused.Error is LutraError.LoginFailed or LutraError.UserRequired or LutraError.InvalidToken or LutraError.Denied)
-            {
-                return new RunningMember(seen?.Revision, IsFrozen: false);
-            }
-            catch (LutraException)
-            {
-                // It is down, or has no majority.
-            }
-
-            return seen;
-        }
+        if (context.Node.Standing is not { } standing)
+            return;
+        var seen = await Task.WhenAll(source.Members.Select(member => GuardAsync(context, member, state, stop)));
+        var members = seen.Where(one => one.Refusal is not null || one.Guard.Status?.Cluster == state.SourceCluster).ToArray();
+        context.Status.ShowFormerSource(new FormerSourceView(
+            Answers: members.Length > 0,
+            members.Max(one => one.Guard.Status?.Revision),
+            IsFrozen: members.All(one => one is { Refusal: null, Guard.IsFrozen: true }),
+            members.Select(one => one.Refusal).FirstOrDefault(refusal => refusal is not null),
+            IsReplaced: seen.Any(one => one.Guard.Status?.Cluster is { } other
+                && other != state.SourceCluster && other != EtcdIds.ClusterOf(standing.Cluster))));
     }
 
     /// <summary>Compares both stores at the final revision, once the source answers.</summary>
@@ -96,6 +69,27 @@ internal static class FormerSource
         }
     }
 
-    /// <param name="Revision">Null if the member refuses the login.</param>
-    private sealed record RunningMember(long? Revision, bool IsFrozen);
+    private static async Task<(SourceGuard Guard, string? Refusal)> GuardAsync(
+        FollowContext context, SourceMember member, FollowState state, CancellationToken stop)
+    {
+        var guard = new SourceGuard(state);
+        try
+        {
+            await SourceSteps.PerformAsync(context, member, guard.KeepFrozen(), stop);
+            return (guard, null);
+        }
+        catch (LutraException failure)
+        {
+            // Any other failure means that the member is down, or has no majority.
+            var isRefusal = failure.Error is LutraError.LoginFailed or LutraError.UserRequired or LutraError.InvalidToken
+                or LutraError.Denied;
+            return (guard, isRefusal || HttpConnections.IsTlsRefusal(failure) ? Node.PrintableText.Of(failure.Message) : null);
+        }
+    }
 }
+
+/// <summary>What answers at the source's addresses after a takeover.</summary>
+/// <param name="Revision">Null if no member tells it.</param>
+/// <param name="Refusal">Why a server there cannot be checked: the login or the TLS handshake fails.</param>
+/// <param name="IsReplaced">A cluster answers that is neither the source nor this one.</param>
+internal sealed record FormerSourceView(bool Answers, long? Revision, bool IsFrozen, string? Refusal, bool IsReplaced);

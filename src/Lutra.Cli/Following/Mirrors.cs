@@ -9,8 +9,12 @@ internal sealed class Mirrors(SourceLink link) : IDisposable
 
     public CompactionMirror Compaction { get; } = new(link);
 
+    /// <summary>Held while the session's member computes a hash. It applies nothing meanwhile, which would prolong a freeze.</summary>
+    public SemaphoreSlim HashTurn { get; } = new(1);
+
     public void Dispose()
     {
+        HashTurn.Dispose();
         Leases.Dispose();
         Accounts.Dispose();
     }

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Lutra.Keyspace.Following;
 using Lutra.Node;
 using Lutra.Server.Logging;
 using Pb = Lutra.Protocol.Etcd;
@@ -6,7 +7,7 @@ using Pb = Lutra.Protocol.Etcd;
 namespace Lutra.Cli.Following;
 
 /// <summary>Finds what would stop a takeover, or would fail the source's clients after it.</summary>
-internal sealed class Obstacles(SourceLink link, SourceFence fence)
+internal sealed class Obstacles(SourceLink link)
 {
     // etcd's gRPC server accepts messages that are this much longer than its limit for requests.
     private const int GrpcAllowanceBytes = 512 * 1024;
@@ -20,8 +21,8 @@ internal sealed class Obstacles(SourceLink link, SourceFence fence)
         var status = await link.Member.StatusAsync(stop);
         if (options.QuotaBytes > 0 && Math.Max(status.DbSizeQuota, status.DbSizeInUse) is var needed && needed > options.QuotaBytes)
             found.Add($"The source may hold {Figures.Size(needed)}, which is more than {options.Names[OptionTable.Quota]}.");
-        if (SourceFence.ListsAlarm(status) && await fence.ClearAbandonedAsync(stop))
-            found.Add(SourceFence.ForeignAlarm);
+        if (!SourceStatus.CorruptAlarms(status).All(link.Context.State.Owns))
+            found.Add(TakeoverPlan.ForeignAlarm);
         return [.. found];
     }
 

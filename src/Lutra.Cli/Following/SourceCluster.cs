@@ -94,7 +94,7 @@ internal sealed class SourceCluster(FollowSettings settings) : IDisposable
             var at = (first + tried) % Members.Count;
             try
             {
-                var position = await Members[at].PositionAsync(stop);
+                var position = await Members[at].PositionWithAlarmsAsync(stop);
                 lock (gate)
                     preferred = tried > 0 ? at : preferred;
                 return (Members[at], position);

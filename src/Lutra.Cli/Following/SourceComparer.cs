@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Following;
+using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Cli.Following;
 
@@ -18,18 +19,25 @@ internal sealed class SourceComparer(SourceLink link, Mirrors mirrors, SourceClu
     {
         // The schedule continues from the log's time, so that frequent sessions neither repeat nor postpone a comparison.
         var age = DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(context.State.LastComparison?.TimeMillis ?? 0);
-        for (var (since, wait) = (Stopwatch.GetTimestamp(), context.Settings.CompareInterval - age.Duration()); ;)
+        var began = Stopwatch.GetTimestamp();
+        for (var (since, wait) = (began, context.Settings.CompareInterval - age.Duration()); ;)
         {
             await Task.Delay(FollowContext.PollInterval, stop);
-            var state = context.State;
-            var isDue = Stopwatch.GetElapsedTime(since) >= wait;
-            if (state.Phase != FollowPhase.Following || !(isDue || state.ComparisonRequest > (state.LastComparison?.Request ?? 0)))
+            var (state, request) = (context.State, context.State.ComparisonRequest);
+            var isDue = Stopwatch.GetElapsedTime(since) >= wait || request > (state.LastComparison?.Request ?? 0);
+            if (state.Phase != FollowPhase.Following || !isDue || Stopwatch.GetElapsedTime(began) < context.Backoff.DelayOf(request))
                 continue;
+            context.Backoff.Began(request);
             if (state.LastComparison is not null)
                 await mirrors.Accounts.RefreshAsync(stop);
             await mirrors.Leases.RefreshAsync(stop);
-            await RecordAsync(context, await CompareAsync(stop) with { Request = state.ComparisonRequest }, stop);
-            (since, wait) = (Stopwatch.GetTimestamp(), context.Settings.CompareInterval);
+            if (await CompareAsync(stop) is { } comparison)
+            {
+                await RecordAsync(context, comparison with { Request = request }, stop);
+                (since, wait) = (Stopwatch.GetTimestamp(), context.Settings.CompareInterval);
+            }
+
+            context.Backoff.Ended();
         }
     }
 
@@ -46,29 +54,40 @@ internal sealed class SourceComparer(SourceLink link, Mirrors mirrors, SourceClu
             context.Warn(line);
     }
 
-    /// <summary>The outcome for hashes that differ. If either store compacts the revision meanwhile, the key stays unknown.</summary>
+    /// <summary>The outcome for hashes that differ.</summary>
+    /// <exception cref="LutraException">Compacted: either store has compacted the revision before all keys were compared.</exception>
     public static async Task<SourceComparison> ExplainAsync(
-        FollowContext context, SourceMember member, long revision, uint hash, CancellationToken stop)
+        FollowContext context, SourceMember member, long revision, uint hash, CancellationToken stop) =>
+        await KeyDifference.FindAsync(context.Node, member, revision, stop) is { } key
+            ? new SourceComparison(ComparisonOutcome.KeysDiffer, revision, hash, key)
+            : new SourceComparison(ComparisonOutcome.HistoryDiffers, revision, hash, default);
+
+    /// <summary>Null if a takeover has begun.</summary>
+    private async Task<Pb.HashKVResponse?> HashAsync(SourceMember member, CancellationToken stop)
     {
+        var turn = member == link.Member ? mirrors.HashTurn : null;
+        await (turn?.WaitAsync(stop) ?? Task.CompletedTask);
         try
         {
-            return await KeyDifference.FindAsync(context.Node, member, revision, stop) is { } key
-                ? new SourceComparison(ComparisonOutcome.KeysDiffer, revision, hash, key)
-                : new SourceComparison(ComparisonOutcome.HistoryDiffers, revision, hash, default);
+            return context.State.Phase == FollowPhase.Following ? await member.HashAsync(revision: 0, stop) : null;
         }
-        catch (LutraException refused) when (refused.Error == LutraError.Compacted)
+        finally
         {
-            return new SourceComparison(ComparisonOutcome.KeysDiffer, revision, hash, default);
+            turn?.Release();
         }
     }
 
-    private async Task<SourceComparison> CompareAsync(CancellationToken stop)
+    /// <inheritdoc cref="HashAsync"/>
+    private async Task<SourceComparison?> CompareAsync(CancellationToken stop)
     {
         for (var attempt = 1; ; attempt++)
         {
             await link.RevisionAsync(stop);
             var member = await source.ChooseForHashAsync(link.Member, context.State.SourceCluster, stop);
-            var theirs = await member.HashAsync(revision: 0, stop);
+            var began = Stopwatch.GetTimestamp();
+            if (await HashAsync(member, stop) is not { } theirs)
+                return null;
+            var stall = Math.Max(Stopwatch.GetElapsedTime(began).Ticks, TimeSpan.TicksPerSecond / 10);
             var (revision, floor) = (theirs.Header?.Revision ?? 0, Math.Max(0, theirs.CompactRevision));
             await context.ReachAsync(revision, stop);
             if (floor > context.Keyspace.CompactRevision.Value)
@@ -82,19 +101,15 @@ internal sealed class SourceComparer(SourceLink link, Mirrors mirrors, SourceClu
                     return await ExplainAsync(context, member, revision, theirs.Hash, stop);
 
                 // A source that was restored may be compacted less than this cluster for good.
-                if (attempt >= AttemptsMax && await member.HashAsync(revision: 0, stop) is var again
-                    && again.CompactRevision == theirs.CompactRevision)
-                {
+                if (attempt >= AttemptsMax && (await HashAsync(member, stop))?.CompactRevision == theirs.CompactRevision)
                     return await ExplainAsync(context, member, revision, theirs.Hash, stop);
-                }
             }
             catch (LutraException refused) when (refused.Error == LutraError.Compacted)
             {
                 // The next attempt has a later revision.
             }
 
-            await Task.Delay(
-                TimeSpan.FromTicks(Math.Min(attempt * TimeSpan.TicksPerSecond / 10, context.Settings.CompareInterval.Ticks)), stop);
+            await Task.Delay(TimeSpan.FromTicks(Math.Min(attempt * stall, context.Settings.CompareInterval.Ticks)), stop);
         }
     }
 }

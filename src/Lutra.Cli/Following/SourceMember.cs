@@ -29,6 +29,7 @@ internal sealed class SourceMember : IDisposable
     private readonly SemaphoreSlim login = new(1);
     private volatile string? token;
     private volatile int logins;
+    private volatile bool alarmsDropAuth;
     private int hashes;
 
     /// <exception cref="Tls.TlsException">A certificate or key file is invalid.</exception>
@@ -47,6 +48,9 @@ internal sealed class SourceMember : IDisposable
     /// <summary>How often the member was asked for a token.</summary>
     public int Logins => logins;
 
+    /// <summary><see cref="SourceStatus.AlarmsDropAuth"/> of the last status.</summary>
+    public bool AlarmsDropAuth => alarmsDropAuth;
+
     private bool IsHashing => Volatile.Read(ref hashes) > 0;
 
     /// <summary>A linearizable read. Afterwards the member has applied everything that was committed before.</summary>
@@ -58,6 +62,10 @@ internal sealed class SourceMember : IDisposable
             ? new SourcePosition(header.ClusterId, header.Revision)
             : throw new LutraException(LutraError.Unavailable, $"{connection.Name} sent a response without a revision.");
     }
+
+    /// <summary>The status follows the read, so it has the alarms that were raised before the call.</summary>
+    public async Task<SourcePosition> PositionWithAlarmsAsync(CancellationToken stop) =>
+        await PositionAsync(stop) with { Alarms = SourceStatus.CorruptAlarms(await StatusAsync(stop)) };
 
     public Task<Pb.RangeResponse> RangeAsync(Pb.RangeRequest request, CancellationToken stop) =>
         CallAsync(Kv + "Range", request, Pb.RangeResponse.Parser, LongTimeout, stop);
@@ -90,8 +98,12 @@ internal sealed class SourceMember : IDisposable
     }
 
     /// <summary>Needs no majority.</summary>
-    public Task<Pb.StatusResponse> StatusAsync(CancellationToken stop) =>
-        CallAsync(Maintenance + "Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser, ShortTimeout, stop);
+    public async Task<Pb.StatusResponse> StatusAsync(CancellationToken stop)
+    {
+        var status = await CallAsync(Maintenance + "Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser, ShortTimeout, stop);
+        alarmsDropAuth = SourceStatus.AlarmsDropAuth(status);
+        return status;
+    }
 
     /// <param name="revision">0: the newest.</param>
     public async Task<Pb.HashKVResponse> HashAsync(long revision, CancellationToken stop)
@@ -116,10 +128,7 @@ internal sealed class SourceMember : IDisposable
         return [.. response.Alarms.Where(alarm => alarm.Alarm == Pb.AlarmType.Corrupt).Select(alarm => alarm.MemberID)];
     }
 
-    /// <summary>
-    /// Whether the member refuses to revoke a lease that does not exist. The list of alarms proves nothing: before etcd 3.6, raising or
-    /// disarming NOSPACE ends the effect of CORRUPT.
-    /// </summary>
+    /// <summary>Whether the member refuses to revoke a lease that does not exist.</summary>
     public async Task<bool> IsFrozenAsync(CancellationToken stop)
     {
         try

@@ -57,6 +57,10 @@ internal static class HttpConnections
         return failure?.Message;
     }
 
+    /// <summary>Whether a server is there, but the TLS handshake failed or it rejected the client's certificate.</summary>
+    public static bool IsTlsRefusal(Exception? failure) => failure is AuthenticationException
+        or ConnectionRejectedException { IsAfterHandshake: true } || (failure is not null && IsTlsRefusal(failure.InnerException));
+
     /// <summary>Why the connection failed, without a full stop.</summary>
     public static string ReasonOf(HttpRequestException failure)
     {

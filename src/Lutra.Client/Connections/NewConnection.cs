@@ -1,8 +1,13 @@
+using System.Net.Security;
+
 namespace Lutra.Client.Connections;
 
 /// <summary>The server ended a new connection without an answer.</summary>
 /// <param name="reason">The probable cause, without a full stop.</param>
-internal sealed class ConnectionRejectedException(string reason) : IOException(reason);
+internal sealed class ConnectionRejectedException(string reason) : IOException(reason)
+{
+    public bool IsAfterHandshake { get; init; }
+}
 
 /// <summary>
 /// A connection that says why the server ended it before it sent anything. With TLS 1.3 a client learns only then that its certificate was
@@ -35,11 +40,11 @@ internal sealed class NewConnection(Stream inner, string reason) : Stream
             // Readers may wait for data with an empty buffer.
             var count = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
             hasAnswered = count > 0;
-            return hasAnswered || buffer.IsEmpty ? count : throw new ConnectionRejectedException(reason);
+            return hasAnswered || buffer.IsEmpty ? count : throw Rejection();
         }
         catch (Exception ended) when (IsEnd(ended))
         {
-            throw new ConnectionRejectedException(reason);
+            throw Rejection();
         }
     }
 
@@ -51,7 +56,7 @@ internal sealed class NewConnection(Stream inner, string reason) : Stream
         }
         catch (Exception ended) when (!hasAnswered && IsEnd(ended))
         {
-            throw new ConnectionRejectedException(reason);
+            throw Rejection();
         }
     }
 
@@ -77,6 +82,8 @@ internal sealed class NewConnection(Stream inner, string reason) : Stream
             inner.Dispose();
         base.Dispose(disposing);
     }
+
+    private ConnectionRejectedException Rejection() => new(reason) { IsAfterHandshake = inner is SslStream };
 
     // A broken HTTP/2 connection is closed while it still writes.
     private static bool IsEnd(Exception failure) => failure is ObjectDisposedException or (IOException and not ConnectionRejectedException);

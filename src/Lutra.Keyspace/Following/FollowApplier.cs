@@ -96,6 +96,7 @@ internal sealed class FollowApplier(
         (_, FollowPhase.Copying) => Refused("The copy of the source is not complete yet."),
         (_, FollowPhase.Diverged) => Refused($"The source has diverged. {following.Reason}"),
         (_, FollowPhase.Thawing) => Refused("The last takeover is still being aborted."),
+        _ when following.LastComparison is null => Refused("The copy has not been compared with the source yet."),
         _ when following.LastComparison is { Outcome: ComparisonOutcome.KeysDiffer } => Refused("The keys differ from the source's."),
         _ => Set(following with { Phase = FollowPhase.Freezing, Fence = following.Fence + 1, Reason = "" }),
     };

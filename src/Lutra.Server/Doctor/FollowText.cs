@@ -6,6 +6,12 @@ namespace Lutra.Server.Doctor;
 /// <summary>The state of following as sentences, for the summary, the findings and <c>lutra follow</c>.</summary>
 internal static class FollowText
 {
+    public const string FrozenSource =
+        "A frozen source still answers reads and renews leases, so a client that stays there keeps a lock that this cluster gives away.";
+
+    public const string ExposedUsers =
+        "The source is an etcd before 3.6: while it is frozen, any client can change its users and roles, or disable its authentication.";
+
     private const int KeyBytesShown = 200;
 
     public static string Summary(FollowReport report) => report.Phase switch
@@ -20,9 +26,12 @@ internal static class FollowText
             $"Took over from {report.Source} after revision {report.FinalRevision}{(report.Forced ? ", by force" : "")}.",
         _ => $"Following {report.Source}, read-only, at revision {report.Revision}"
             + (report.Lag is { } lag ? $", at most {Lag(lag)} behind. " : ". ")
-            + (report.LastEqual is { } equal
-                ? $"{Of(equal).TrimEnd('.')}, on {Figures.Time(equal.Time)}."
-                : "The hashes have not been equal yet."),
+            + report.LastComparison switch
+            {
+                null => "The hashes have not been compared yet.",
+                { Outcome: ComparisonOutcomes.Equal } equal => $"{Of(equal).TrimEnd('.')}, on {Figures.Time(equal.Time)}.",
+                var other => Of(other) + (report.LastEqual is { } last ? $" The hashes were last equal on {Figures.Time(last.Time)}." : ""),
+            },
     };
 
     public static string Of(ReportedComparison comparison) => comparison.Outcome switch

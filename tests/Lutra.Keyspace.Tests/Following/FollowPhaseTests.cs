@@ -111,9 +111,12 @@ public sealed class FollowPhaseTests : IDisposable
             Assert.Throws<FormatException>(() => CommandCodec.Decode(bytes.AsMemory(0, length)));
     }
 
+    /// <summary>A takeover is refused until the copy has been compared.</summary>
     private void CopyEmptySource()
     {
         using var source = new KeyspaceFixture();
         Assert.Null(follower.Copy(source));
+        follower.Refuses(new TakeoverCommand(TakeoverAction.Begin));
+        follower.Do(new ComparedCommand(new SourceComparison(ComparisonOutcome.Equal, 1, 0, default)));
     }
 }

@@ -15,6 +15,9 @@ internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOpt
     /// <summary>Whether the store is a copy of a source, or is about to become one.</summary>
     public bool IsReadOnly => State?.IsReadOnly ?? (options.Follower is not null && Revision <= 1);
 
+    /// <summary>Whether the first copy is incomplete, so that the source's users may be missing.</summary>
+    public bool AwaitsCopy => IsReadOnly && State is not { HasCopy: true };
+
     private long Revision => loop.Replica?.Keyspace.Revision.Value ?? 0;
 
     private string Source => State?.Source ?? options.Follower?.Source ?? "";
@@ -55,6 +58,8 @@ internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOpt
         // A forced takeover has also passed the source's revision.
         if (State is { IsReadOnly: true } && (source.Cluster != state.SourceCluster || source.Revision < before))
             throw Unconfirmed("the source was restored or replaced");
+        if (!source.Alarms.All(state.Owns))
+            throw Unconfirmed("the source has an alarm CORRUPT, so another cluster may have taken over from it");
         while (Revision < source.Revision && IsReadOnly)
         {
             if (clock.NowMillis > deadlineMillis)
@@ -93,6 +98,7 @@ internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOpt
             LastEqual = Of(state?.LastEqual, isForRoot),
             FinalRevision = state is { IsReadOnly: false } ? state.FinalRevision : null,
             Forced = state?.IsForced ?? false,
+            FreezeExposesUsers = options.Follower is { AlarmsDropAuth: true } && loop.Replica is { Keyspace.Auth.IsEnabled: true },
         };
         options.Follower?.AddTo(report);
         return report;

@@ -28,7 +28,7 @@ internal sealed record FollowReport
     /// <summary>This node has everything that the source had this long ago. Null if it has not caught up since it started.</summary>
     public TimeSpan? Lag { get; set; }
 
-    /// <summary>Why this node cannot read the source or apply its changes.</summary>
+    /// <summary>Why this node cannot read the source or apply its changes; after a takeover, why it cannot check it.</summary>
     public string? Failure { get; set; }
 
     /// <summary>Leader only: the step of a running copy, and how much of that is done.</summary>
@@ -48,6 +48,14 @@ internal sealed record FollowReport
     public ReportedComparison? LastComparison { get; set; }
 
     public ReportedComparison? LastEqual { get; set; }
+
+    /// <summary>
+    /// Whether another cluster answers at the source's addresses, apart from this one. Before a takeover it is null while none answers.
+    /// </summary>
+    public bool? SourceReplaced { get; set; }
+
+    /// <summary>The source has authentication, and is a release of etcd that lets any client change users while it is frozen.</summary>
+    public bool FreezeExposesUsers { get; set; }
 
     /// <summary>After a takeover, like the rest: the last revision that was applied from the source.</summary>
     public long? FinalRevision { get; set; }

@@ -24,10 +24,8 @@ internal sealed class Authenticator : IDisposable
     /// <inheritdoc cref="AuthOptions.CertificatesNameUsers"/>
     public bool CertificatesNameUsers => options.CertificatesNameUsers;
 
-    private bool IsBootstrapping => options.Bootstrap is { IsCompleted: false };
-
     /// <summary>Whether every caller is anonymous and may do everything, so that credentials need not be read.</summary>
-    public bool IsOpen(LutraNode node) => !IsBootstrapping && node is { HasCaughtUp: true, Auth.IsEnabled: false };
+    public bool IsOpen(LutraNode node) => !IsBootstrapping(node) && node is { HasCaughtUp: true, Auth.IsEnabled: false };
 
     /// <summary>
     /// Returns the node limited to the caller's permissions. A restarted node first catches up, since its stored users may be outdated.
@@ -36,13 +34,18 @@ internal sealed class Authenticator : IDisposable
     /// <param name="showsData">False for calls that only report the state of this node.</param>
     public ValueTask<CallerNode> AuthenticateAsync(LutraNode node, ClientAccount client, in RequestCredentials credentials, bool showsData, CancellationToken stop)
     {
-        return node.HasCaughtUp && !IsBootstrapping ? AuthenticateAsync(node, client, credentials, stop) : SlowAsync(credentials);
+        return node.HasCaughtUp && !IsBootstrapping(node) ? AuthenticateAsync(node, client, credentials, stop) : SlowAsync(credentials);
 
         async ValueTask<CallerNode> SlowAsync(RequestCredentials given)
         {
             await node.CatchUpAsync(showsData, stop);
-            if (showsData && IsBootstrapping && !node.Auth.IsEnabled)
-                throw new LutraException(LutraError.Unavailable, "This node is waiting for its cluster to enable authentication. Nothing was changed.");
+            if (showsData && IsBootstrapping(node) && !node.Auth.IsEnabled)
+            {
+                var awaited = node.Options.Follower is null ? "enable authentication" : "copy the users of its source";
+                throw new LutraException(
+                    LutraError.Unavailable, $"This node is waiting for its cluster to {awaited}. Nothing was changed.");
+            }
+
             return await AuthenticateAsync(node, client, given, stop);
         }
     }
@@ -76,6 +79,10 @@ internal sealed class Authenticator : IDisposable
     }
 
     public void Dispose() => jwt?.Dispose();
+
+    // Until the cluster has the users that it is meant to have, anybody would be root.
+    private bool IsBootstrapping(LutraNode node) => options.Bootstrap is { IsCompleted: false }
+        || (node.Options.Follower is { HasCredentials: true } && node.Lifecycle.Running is not { Following.AwaitsCopy: false });
 
     private Caller FromSignedToken(string token) => jwt!.Read(token) is { } read ? Caller.User(read.User, read.AuthRevision) : throw InvalidToken();
 

@@ -106,6 +106,13 @@ internal static class FollowCheck
     {
         foreach (var obstacle in state.Obstacles)
             yield return new Finding(FindingLevel.Warning, obstacle, "Resolve this before a takeover.");
+        if (state.FreezeExposesUsers)
+        {
+            yield return new Finding(
+                FindingLevel.Warning, FollowText.ExposedUsers,
+                "Keep untrusted clients away from it from the takeover until it is stopped, or upgrade it first.");
+        }
+
         if (state.LastComparison is { Outcome: ComparisonOutcomes.KeysDiffer } differs)
         {
             yield return new Finding(
@@ -132,21 +139,36 @@ internal static class FollowCheck
                 FindingLevel.Problem, FollowText.Of(differs), "Compare both stores at that revision before you stop the source.");
         }
 
-        var running =
-            cluster.Reports.Select(node => node.Following).OfType<FollowReport>().Where(seen => seen.SourceAnswers == true).ToArray();
+        var views = cluster.Reports.Select(node => node.Following).OfType<FollowReport>().ToArray();
+        if (views.Any(seen => seen.SourceReplaced == true))
+        {
+            yield return new Finding(
+                FindingLevel.Warning, $"Another cluster answers at the addresses of the former source {state.Source}.",
+                "It is not frozen. If it is the restored source, its clients write to a second store: move them to this cluster and stop "
+                + "it. Then remove the source from the nodes' options.")
+            {
+                Over = "No other cluster answers at the addresses of the former source.",
+            };
+        }
+
+        var running = views.Where(seen => seen.SourceAnswers == true).ToArray();
         if (running.Length == 0)
             yield break;
         var lost = running.Max(seen => seen.SourceRevision) - state.FinalRevision;
         var advice = (lost > 0 ? $"It has {Logging.Figures.Count(lost.Value, "revision")} that this cluster never received. " : "")
-            + (lost is null ? "It refuses this cluster's login, so it can be neither checked nor frozen. " : "")
+            + (running.FirstOrDefault(seen => seen.Failure is not null) is { } refused
+                ? $"It can be neither checked nor frozen: {refused.Failure} "
+                : "")
             + "Move its clients to this cluster, stop it, and remove it from the nodes' options.";
+        var exposure = running.Any(seen => seen.FreezeExposesUsers) ? $"{FollowText.ExposedUsers} " : "";
         yield return running.Any(seen => seen.SourceFrozen != true)
             ? new Finding(FindingLevel.Problem, $"The former source {state.Source} is not frozen, and may accept writes.", advice)
             {
                 Over = "The former source no longer accepts writes.",
             }
             : new Finding(
-                FindingLevel.Warning, $"The former source {state.Source} is frozen, but still answers reads with stale data.", advice)
+                FindingLevel.Warning, $"The former source {state.Source} is frozen, but still answers reads with stale data.",
+                $"{FollowText.FrozenSource} {exposure}{advice}")
             {
                 Over = "The former source no longer answers as a frozen store.",
             };

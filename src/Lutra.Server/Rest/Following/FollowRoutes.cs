@@ -17,7 +17,7 @@ internal static class FollowRoutes
 
     public static RestRoute[] All =>
     [
-        RestRoute.Get(StatePath, RequiredAccess.Root, call => AnswerAsync(call, command: null)),
+        RestRoute.Get(StatePath, RequiredAccess.Root, call => AnswerAsync(call, command: null)) with { IsNodeStatus = true },
         RestRoute.Post(ComparePath, RequiredAccess.Root, call => AnswerAsync(call, new RequestComparisonCommand())),
         RestRoute.Post(TakeoverPath, RequiredAccess.Root, call => AnswerAsync(call, new TakeoverCommand(TakeoverAction.Begin))),
         RestRoute.Post(AbortPath, RequiredAccess.Root, call => AnswerAsync(call, new TakeoverCommand(TakeoverAction.Abort))),

@@ -134,6 +134,19 @@ public sealed class FollowTests
 
     [Fact]
     [FullTier]
+    public async Task Nobody_is_root_before_the_users_of_the_source_are_copied()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        await etcd.EnableAuthAsync();
+        await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}", "--follow-user=root:wrong");
+        lutra.StartAll();
+        await lutra.UntilPrintsAsync("^1 Waiting for .*authentication failed", "follow", "status");
+        string[] add = ["member", "add", $"127.0.0.1:{LoopbackPorts.Next()}", "--id=2", "--timeout=2"];
+        await lutra.UntilPrintsAsync("^5 .*waiting for its cluster to copy the users", add);
+    }
+
+    [Fact]
+    [FullTier]
     public async Task After_a_gap_the_source_is_copied_again_and_watches_do_not_skip_it()
     {
         await using var etcd = await SourceEtcd.StartAsync();
@@ -181,6 +194,8 @@ public sealed class FollowTests
         Assert.Matches(
             "^1 .*at revision 43; the first is 'key/37'", Line(await lutra.RunAsync("follow", "takeover", "--yes")));
         Assert.Matches("^1 .*the first is 'key/37'", Line(await lutra.RunAsync("doctor")));
+        Assert.Matches("^1 Following [^ ]*, read-only[^']*The keys differ", Line(await lutra.RunAsync("follow", "status")));
+        Assert.DoesNotContain("hashes were equal", Line(await lutra.RunAsync("status")), StringComparison.Ordinal);
         Assert.True(await etcd.AcceptsWritesAsync());
     }
 

@@ -1,6 +1,7 @@
 using Lutra.Acceptance.Etcd.Starting;
 using Lutra.Tls;
 using Lutra.Tls.Tests;
+using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Following;
 
@@ -59,6 +60,13 @@ internal sealed class SourceEtcd : Store
         await Client.Users.ChangeAsync(new GrantRole("root", "root"));
         await Client.Users.ChangeAsync(new EnableAuth());
         HasAuth = true;
+    }
+
+    /// <summary>Whether the release is older than 3.<paramref name="minor"/>.</summary>
+    public async Task<bool> IsBeforeAsync(int minor)
+    {
+        var status = await CallAsync("Maintenance/Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser);
+        return Version.Parse(status.Version.Split('-')[0]) < new Version(3, minor);
     }
 
     /// <summary>Returns the file.</summary>

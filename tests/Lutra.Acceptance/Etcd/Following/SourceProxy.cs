@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -9,6 +10,9 @@ namespace Lutra.Acceptance.Etcd.Following;
 /// </summary>
 internal sealed class SourceProxy : IDisposable
 {
+    // Of HTTP/2.
+    private const int PrefaceBytes = 24, FrameHeaderBytes = 9;
+
     private readonly TcpListener listener = new(IPAddress.Loopback, LoopbackPorts.Next());
     private readonly IPEndPoint target;
     private readonly Lock gate = new();
@@ -16,6 +20,7 @@ internal sealed class SourceProxy : IDisposable
     private (byte[] Method, int Left, bool Delivers, TaskCompletionSource Reached)? trap;
     private (bool Requests, bool Responses) passes = (true, true);
     private bool refuses;
+    private volatile Hold? hold;
 
     public SourceProxy(string target)
     {
@@ -37,6 +42,13 @@ internal sealed class SourceProxy : IDisposable
             return trap.Value.Reached.Task.WaitAsync(TimeSpan.FromMinutes(5));
         }
     }
+
+    /// <summary>Until <see cref="Release"/>, the source lacks the body of a method's calls. The task completes at the first.</summary>
+    public Task HoldAt(string method) =>
+        (hold = new(Encoding.ASCII.GetBytes($"/{method}"), new(TaskCreationOptions.RunContinuationsAsynchronously)))
+            .Reached.Task.WaitAsync(TimeSpan.FromMinutes(5));
+
+    public void Release() => hold = null;
 
     /// <summary>Closes all connections, now and until <see cref="Heal"/>.</summary>
     public void Cut() => Reset(refusing: true);
@@ -79,16 +91,41 @@ internal sealed class SourceProxy : IDisposable
 
         await source.ConnectAsync(target);
         await Task.WhenAny(
-            PumpAsync(follower.GetStream(), source.GetStream(), isRequest: true),
-            PumpAsync(source.GetStream(), follower.GetStream(), isRequest: false));
+            PumpRequestsAsync(follower.GetStream(), source.GetStream()), PumpResponsesAsync(source.GetStream(), follower.GetStream()));
     }
 
-    private async Task PumpAsync(NetworkStream from, NetworkStream to, bool isRequest)
+    private async Task PumpRequestsAsync(NetworkStream from, NetworkStream to)
+    {
+        var (preface, header) = (new byte[PrefaceBytes], new byte[FrameHeaderBytes]);
+        await from.ReadExactlyAsync(preface);
+        await to.WriteAsync(preface);
+        var (heldStream, held) = (-1, new Queue<byte[]>());
+        while (true)
+        {
+            await from.ReadExactlyAsync(header);
+            byte[] frame = [.. header, .. new byte[BinaryPrimitives.ReadInt32BigEndian(header) >>> 8]];
+            await from.ReadExactlyAsync(frame.AsMemory(FrameHeaderBytes));
+            var (stream, holding) = (BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(5)), hold);
+            while (holding is null && held.TryDequeue(out var earlier))
+                await to.WriteAsync(earlier);
+            if (holding is not null && stream == heldStream)
+                held.Enqueue(frame);
+            else if (Passes(frame, isRequest: true))
+                await to.WriteAsync(frame);
+            if (holding is not null && frame.AsSpan().IndexOf(holding.Method) >= 0)
+            {
+                heldStream = stream;
+                holding.Reached.TrySetResult();
+            }
+        }
+    }
+
+    private async Task PumpResponsesAsync(NetworkStream from, NetworkStream to)
     {
         var buffer = new byte[64 * 1024];
         while (await from.ReadAsync(buffer) is > 0 and var count)
         {
-            if (Passes(buffer.AsSpan(0, count), isRequest))
+            if (Passes(buffer.AsSpan(0, count), isRequest: false))
                 await to.WriteAsync(buffer.AsMemory(0, count));
         }
     }
@@ -110,4 +147,6 @@ internal sealed class SourceProxy : IDisposable
             return isRequest ? passes.Requests : passes.Responses;
         }
     }
+
+    private sealed record Hold(byte[] Method, TaskCompletionSource Reached);
 }

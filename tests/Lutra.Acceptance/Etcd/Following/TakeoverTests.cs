@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Lutra.Acceptance.Processes;
 using static Lutra.Acceptance.Etcd.Following.FollowTests;
 using Pb = Lutra.Protocol.Etcd;
@@ -8,6 +9,7 @@ namespace Lutra.Acceptance.Etcd.Following;
 public sealed class TakeoverTests
 {
     private const string Alarm = "etcdserverpb.Maintenance/Alarm";
+    private const string EndedPhase = "\"phase\":\"(following|taken_over)\"";
 
     [Fact]
     public async Task A_takeover_under_load_loses_no_write_and_watches_resume()
@@ -22,7 +24,9 @@ public sealed class TakeoverTests
             HasAuth = true,
         };
         await lutra.FollowAsync();
-        await lutra.UntilPrintsAsync("^1 .*The takeover will:.*Confirm with --yes", "follow", "takeover");
+        var exposed = await etcd.IsBeforeAsync(minor: 6) ? "The source is an etcd before 3.6" : "";
+        await lutra.UntilPrintsAsync(
+            $"^1 .*{exposed}.*The takeover will:.*keeps a lock.*Confirm with --yes", "follow", "takeover");
 
         var first = await etcd.RevisionAsync() + 1;
         var writing = WriteUntilFrozenAsync(etcd);
@@ -42,6 +46,7 @@ public sealed class TakeoverTests
 
         await lutra.UntilPrintsAsync("^1 .*The takeover is complete", "follow", "abort");
         await lutra.UntilAsync("/doctor", "is frozen, but still answers reads");
+        await lutra.UntilAsync("/doctor", $"keeps a lock that this cluster gives away. {exposed}");
         etcd.KillAll();
         await lutra.UntilAsync("/metrics", "\nlutra_follow_source_answers 0\n");
     }
@@ -175,6 +180,102 @@ public sealed class TakeoverTests
         await lutra.UntilAsync("/doctor", "is not frozen, and may accept writes");
     }
 
+    [Theory]
+    [FullTier]
+    [InlineData("--follow-cacert")]
+    [InlineData("--follow-cert", "--follow-key")]
+    public async Task A_former_source_whose_TLS_handshake_fails_is_a_problem(params string[] omitted)
+    {
+        await using var etcd = await SourceEtcd.StartAsync(hasTls: true);
+        await using var lutra = new LutraStore(1, [$"--follow={etcd.Endpoints}", .. etcd.FollowOptions]);
+        await lutra.FollowAsync();
+        await lutra.UntilPrintsAsync("^0 ", "follow", "takeover", "--yes");
+        lutra.Options = [.. lutra.Options.Where(option => !omitted.Contains(option.Split('=')[0]))];
+        await lutra.FollowAsync();
+        await lutra.UntilPrintsAsync("^1 .*is not frozen, and may accept writes.*nor frozen: .*certificate", "doctor");
+        etcd.KillAll();
+        await lutra.UntilAsync("/metrics", "\nlutra_follow_source_answers 0\n");
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task Another_cluster_at_the_addresses_of_the_former_source_is_reported_unless_it_is_this_one()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}") { Replaces = etcd };
+        var saved = await etcd.SaveAsync();
+        await lutra.FollowAsync();
+        await lutra.UntilPrintsAsync("^1 .*The source answers, and will be frozen", "follow", "takeover", "--force");
+        await lutra.UntilPrintsAsync("^0 ", "follow", "takeover", "--yes");
+        lutra.KillAll();
+        await etcd.RestoreAsync(saved, token: "another");
+        etcd.StartAll();
+        await etcd.ReadyAsync();
+        await lutra.FollowAsync();
+        await lutra.UntilAsync("/doctor", "Another cluster answers at the addresses of the former source");
+        Assert.True(await etcd.AcceptsWritesAsync());
+
+        // The node binds the address. After a restart it has asked nobody but itself.
+        lutra.KillAll();
+        etcd.KillAll();
+        await lutra.FollowAsync();
+        await etcd.ReadyAsync();
+        await lutra.UntilAsync("/follow", "\"source_replaced\":false");
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task A_takeover_is_given_up_if_users_change_in_the_frozen_source()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        using var proxy = new SourceProxy(etcd.Addresses[0]);
+        await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
+        await lutra.FollowAsync();
+        await lutra.UntilAsync("/follow", "\"last_equal\"");
+        var reached = proxy.CutAt(Alarm, 1, delivers: true);
+        await lutra.RequestAsync(HttpMethod.Post, "/follow/takeover");
+        await reached;
+        await etcd.UntilAsync(async () => !await etcd.AcceptsWritesAsync());
+        await etcd.Client.Users.ChangeAsync(new AddUser("intruder", "password"));
+
+        // The next session begins the phase again.
+        proxy.Heal();
+        var state = "";
+        await lutra.UntilAsync(async () => Regex.IsMatch(state = await lutra.RequestAsync(HttpMethod.Get, "/follow"), EndedPhase));
+        if (!await etcd.IsBeforeAsync(minor: 5))
+        {
+            Assert.Contains("users or roles changed during the takeover", state, StringComparison.Ordinal);
+            Assert.Equal((true, false), (await etcd.AcceptsWritesAsync(), await lutra.AcceptsWritesAsync()));
+            return;
+        }
+
+        // etcd 3.4 does not reveal the change.
+        Assert.Empty(await lutra.Client.Users.UsersAsync());
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task The_source_is_not_frozen_while_a_hash_stalls_it()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        using var proxy = new SourceProxy(etcd.Addresses[0]);
+        await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
+        await lutra.FollowAsync();
+        await lutra.UntilAsync("/follow", "\"last_equal\"");
+        var reached = proxy.HoldAt("etcdserverpb.Maintenance/HashKV");
+        await lutra.RequestAsync(HttpMethod.Post, "/follow/compare");
+        await reached;
+        await lutra.RequestAsync(HttpMethod.Post, "/follow/takeover");
+        for (var round = 0; round < 200; round++)
+        {
+            Assert.True(await etcd.AcceptsWritesAsync());
+            await lutra.ReadyAsync();
+        }
+
+        proxy.Release();
+        await lutra.UntilPhaseAsync("taken_over");
+    }
+
     [Fact]
     [FullTier]
     public async Task Of_two_followers_only_one_takes_over()
@@ -184,6 +285,7 @@ public sealed class TakeoverTests
         await using var other = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await Task.WhenAll(one.FollowAsync(), other.FollowAsync());
         Assert.StartsWith("0 ", Line(await one.RunAsync("follow", "takeover", "--yes")), StringComparison.Ordinal);
+        await other.UntilPrintsAsync("^5 .*another cluster may have taken over", "get", "writable", "--timeout=2");
         Assert.Matches("^1 .*has not taken over.*another one has taken over", Line(await other.RunAsync("follow", "takeover", "--yes")));
         Assert.Equal(
             (false, true, false), (await etcd.AcceptsWritesAsync(), await one.AcceptsWritesAsync(), await other.AcceptsWritesAsync()));
