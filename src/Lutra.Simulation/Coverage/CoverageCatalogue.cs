@@ -8,7 +8,7 @@ namespace Lutra.Simulation.Coverage;
 /// <summary>A coverage point with a readable name: "raft: check quorum steps down".</summary>
 public sealed record NamedCoveragePoint(string Name, Mark Mark);
 
-/// <summary>All coverage points of the production code: the fields of each project's class <c>CoveragePoints</c>.</summary>
+/// <summary>All coverage points: the fields of each project's class <c>CoveragePoints</c>, and those of takeovers.</summary>
 public static class CoverageCatalogue
 {
     /// <summary>Sorted by name.</summary>
@@ -18,6 +18,7 @@ public static class CoverageCatalogue
             .Concat(PointsOf("storage", typeof(Storage.CoveragePoints)))
             .Concat(PointsOf("keyspace", typeof(Keyspace.CoveragePoints)))
             .Concat(PointsOf("node", typeof(Node.CoveragePoints)))
+            .Concat(TakeoverCoverage.All)
             .OrderBy(point => point.Name, StringComparer.Ordinal),
     ];
 

@@ -95,6 +95,9 @@ internal sealed class MistakeWorld
     /// <summary>From now on <paramref name="isBroken"/> must never be true.</summary>
     public void Forbid(Func<bool> isBroken, string invariant, string what) => rules.Add(() => isBroken() ? $"{invariant}: {what}" : null);
 
+    /// <summary>From now on <paramref name="findViolation"/> must return null.</summary>
+    public void Forbid(Func<string?> findViolation) => rules.Add(findViolation);
+
     public SimulatedNode[] Shuffled(IEnumerable<SimulatedNode> nodes)
     {
         var shuffled = nodes.ToArray();
