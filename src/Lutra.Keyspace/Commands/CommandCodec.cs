@@ -31,10 +31,9 @@ public static class CommandCodec
         if (envelope.Caller.Kind != CallerKind.Nobody)
             parts |= envelope.Caller.Kind == CallerKind.User ? EnvelopeParts.User : EnvelopeParts.Inside;
 
-        // Compression leaves a part of the buffer unused, so that it cannot become the payload.
-        var sizeBytes = EstimateSizeBytes(envelope, command);
-        var target = new ByteWriter(sizeBytes, isPooled: sizeBytes > EncodedValue.CompressedLengthMin);
-        new CommandHeader(KindOf(command), FeatureLevelOf(parts, command), envelope.TimeMillis, envelope.Proposal, parts).Write(target);
+        var level = FeatureLevelOf(parts, command);
+        var target = new ByteWriter(EstimateSizeBytes(envelope, command), isPooled: true);
+        new CommandHeader(KindOf(command), level, envelope.TimeMillis, envelope.Proposal, parts).Write(target);
         if (envelope.IdempotencyKey is { } key)
             target.Bytes(EncodeIdempotencyKey(key));
         if (parts.HasFlag(EnvelopeParts.User))
@@ -45,7 +44,7 @@ public static class CommandCodec
 
         var values = new CommandValues(clusterLevel);
         WriteBody(target, command, ref values);
-        if (values.FeatureLevel > FeatureLevelOf(parts, command))
+        if (values.FeatureLevel > level)
             CommandHeader.StampFeatureLevel(target.WrittenMutable, (ushort)values.FeatureLevel);
         uncompressedBytes = target.Length + values.SavedBytes;
         var payload = target.Detach();
@@ -197,7 +196,7 @@ public static class CommandCodec
         : command is AuthCommand || (parts & (EnvelopeParts.Inside | EnvelopeParts.User)) != 0 ? (ushort)KeyspaceLimits.AuthFeatureLevel
         : (ushort)1;
 
-    // Exact for the most common command, so that its buffer is the payload; other buffers grow.
+    // Exact for a plain put, so that a large value that does not compress is copied only once. Other buffers may grow.
     private static int EstimateSizeBytes(in CommandEnvelope envelope, Command command) => command switch
     {
         WriteCommand { Operation: PutOperation put } when envelope is { IdempotencyKey: null, Caller.Kind: not CallerKind.User } =>

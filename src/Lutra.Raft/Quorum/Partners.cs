@@ -54,7 +54,7 @@ internal sealed class Partners(RaftState state, Followers followers)
             return LogIndex.Zero;
 
         // If the partner has died, or died now, reads would wait until the other voter had the entry.
-        if (!IsLive(follower) || HasLaggingVoter(follower, index))
+        if (!follower.IsLive(state) || HasLaggingVoter(follower, index))
             return LogIndex.Zero;
 
         if (follower.Offered < index)
@@ -76,14 +76,12 @@ internal sealed class Partners(RaftState state, Followers followers)
         return true;
     }
 
-    private bool IsLive(Progress follower) => state.NowTick - follower.LastHeardTick < state.Options.ElectionTicks;
-
     private bool HasLaggingVoter(Progress except, LogIndex index)
     {
         foreach (var follower in followers.All)
         {
             var lags = follower.State != ProgressState.Replicate || follower.Next <= index || follower.Matched < commits.Older;
-            if (follower != except && IsLive(follower) && lags && state.Configuration.IsVoter(follower.Node))
+            if (follower != except && follower.IsLive(state) && lags && state.Configuration.IsVoter(follower.Node))
                 return true;
         }
 

@@ -71,6 +71,9 @@ internal sealed class Progress(NodeId node, LogIndex next, InflightWindow inflig
     /// <summary>The start of the current <see cref="ProgressState.Snapshot"/> or <see cref="Fetching"/>.</summary>
     public long WaitingSinceTick { get; private set; }
 
+    /// <summary>Whether it was heard within the last election timeout.</summary>
+    public bool IsLive(RaftState state) => state.NowTick - LastHeardTick < state.Options.ElectionTicks;
+
     public void Heard(long nowTick, ulong round)
     {
         LastHeardTick = nowTick;

@@ -332,8 +332,7 @@ internal sealed class Leader : Role
     private Progress CreateProgress(NodeId node) =>
         new(node, log.Last.Index.Next, new InflightWindow(options.InflightAppendsMax, options.InflightBytesMax), RaftState.NowTick);
 
-    private bool IsLive(NodeId node) =>
-        node == RaftState.Id || (followers.Find(node) is { } follower && RaftState.NowTick - follower.LastHeardTick < options.ElectionTicks);
+    private bool IsLive(NodeId node) => node == RaftState.Id || followers.Find(node)?.IsLive(RaftState) == true;
 
     private bool IsCaughtUp(NodeId node) =>
         followers.Find(node) is { State: ProgressState.Replicate } follower
