@@ -88,7 +88,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         inbox.Post(input);
         if (closed)
             RefuseAll();
-        else if (started && input is ClientWrite or ClientRead)
+        else if (started && input is ClientWrite or ClientRead or ClientLeaseRequest)
             context.Scheduler.Defer(this);
         else if (started)
             context.Scheduler.Ready(this);
