@@ -21,7 +21,7 @@ internal sealed partial class LutraCache(ILutraClient store, LutraCacheOptions o
 
     private readonly ReadOptions read = new(options.Consistency);
     private readonly SharedLeases leases = new(store, time);
-    private readonly PutBatches batches = new(store);
+    private readonly PutBatches batches = new(store, time);
 
     // Concurrent readers share a rewrite: each one carries the whole value into the log, even if its comparison fails.
     private readonly ConcurrentDictionary<(string Key, Revision Revision), Lazy<Task>> rewrites = new();

@@ -1,16 +1,22 @@
 namespace Lutra.Extensions.Hosting;
 
 /// <summary>
-/// Sends the small puts that callers make at the same moment as one transaction, which costs the cluster much less than each on its own. A
-/// put waits only for the work that is already queued in the thread pool, never for another write. Thread-safe.
+/// Sends the small puts that callers make at the same moment as one transaction, which costs the cluster much less than each on its own.
+/// While the last two batches are being written, the next gathers puts until the older one ends, or for a few milliseconds. Thread-safe.
 /// </summary>
-internal sealed class PutBatches(ILutraClient store)
+internal sealed class PutBatches(ILutraClient store, TimeProvider time)
 {
     // Together they stay below the default limits of a request.
     private const int PutsMax = 64;
     private const int PutBytesMax = 16 * 1024;
 
+    // Fairness queues a batch behind the callers whom an earlier one has woken, so that their next puts still join it.
+    private const TaskContinuationOptions Behind = TaskContinuationOptions.PreferFairness | TaskContinuationOptions.DenyChildAttach;
+
+    private static readonly TimeSpan GatherMax = TimeSpan.FromMilliseconds(5);
+
     private readonly Lock gate = new();
+    private (Task Older, Task Newer) last = (Task.CompletedTask, Task.CompletedTask);
     private Batch? open;
 
     /// <param name="key">The key of the put, as text.</param>
@@ -29,15 +35,18 @@ internal sealed class PutBatches(ILutraClient store)
             // A transaction cannot write a key twice.
             if (open is null || open.Puts.Count == PutsMax || !open.Puts.TryAdd(key, put))
             {
-                // Fairness puts the task at the end of the global queue, behind the callers whom the previous write has woken.
                 var puts = new Dictionary<string, PutOperation> { [key] = put };
-                var options = TaskCreationOptions.PreferFairness | TaskCreationOptions.DenyChildAttach;
-                open = new Batch(puts, Task.Factory.StartNew(() => TryWriteAsync(puts), default, options, TaskScheduler.Default).Unwrap());
+                var written = GatherAsync(last.Older).ContinueWith(_ => TryWriteAsync(puts), default, Behind, TaskScheduler.Default);
+                open = new Batch(puts, written.Unwrap());
+                last = (last.Newer, open.Written);
             }
 
             return open.Written;
         }
     }
+
+    private async Task GatherAsync(Task until) =>
+        await until.WaitAsync(GatherMax, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     // Returns false if nothing was written, and each caller is to try alone: the refusal may concern one of the puts, or their number.
     private async Task<bool> TryWriteAsync(Dictionary<string, PutOperation> puts)

@@ -1,6 +1,7 @@
 using Lutra.Extensions.Tests.Support;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Lutra.Extensions.Tests.Caching;
 
@@ -12,7 +13,7 @@ public sealed class PutBatchTests(RunningStore store)
     public async Task Concurrent_sets_share_transactions_and_go_alone_if_those_are_refused(bool refuses)
     {
         var client = new ObservedClient(store.Node, refuses);
-        var cache = CacheOf(client);
+        var cache = CacheOf(client, TimeProvider.System);
 
         // Which sets meet depends on the scheduler. Each key is set twice at once.
         var round = 0;
@@ -27,32 +28,41 @@ public sealed class PutBatchTests(RunningStore store)
     }
 
     [Fact]
-    public async Task A_write_that_stalls_does_not_hold_up_the_next()
+    public async Task Sets_gather_behind_two_stalled_writes_and_go_together_after_a_moment()
     {
-        var client = new StallingClient(store.Node);
-        var cache = CacheOf(client);
-        var stalled = cache.SetStringAsync("first", "1");
-        await Poll.UntilAsync(() => client.HasStalled);
+        var (client, time) = (new StallingClient(store.Node), new FakeTimeProvider());
+        var cache = CacheOf(client, time);
+        _ = cache.SetStringAsync("first", "1");
+        await Poll.UntilAsync(() => client.Puts == 1);
+        _ = cache.SetStringAsync("second", "2");
+        await Poll.UntilAsync(() => client.Puts == 2);
 
-        await cache.SetStringAsync("second", "2").WaitAsync(TimeSpan.FromMinutes(2));
-        Assert.False(stalled.IsCompleted);
-        Assert.Equal("2", await cache.GetStringAsync("second"));
+        var third = cache.SetStringAsync("third", "3");
+        await store.Node.PutAsync($"{Guid.NewGuid()}", "meanwhile");
+        var fourth = cache.SetStringAsync("fourth", "4");
+        time.Advance(TimeSpan.FromMilliseconds(5));
+
+        await Poll.UntilAsync(() => client.Puts > 2 || (third.IsCompleted && fourth.IsCompleted));
+        Assert.Equal((2, "3", "4"), (client.Puts, await cache.GetStringAsync("third"), await cache.GetStringAsync("fourth")));
     }
 
-    private static IDistributedCache CacheOf(ILutraClient client) => new ServiceCollection().AddSingleton(client)
-        .AddLutraCache(options => options.Prefix = $"{Guid.NewGuid()}/").BuildServiceProvider().GetRequiredService<IDistributedCache>();
+    private static IDistributedCache CacheOf(ILutraClient client, TimeProvider time) => new ServiceCollection()
+        .AddSingleton(client).AddSingleton(time).AddLutraCache(options => options.Prefix = $"{Guid.NewGuid()}/")
+        .BuildServiceProvider().GetRequiredService<IDistributedCache>();
 
+    /// <summary>Single puts never end; transactions do.</summary>
     private sealed class StallingClient(ILutraClient store) : OlderClient(store)
     {
         private int puts;
 
-        public bool HasStalled => Volatile.Read(ref puts) > 0;
+        public int Puts => Volatile.Read(ref puts);
 
         public override ValueTask<PutResult> PutAsync(
-            PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default) =>
-            Interlocked.Increment(ref puts) == 1
-                ? new(new TaskCompletionSource<PutResult>().Task)
-                : base.PutAsync(put, options, cancellationToken);
+            PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default)
+        {
+            Interlocked.Increment(ref puts);
+            return new(new TaskCompletionSource<PutResult>().Task);
+        }
     }
 
     private sealed class ObservedClient(ILutraClient store, bool refuses) : OlderClient(store)
