@@ -216,6 +216,21 @@ public sealed class LeaseTests
     }
 
     [Theory]
+    [InlineData(3000)]
+    [InlineData(3030)]
+    [InlineData(3060)]
+    [InlineData(3090)]
+    public void A_renewal_wins_against_the_tick_of_the_same_step(int afterMillis)
+    {
+        var cluster = Started(seed: 11, nodes: 3);
+        Grant(cluster, lease: 7, ttlSeconds: 3);
+        cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(afterMillis));
+
+        cluster.Leader!.Loop!.Tick();
+        Assert.Equal(LeaseAnswer.Left(3, 3), Ask(cluster, cluster.Leader, 7, renews: true));
+    }
+
+    [Theory]
     [InlineData(600)]
     [InlineData(4000)]
     public void With_short_terms_an_abandoned_lease_expires_and_a_renewed_one_does_not(int termMillis)

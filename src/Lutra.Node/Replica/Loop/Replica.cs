@@ -90,6 +90,9 @@ internal sealed class Replica : IDisposable
     public void Tick(long nowMillis)
     {
         Replication.Tick(nowMillis, isDiskShort: !Maintenance.Space.HasDiskRoom);
+
+        // The renewals of this step may have arrived before a deadline that has passed since.
+        Requests.FlushLeases();
         State.Tick(nowMillis);
         AutoMembership?.Tick();
         Requests.Tick(nowMillis, State.Watchdog.IsStalled);

@@ -73,6 +73,9 @@ internal sealed class ReplicaRequests
         memberChanges.Flush();
     }
 
+    /// <summary>Sends the lease requests that have gathered.</summary>
+    public void FlushLeases() => leases.Flush();
+
     /// <summary>Advances the membership change that this node carries out as the leader.</summary>
     public void FlushMemberChanges() => memberChanges.Flush();
 
