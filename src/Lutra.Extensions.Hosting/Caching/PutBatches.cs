@@ -2,7 +2,7 @@ namespace Lutra.Extensions.Hosting;
 
 /// <summary>
 /// Sends the small puts that callers make at the same moment as one transaction, which costs the cluster much less than each on its own.
-/// While the last two batches are being written, the next gathers puts until the older one ends, or for a few milliseconds. Thread-safe.
+/// While the last two batches are being written, the next gathers puts until either ends, or for a few milliseconds. Thread-safe.
 /// </summary>
 internal sealed class PutBatches(ILutraClient store, TimeProvider time)
 {
@@ -24,19 +24,19 @@ internal sealed class PutBatches(ILutraClient store, TimeProvider time)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var isSmall = put.Key.Length + put.Value.Length <= PutBytesMax;
-        if (!isSmall || !await Join(key, put).WaitAsync(cancellationToken).ConfigureAwait(false))
+        if (!isSmall || !await Join(key, new(put, cancellationToken)).WaitAsync(cancellationToken).ConfigureAwait(false))
             await store.PutAsync(put, default, cancellationToken).ConfigureAwait(false);
     }
 
-    private Task<bool> Join(string key, PutOperation put)
+    private Task<bool> Join(string key, WaitingPut put)
     {
         lock (gate)
         {
             // A transaction cannot write a key twice.
             if (open is null || open.Puts.Count == PutsMax || !open.Puts.TryAdd(key, put))
             {
-                var puts = new Dictionary<string, PutOperation> { [key] = put };
-                var written = GatherAsync(last.Older).ContinueWith(_ => TryWriteAsync(puts), default, Behind, TaskScheduler.Default);
+                var puts = new Dictionary<string, WaitingPut> { [key] = put };
+                var written = GatherAsync(Task.WhenAny(last.Older, last.Newer)).ContinueWith(_ => TryWriteAsync(puts), default, Behind, TaskScheduler.Default);
                 open = new Batch(puts, written.Unwrap());
                 last = (last.Newer, open.Written);
             }
@@ -49,7 +49,7 @@ internal sealed class PutBatches(ILutraClient store, TimeProvider time)
         await until.WaitAsync(GatherMax, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     // Returns false if nothing was written, and each caller is to try alone: the refusal may concern one of the puts, or their number.
-    private async Task<bool> TryWriteAsync(Dictionary<string, PutOperation> puts)
+    private async Task<bool> TryWriteAsync(Dictionary<string, WaitingPut> puts)
     {
         lock (gate)
         {
@@ -57,20 +57,24 @@ internal sealed class PutBatches(ILutraClient store, TimeProvider time)
                 open = null;
         }
 
+        // A caller who has given up may since have removed the key.
+        PutOperation[] wanted = [.. puts.Values.Where(one => !one.Cancellation.IsCancellationRequested).Select(one => one.Put)];
         try
         {
-            if (puts.Count == 1)
-                await store.PutAsync(puts.Values.First()).ConfigureAwait(false);
-            else
-                await store.TransactAsync(new TransactionOperation([], [.. puts.Values], [])).ConfigureAwait(false);
+            if (wanted is [var only])
+                await store.PutAsync(only).ConfigureAwait(false);
+            else if (wanted.Length > 1)
+                await store.TransactAsync(new TransactionOperation([], [.. wanted], [])).ConfigureAwait(false);
             return true;
         }
         catch (LutraException refused)
-            when (puts.Count > 1 && refused.CertainlyNotDone && refused.Error is not (LutraError.Unavailable or LutraError.Overloaded))
+            when (wanted.Length > 1 && refused.CertainlyNotDone && refused.Error is not (LutraError.Unavailable or LutraError.Overloaded))
         {
             return false;
         }
     }
 
-    private sealed record Batch(Dictionary<string, PutOperation> Puts, Task<bool> Written);
+    private readonly record struct WaitingPut(PutOperation Put, CancellationToken Cancellation);
+
+    private sealed record Batch(Dictionary<string, WaitingPut> Puts, Task<bool> Written);
 }

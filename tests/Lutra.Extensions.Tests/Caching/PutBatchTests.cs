@@ -28,7 +28,7 @@ public sealed class PutBatchTests(RunningStore store)
     }
 
     [Fact]
-    public async Task Sets_gather_behind_two_stalled_writes_and_go_together_after_a_moment()
+    public async Task Sets_gather_behind_two_stalled_writes_and_those_not_cancelled_go_together_after_a_moment()
     {
         var (client, time) = (new StallingClient(store.Node), new FakeTimeProvider());
         var cache = CacheOf(client, time);
@@ -40,10 +40,15 @@ public sealed class PutBatchTests(RunningStore store)
         var third = cache.SetStringAsync("third", "3");
         await store.Node.PutAsync($"{Guid.NewGuid()}", "meanwhile");
         var fourth = cache.SetStringAsync("fourth", "4");
+        using var cancellation = new CancellationTokenSource();
+        var cancelled = cache.SetStringAsync("cancelled", "5", cancellation.Token);
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
         time.Advance(TimeSpan.FromMilliseconds(5));
 
         await Poll.UntilAsync(() => client.Puts > 2 || (third.IsCompleted && fourth.IsCompleted));
         Assert.Equal((2, "3", "4"), (client.Puts, await cache.GetStringAsync("third"), await cache.GetStringAsync("fourth")));
+        Assert.Null(await cache.GetStringAsync("cancelled"));
     }
 
     private static IDistributedCache CacheOf(ILutraClient client, TimeProvider time) => new ServiceCollection()
