@@ -36,8 +36,8 @@ internal sealed class PutBatches(ILutraClient store, TimeProvider time)
             if (open is null || open.Puts.Count == PutsMax || !open.Puts.TryAdd(key, put))
             {
                 var puts = new Dictionary<string, WaitingPut> { [key] = put };
-                var written = GatherAsync(Task.WhenAny(last.Older, last.Newer)).ContinueWith(_ => TryWriteAsync(puts), default, Behind, TaskScheduler.Default);
-                open = new Batch(puts, written.Unwrap());
+                var gathered = GatherAsync(Task.WhenAny(last.Older, last.Newer));
+                open = new Batch(puts, gathered.ContinueWith(_ => TryWriteAsync(puts), default, Behind, TaskScheduler.Default).Unwrap());
                 last = (last.Newer, open.Written);
             }
 
