@@ -163,7 +163,11 @@ public sealed class KeyspaceView : IDisposable
     internal RevisionHasher OpenHasher(Revision revision, long memoryBytes)
     {
         Refusal.ThrowIf(WriteCheck.CheckRevision(Math.Max(revision.Value, 0), State.Revision, State.Floor));
-        return new RevisionHasher(revision.Value == 0 ? State.Revision : revision.Value, State.Floor, memoryBytes);
+        var upTo = revision.Value == 0 ? State.Revision : revision.Value;
+
+        // Only the source's revisions have its empty record: snapshots of this store lack it, and their copies must have equal hashes.
+        var raisedTo = Following is { } source && (source.IsReadOnly || upTo <= source.FinalRevision) ? source.RaisedTo : 0;
+        return new RevisionHasher(upTo, State.Floor, memoryBytes) { RaisedTo = raisedTo };
     }
 
     /// <summary>The piece of the history that begins at <paramref name="from"/>, as far as this view knows it.</summary>

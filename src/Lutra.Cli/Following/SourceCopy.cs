@@ -101,7 +101,7 @@ internal sealed class SourceCopy(SourceLink link, Mirrors mirrors, SourceCluster
         foreach (var leases in snapshot.Leases().Select(lease => (lease.Lease, lease.TtlSeconds)).Chunk(FollowRules.ItemsMax))
             await context.WriteAsync(new LeasesCommand(link.Session, [.. leases]), stop);
         await Blocking.RunAsync(() => WriteChanges(snapshot, complete, stop));
-        await context.WriteAsync(new EndCopyCommand(link.Session, snapshot.Revision, snapshot.Floor), stop);
+        await context.WriteAsync(snapshot.End(link.Session), stop);
         var keys = Figures.Count(context.Keyspace.Counts.Keys, "key");
         context.Inform($"Copied {context.Settings.Source} at revision {snapshot.Revision}, with {keys}.");
         return true;

@@ -153,7 +153,7 @@ internal sealed class FollowApplier(
                 return Set(following with { Phase = FollowPhase.Copying, SourceCluster = begin.SourceCluster, Reason = begin.Reason });
             case EndCopyCommand end when phase == FollowPhase.Copying && end.Revision == following.CompleteAt(state.Revision):
                 var copied = following with { Phase = FollowPhase.Following, HasCopy = true, Reason = "", LastComparison = null };
-                Publish(copied, ref state, index);
+                Publish(copied with { RaisedTo = end.RaisedTo }, ref state, index);
                 Skip(ref state, end.Revision, end.Floor);
                 return null;
             case DivergedCommand diverged when phase is FollowPhase.Copying or FollowPhase.Following or FollowPhase.Diverged:

@@ -71,6 +71,7 @@ internal static class FollowCodec
             case EndCopyCommand end:
                 target.Varint(end.Revision);
                 target.Varint(end.Floor);
+                target.Varint(end.RaisedTo);
                 break;
             case DivergedCommand diverged:
                 target.Text(diverged.Reason);
@@ -108,7 +109,7 @@ internal static class FollowCodec
             Accounts(ref source, AuthRecords.ReadRole)),
         Kind.SourceCompacted => new SourceCompactedCommand(source.Varint(), source.VarintSigned()),
         Kind.BeginCopy => new BeginCopyCommand(source.Varint(), source.UInt64(), Text(ref source)),
-        Kind.EndCopy => new EndCopyCommand(source.Varint(), source.VarintSigned(), source.VarintSigned()),
+        Kind.EndCopy => new EndCopyCommand(source.Varint(), source.VarintSigned(), source.VarintSigned(), source.VarintSigned()),
         Kind.Diverged => new DivergedCommand(source.Varint(), Text(ref source)),
         Kind.Discard => new DiscardCommand(source.Varint(), source.VarintSigned(), Text(ref source)),
         Kind.GiveUp => new GiveUpCommand(source.Varint(), source.UInt64(), Text(ref source)),

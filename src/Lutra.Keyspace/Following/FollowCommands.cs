@@ -50,7 +50,8 @@ internal sealed record BeginCopyCommand(ulong Session, ulong SourceCluster, stri
 
 /// <summary>Publishes the staged copy.</summary>
 /// <param name="Floor">The source's compacted revision; 0 if there is none.</param>
-internal sealed record EndCopyCommand(ulong Session, long Revision, long Floor) : SessionCommand(Session);
+/// <param name="RaisedTo">See <see cref="FollowState.RaisedTo"/>.</param>
+internal sealed record EndCopyCommand(ulong Session, long Revision, long Floor, long RaisedTo = 0) : SessionCommand(Session);
 
 internal sealed record DivergedCommand(ulong Session, string Reason) : SessionCommand(Session);
 

@@ -22,6 +22,7 @@ internal static class FollowRecord
         target.Varint(state.Session);
         target.Text(state.Reason);
         target.Flag(state.HasCopy);
+        target.Varint(state.RaisedTo);
         target.Varint(state.FinalRevision);
         target.Flag(state.IsForced);
         target.Varint(state.ComparisonRequest);
@@ -51,6 +52,7 @@ internal static class FollowRecord
             Session = source.Varint(),
             Reason = source.Text(FollowRules.TextBytesMax),
             HasCopy = source.Flag(),
+            RaisedTo = source.VarintSigned(),
             FinalRevision = source.VarintSigned(),
             IsForced = source.Flag(),
             ComparisonRequest = source.Varint(),

@@ -41,6 +41,11 @@ internal sealed record FollowState(FollowPhase Phase, string Source, ulong Sourc
     /// <summary>False during the first copy, and during the one after a <see cref="DiscardCommand"/>.</summary>
     public bool HasCopy { get; init; }
 
+    /// <summary>
+    /// The revision of the empty record with which a restore has raised the source's revision; 0 if there is none. etcd hashes it for good.
+    /// </summary>
+    public long RaisedTo { get; init; }
+
     /// <summary>The log index of the last <see cref="RequestComparisonCommand"/>.</summary>
     public ulong ComparisonRequest { get; init; }
 

@@ -20,6 +20,9 @@ internal sealed class SourceSnapshot(IFile file, EtcdSnapshotContents contents, 
 
     public AuthState Auth => contents.Auth;
 
+    /// <summary>The command that publishes the copy.</summary>
+    public EndCopyCommand End(ulong session) => new(session, Revision, Floor, contents.RaisedTo);
+
     public IEnumerable<GrantedLease> Leases()
     {
         using var reader = new EtcdSnapshotReader(file);

@@ -45,6 +45,9 @@ internal sealed class RevisionHasher(long upTo, long floor, long memoryBytes, in
         Changes,
     }
 
+    /// <inheritdoc cref="Following.FollowState.RaisedTo"/>
+    public long RaisedTo { get; init; }
+
     /// <summary>The memory that it may hold between slices.</summary>
     public long MemoryBytes => floor > 0 ? memoryBytes : 0;
 
@@ -74,13 +77,23 @@ internal sealed class RevisionHasher(long upTo, long floor, long memoryBytes, in
         while (walk.MoveNext())
         {
             hasLiveKeys = true;
-            if (walk.Version.ModRevision <= floor && !new ChangePosition(walk.Version.ModRevision, walk.Version.Sub).IsBefore(nextKept))
-                Offer(walk.Key, walk.Version, record);
+            if (Takes(walk.Version.ModRevision, walk.Version.Sub))
+                Add(walk.Version.ModRevision, walk.Version.Sub, Encode(walk.Key, walk.Version, record));
         }
 
         nextKey = walk.IsPaused ? walk.Key.ToArray() : [];
         if (walk.IsPaused)
             return;
+
+        // To etcd the empty record is a live key.
+        hasLiveKeys |= RaisedTo > 0;
+        if (RaisedTo > 0 && Takes(RaisedTo, sub: 0))
+        {
+            record.Clear();
+            new EtcdRevision(RaisedTo, Sub: 0, IsTombstone: false).Write(record.Reserved(EtcdRevision.PutSizeBytes));
+            Add(RaisedTo, sub: 0, record.Written);
+        }
+
         if (earliest.TryPeek(out _, out var latest))
             nextKept = new ChangePosition(-latest.Item1, (uint)-latest.Item2).Next;
         if (hasLiveKeys || KeepsAtFloor)
@@ -89,22 +102,26 @@ internal sealed class RevisionHasher(long upTo, long floor, long memoryBytes, in
             KeepsAtFloor = true;
     }
 
-    private void Offer(ReadOnlySpan<byte> key, in KeyVersion version, ByteWriter record)
+    /// <summary>Whether this pass hashes the version. If so, there is room for it.</summary>
+    private bool Takes(long revision, uint sub)
     {
-        var priority = (-version.ModRevision, -version.Sub);
+        if (revision > floor || new ChangePosition(revision, sub).IsBefore(nextKept))
+            return false;
         if (earliest.Count == entriesMax && earliest.TryPeek(out _, out var latest))
         {
             needsAnotherPass = true;
-            if (priority.CompareTo(latest) < 0)
-                return;
+            if ((-revision, -sub).CompareTo(latest) < 0)
+                return false;
             earliest.Dequeue();
         }
 
         if (earliest.Count == FewEntries)
             earliest.EnsureCapacity(entriesMax);
-        var bytes = Encode(key, version, record);
-        earliest.Enqueue((Crc32C.Compute(bytes), bytes.Length), priority);
+        return true;
     }
+
+    private void Add(long revision, uint sub, ReadOnlySpan<byte> record) =>
+        earliest.Enqueue((Crc32C.Compute(record), record.Length), (-revision, -sub));
 
     private void Combine()
     {

@@ -37,9 +37,11 @@ internal sealed class Follower : IDisposable
     /// <summary>Returns why the source has diverged, or null.</summary>
     /// <param name="commandsMax">The copy is interrupted after this many commands.</param>
     /// <param name="changesMax">Commands are split after this many changes, so that a small copy has many places to be interrupted.</param>
-    public string? Copy(KeyspaceFixture source, int commandsMax = int.MaxValue, int changesMax = FollowRules.ItemsMax)
+    public string? Copy(KeyspaceFixture source, int commandsMax = int.MaxValue, int changesMax = FollowRules.ItemsMax) =>
+        Copy(EtcdFixture.Save(source), commandsMax, changesMax);
+
+    public string? Copy(byte[] bytes, int commandsMax = int.MaxValue, int changesMax = FollowRules.ItemsMax)
     {
-        var bytes = EtcdFixture.Save(source);
         using var file = EtcdFixture.OnDisk(bytes);
         var snapshot = new SourceSnapshot(file, EtcdFixture.Check(bytes), _ => { });
         var complete = State.CompleteAt(Revision);
@@ -58,7 +60,7 @@ internal sealed class Follower : IDisposable
             Do(command);
         }
 
-        Do(new EndCopyCommand(Session, snapshot.Revision, snapshot.Floor));
+        Do(snapshot.End(Session));
         return null;
     }
 

@@ -62,7 +62,11 @@ public static class EtcdSnapshotFile
                 progress((1 + reader.Progress) / 2);
         }
         progress(1);
-        return new EtcdSnapshotContents(file.Length, hash, reader.Digest, reader.Revision, reader.CompactRevision, reader.AppliedIndex, records, leases, reader.Auth);
+        return new EtcdSnapshotContents(
+            file.Length, hash, reader.Digest, reader.Revision, reader.CompactRevision, reader.AppliedIndex, records, leases, reader.Auth)
+        {
+            RaisedTo = reader.RaisedTo,
+        };
     }
 
     private static ImmutableArray<byte> HashOf(IFile file, long lengthBytes, Action<double> progress)
@@ -96,4 +100,8 @@ public static class EtcdSnapshotFile
 /// <param name="Versions">Versions of keys, including deletions.</param>
 public sealed record EtcdSnapshotContents(
     long LengthBytes, ImmutableArray<byte> Sha256, ImmutableArray<byte> Digest, Revision Revision, Revision CompactRevision, ulong AppliedIndex, long Versions, long Leases,
-    AuthState Auth);
+    AuthState Auth)
+{
+    /// <inheritdoc cref="EtcdSnapshotReader.RaisedTo"/>
+    internal long RaisedTo { get; init; }
+}

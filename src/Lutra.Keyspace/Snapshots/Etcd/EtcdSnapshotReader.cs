@@ -59,6 +59,9 @@ internal sealed class EtcdSnapshotReader : IDisposable
     /// <summary>The highest revision so far; at the end that of the store.</summary>
     public Revision Revision { get; private set; } = new(1);
 
+    /// <summary>The revision of the last empty record so far, by which a restore has raised the revision; 0 if there is none.</summary>
+    public long RaisedTo { get; private set; }
+
     /// <summary>The current record is a lease, not a version of a key.</summary>
     public bool IsLease => !isAtKeys;
 
@@ -127,7 +130,11 @@ internal sealed class EtcdSnapshotReader : IDisposable
         last = revision;
         Revision = new Revision(Math.Max(Revision.Value, revision.Main));
         if (EtcdRecord.Read(revision, cursor.Value) is not { } found)
+        {
+            RaisedTo = revision.Main;
             return false;
+        }
+
         (Key, Version) = found;
         RequireRoom();
         return true;
