@@ -33,7 +33,7 @@ internal sealed class FollowTakeoverCommand : FollowClientCommand
         if (state.Phase != FollowPhases.TakenOver && (isForced || state.Phase != FollowPhases.Freezing))
         {
             if (isForced)
-                await ShowForcedPlanAsync(state, text);
+                await ShowForcedPlanAsync(cluster, state, text);
             else if (!await ShowPlanAsync(cluster, text))
                 return ExitCode.Error;
             if (!parsed.GetValue(yes) && !await Confirmation.AskAsync("Take over?", cancellationToken))
@@ -76,8 +76,10 @@ internal sealed class FollowTakeoverCommand : FollowClientCommand
         return true;
     }
 
-    private static async Task ShowForcedPlanAsync(FollowReport state, TextWriter text)
+    private static async Task ShowForcedPlanAsync(FollowClient cluster, FollowReport state, TextWriter text)
     {
+        foreach (var line in await cluster.FindingsAsync(int.MaxValue))
+            await text.WriteLineAsync(line);
         var known = state.SourceRevision > state.Revision ? $" The source is known to have reached revision {state.SourceRevision}." : "";
         var since = state.Lag is { } lag ? $"in the last {FollowText.Lag(lag)}"
             : state.Applied is { } applied ? $"since about {Figures.Time(applied)}"

@@ -121,7 +121,10 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
             await link.CatchUpAsync(token);
             await mirrors.Accounts.SyncAsync(token);
             context.Status.ShowObstacles(await obstacles.FindAsync(token));
-            context.Status.ClearSessionFailure();
+
+            // In a takeover, the step that has failed may be still to come.
+            if (context.State.Phase == FollowPhase.Following)
+                context.Status.ClearSessionFailure();
             HasWorked = true;
         }
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Lutra.Keyspace.Following;
 using Lutra.Node;
 
 namespace Lutra.Cli.Following;
@@ -84,6 +85,7 @@ internal sealed class FollowStatus
                 (report.SourceAnswers, report.SourceFrozen) =
                     (formerSource?.Answers, formerSource is { Answers: true } up ? up.IsFrozen : null);
                 report.Failure = formerSource?.Refusal;
+                report.Obstacles = formerSource is { HasForeignAlarm: true } ? [TakeoverPlan.ForeignAlarm] : [];
                 return;
             }
 

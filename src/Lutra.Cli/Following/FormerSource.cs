@@ -22,7 +22,8 @@ internal static class FormerSource
             IsFrozen: members.All(one => one is { Refusal: null, Guard.IsFrozen: true }),
             members.Select(one => one.Refusal).FirstOrDefault(refusal => refusal is not null),
             IsReplaced: seen.Any(one => one.Guard.Status?.Cluster is { } other
-                && other != state.SourceCluster && other != EtcdIds.ClusterOf(standing.Cluster))));
+                && other != state.SourceCluster && other != EtcdIds.ClusterOf(standing.Cluster)),
+            HasForeignAlarm: members.Any(one => one.Guard.Status?.Alarms.All(state.Owns) == false)));
     }
 
     /// <summary>Compares both stores at the final revision, once the source answers.</summary>
@@ -92,4 +93,6 @@ internal static class FormerSource
 /// <param name="Revision">Null if no member tells it.</param>
 /// <param name="Refusal">Why a server there cannot be checked: the login or the TLS handshake fails.</param>
 /// <param name="IsReplaced">A cluster answers that is neither the source nor this one.</param>
-internal sealed record FormerSourceView(bool Answers, long? Revision, bool IsFrozen, string? Refusal, bool IsReplaced);
+/// <param name="HasForeignAlarm">Another follower may have taken over too.</param>
+internal sealed record FormerSourceView(
+    bool Answers, long? Revision, bool IsFrozen, string? Refusal, bool IsReplaced, bool HasForeignAlarm);

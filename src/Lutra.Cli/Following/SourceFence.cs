@@ -21,6 +21,10 @@ internal sealed class SourceFence(SourceLink link, Mirrors mirrors)
             {
                 // The operator has aborted or forced the takeover.
             }
+            catch (LutraException refused) when (refused.Error == LutraError.ReadOnly && state.Phase == FollowPhase.Freezing)
+            {
+                await GiveUpAsync("The source is itself a follower, so its own source would stay writable.", stop);
+            }
         }
     }
 

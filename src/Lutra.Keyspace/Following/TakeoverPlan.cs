@@ -10,7 +10,8 @@ namespace Lutra.Keyspace.Following;
 internal sealed class TakeoverPlan(ulong session, Func<FollowState> current)
 {
     public const string ForeignAlarm =
-        "The source has an alarm CORRUPT that this cluster did not raise: it is damaged, or another one has taken over.";
+        "The source has an alarm CORRUPT that this cluster did not raise: it is damaged, or another one has taken over and "
+        + "has writes that this cluster lacks.";
 
     /// <summary>One attempt to end the current phase; no steps unless a takeover is under way.</summary>
     public IEnumerable<TakeoverStep> Advance() => current() switch

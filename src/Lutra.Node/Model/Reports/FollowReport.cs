@@ -36,7 +36,7 @@ internal sealed record FollowReport
 
     public int? CopyPercent { get; set; }
 
-    /// <summary>Leader only: what would stop a takeover or fail clients after it, as sentences.</summary>
+    /// <summary>What would stop a takeover or fail clients after it, as sentences. Before the takeover only the leader knows.</summary>
     public string[] Obstacles { get; set; } = [];
 
     /// <summary>Whether the cluster has ever discarded a copy, because the source had lost revisions of it.</summary>

@@ -140,6 +140,12 @@ internal static class FollowCheck
         }
 
         var views = cluster.Reports.Select(node => node.Following).OfType<FollowReport>().ToArray();
+        foreach (var obstacle in views.SelectMany(seen => seen.Obstacles).Distinct())
+        {
+            yield return new Finding(
+                FindingLevel.Problem, obstacle, "Make sure that clients write to only one cluster. Then stop the former source.");
+        }
+
         if (views.Any(seen => seen.SourceReplaced == true))
         {
             yield return new Finding(

@@ -289,6 +289,22 @@ public sealed class TakeoverTests
         Assert.Matches("^1 .*has not taken over.*another one has taken over", Line(await other.RunAsync("follow", "takeover", "--yes")));
         Assert.Equal(
             (false, true, false), (await etcd.AcceptsWritesAsync(), await one.AcceptsWritesAsync(), await other.AcceptsWritesAsync()));
+
+        await other.UntilPrintsAsync("another one has taken over", "doctor");
+        Assert.Matches("^0 .*another one has taken over", Line(await other.RunAsync("follow", "takeover", "--force", "--yes")));
+        await other.UntilPrintsAsync("^1 .*another one has taken over.*write to only one cluster", "doctor");
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task A_takeover_from_a_follower_is_given_up()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        await using var first = new LutraStore(1, $"--follow={etcd.Endpoints}");
+        await first.FollowAsync();
+        await using var second = new LutraStore(1, $"--follow={first.Endpoints}");
+        await second.FollowAsync();
+        Assert.Matches("^1 .*has not taken over.*itself a follower", Line(await second.RunAsync("follow", "takeover", "--yes")));
     }
 
     [Fact]
