@@ -42,7 +42,11 @@ internal static class FollowRules
         {
             var version = change.Version;
             if (change.Key.Length is 0 or > KeyspaceLimits.KeyBytesMax)
-                return Invalid($"a key has {change.Key.Length} bytes, and the limit is {KeyspaceLimits.KeyBytesMax}");
+            {
+                return Invalid(
+                    $"a key has {change.Key.Length} bytes, and the limit is {KeyspaceLimits.KeyBytesMax}. Delete it there, and compact");
+            }
+
             if (change.IsVanished && version.IsTombstone)
                 continue;
             if (version.ModRevision < last || version.ModRevision > command.Complete + 1 || version.Sub >= ForeignChange.VanishedSub)

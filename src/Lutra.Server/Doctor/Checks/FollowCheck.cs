@@ -151,7 +151,7 @@ internal static class FollowCheck
             yield return new Finding(
                 FindingLevel.Warning, $"Another cluster answers at the addresses of the former source {state.Source}.",
                 "It is not frozen. If it is the restored source, its clients write to a second store: move them to this cluster and stop "
-                + "it. Then remove the source from the nodes' options.")
+                + "it. A new standby of this cluster is harmless. In both cases, remove the source from the nodes' options.")
             {
                 Over = "No other cluster answers at the addresses of the former source.",
             };
