@@ -23,8 +23,6 @@ internal sealed class Arena
     // The first 8 bytes stay unused, so that no reference is 0.
     private int usedInCurrent = 8;
 
-    public long AllocatedBytes { get; private set; } = FirstChunkBytes;
-
     /// <summary>Allocates <paramref name="sizeBytes"/> contiguous bytes, 8-byte aligned and not cleared.</summary>
     public uint Allocate(int sizeBytes)
     {
@@ -53,8 +51,7 @@ internal sealed class Arena
             Sse.Prefetch0(Unsafe.AsPointer(ref At(reference)));
     }
 
-    public ReadOnlyMemory<byte> Memory(uint reference, int skipBytes, int lengthBytes) =>
-        new(ChunkOf(reference), OffsetOf(reference) + skipBytes, lengthBytes);
+    public ReadOnlyMemory<byte> Memory(uint reference, int lengthBytes) => new(ChunkOf(reference), OffsetOf(reference), lengthBytes);
 
     // Volatile, so that the compiler does not read the field once for a whole loop: a later reference may need a newer array.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -80,7 +77,6 @@ internal sealed class Arena
         {
             chunks[chunkCount] = chunk;
         }
-        AllocatedBytes += sizeBytes;
         return chunkCount++;
     }
 }

@@ -9,7 +9,7 @@ namespace Lutra.Storage.Tables;
 /// is linked, and never changes.
 /// </summary>
 /// <remarks>
-/// A node: u64 version, u32 sequence, i32 height, i32 key length, i32 value length, u32 link for each level, key, value. The sequence
+/// A node: u64 version, u32 sequence, i32 height, i32 key length, i32 value length, u32 value, u32 link for each level, key. The sequence
 /// counts the puts into this memtable; a reader that sees the first n puts skips nodes from n on. The same (key, version) put twice makes
 /// two nodes, the later one first, so that a newer reader finds the later one and an older reader still finds the earlier one.
 /// </remarks>
@@ -20,9 +20,13 @@ internal sealed class Memtable
     private const int HeightAt = 12;
     private const int KeyLengthAt = 16;
     private const int ValueLengthAt = 20;
-    private const int LinksAt = 24;
+    private const int ValueAt = 24;
+    private const int LinksAt = 28;
 
     private readonly Arena arena = new();
+
+    // Apart from the nodes, so that a search touches few pages.
+    private readonly Arena values = new();
     private readonly uint head;
 
     // The last node of each level; null unless keys are expected in ascending order.
@@ -64,7 +68,7 @@ internal sealed class Memtable
     public void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
     {
         var height = NextHeight();
-        var size = LinksAt + (height * sizeof(uint)) + key.Length + value.Length;
+        var size = LinksAt + (height * sizeof(uint)) + key.Length;
         Span<uint> before = stackalloc uint[HeightMax];
         before.Fill(head);
         ref var previous = ref recent[key.IsEmpty ? 0 : key[0]];
@@ -75,6 +79,8 @@ internal sealed class Memtable
         else
             Search(key, version, before, out _);
 
+        var stored = value.IsEmpty ? 0 : values.Allocate(value.Length);
+        value.CopyTo(MemoryMarshal.CreateSpan(ref values.At(stored), value.Length));
         var reference = previous = arena.Allocate(size);
         ref var node = ref arena.At(reference);
         Unsafe.WriteUnaligned(ref node, version);
@@ -82,9 +88,8 @@ internal sealed class Memtable
         Unsafe.WriteUnaligned(ref Unsafe.Add(ref node, HeightAt), height);
         Unsafe.WriteUnaligned(ref Unsafe.Add(ref node, KeyLengthAt), key.Length);
         Unsafe.WriteUnaligned(ref Unsafe.Add(ref node, ValueLengthAt), value.Length);
-        var keyAt = LinksAt + (height * sizeof(uint));
-        key.CopyTo(MemoryMarshal.CreateSpan(ref Unsafe.Add(ref node, keyAt), key.Length));
-        value.CopyTo(MemoryMarshal.CreateSpan(ref Unsafe.Add(ref node, keyAt + key.Length), value.Length));
+        Unsafe.WriteUnaligned(ref Unsafe.Add(ref node, ValueAt), stored);
+        key.CopyTo(MemoryMarshal.CreateSpan(ref Unsafe.Add(ref node, KeyAt(ref node)), key.Length));
         for (var level = 0; level < height; level++)
             Link(ref node, level) = Link(ref arena.At(before[level]), level);
 
@@ -96,7 +101,7 @@ internal sealed class Memtable
         if (height > levels)
             Volatile.Write(ref levels, height);
         Count++;
-        EntryBytes += size;
+        EntryBytes += size + value.Length;
         LongestValueBytes = Math.Max(LongestValueBytes, value.Length);
     }
 
@@ -166,7 +171,7 @@ internal sealed class Memtable
     public ReadOnlyMemory<byte> ValueOf(uint node)
     {
         ref var start = ref arena.At(node);
-        return arena.Memory(node, KeyAt(ref start) + Int(ref start, KeyLengthAt), Int(ref start, ValueLengthAt));
+        return values.Memory((uint)Int(ref start, ValueAt), Int(ref start, ValueLengthAt));
     }
 
     private bool IsDirectlyAfter(uint node, ReadOnlySpan<byte> key, ulong version) =>
