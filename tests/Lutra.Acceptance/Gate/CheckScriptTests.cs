@@ -33,7 +33,7 @@ public sealed partial class CheckScriptTests : IDisposable
             var (exitCode, output) = await checkout.RunAsync("./check");
             Assert.Equal(1, exitCode);
             Assert.EndsWith("Failed steps: faults\n36 passed, 2 failed", output, StringComparison.Ordinal);
-            Assert.Equal(8, checkout.Calls.Length);
+            Assert.Equal(9, checkout.Calls.Length);
         }
     }
 
