@@ -138,7 +138,7 @@ public sealed class TakeoverTests
         await etcd.Client.PutAsync("lost", "1");
         Assert.Matches("^5 .*takeover --force", Line(await lutra.RunAsync("follow", "takeover", "--yes")));
         Assert.Matches(
-            $"^0 This cluster has revision {kept}. What .* may be lost.*only cut off.*by force. This cluster accepts writes",
+            $"^0 .*This cluster has revision {kept}. What .* may be lost.*only cut off.*by force. This cluster accepts writes",
             Line(await lutra.RunAsync("follow", "takeover", "--force", "--yes")));
         Assert.InRange((await lutra.Client.PutAsync("new", "1")).Revision.Value, 1_000_000_000, long.MaxValue);
         Assert.Equal(kept, (await lutra.Client.GetAsync("kept"))?.ModRevision);
@@ -296,7 +296,6 @@ public sealed class TakeoverTests
     }
 
     [Fact]
-    [FullTier]
     public async Task A_takeover_from_a_follower_is_given_up()
     {
         await using var etcd = await SourceEtcd.StartAsync();
@@ -305,6 +304,11 @@ public sealed class TakeoverTests
         await using var second = new LutraStore(1, $"--follow={first.Endpoints}");
         await second.FollowAsync();
         Assert.Matches("^1 .*has not taken over.*itself a follower", Line(await second.RunAsync("follow", "takeover", "--yes")));
+        Assert.Matches("^0 .*accepts writes", Line(await first.RunAsync("follow", "takeover", "--yes")));
+        var written = (await first.Client.PutAsync("a", "1")).Revision;
+        await second.FollowAsync();
+        Assert.Equal(written, (await second.Client.GetAsync("a"))?.ModRevision);
+        Assert.Equal((true, false), (await first.AcceptsWritesAsync(), await second.AcceptsWritesAsync()));
     }
 
     [Fact]
