@@ -256,6 +256,11 @@ public sealed class FollowTests
         await etcd.Client.PutAsync("app/old", "copied");
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}", $"--backup-to={backup}");
         await lutra.FollowAsync();
+
+        // The backup begins with its first base copy.
+        await lutra.UntilAsync(async () =>
+            (await LutraProcess.RunAsync("backup", "export", backup, "-")) is (0, var keys)
+            && keys.Contains("copied", StringComparison.Ordinal));
         var before = (await etcd.Client.PutAsync("app/a", "first")).Revision;
         var point = await etcd.PortraitAsync();
         await etcd.Client.DeletePrefixAsync("app/");
