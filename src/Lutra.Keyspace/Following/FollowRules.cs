@@ -43,8 +43,8 @@ internal static class FollowRules
             var version = change.Version;
             if (change.Key.Length is 0 or > KeyspaceLimits.KeyBytesMax)
             {
-                return Invalid(
-                    $"a key has {change.Key.Length} bytes, and the limit is {KeyspaceLimits.KeyBytesMax}. Delete it there, and compact");
+                return Invalid($"a key has {change.Key.Length} bytes, and the limit is {KeyspaceLimits.KeyBytesMax}. "
+                    + "Delete it there, and compact at a later revision than that of the deletion");
             }
 
             if (change.IsVanished && version.IsTombstone)

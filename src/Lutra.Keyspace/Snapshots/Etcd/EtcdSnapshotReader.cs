@@ -148,8 +148,11 @@ internal sealed class EtcdSnapshotReader : IDisposable
             throw TooLarge($"a value of {Version.Value.Length} bytes", KeyspaceLimits.LargeRequestBytesMax);
     }
 
-    private LutraException TooLarge(string what, int bytesMax) =>
-        new(LutraError.TooLarge, $"Revision {Version.ModRevision} cannot be restored: it has {what}, and the limit is {bytesMax}. Delete the key in etcd, compact, and save again.");
+    // Recent releases of etcd keep a tombstone that is at the compaction's own revision.
+    private LutraException TooLarge(string what, int bytesMax) => new(
+        LutraError.TooLarge,
+        $"Revision {Version.ModRevision} cannot be restored: it has {what}, and the limit is {bytesMax}. "
+        + "Delete the key in etcd, and compact at a later revision than that of the deletion. Only later snapshots can be restored.");
 
     private void ReadBuckets()
     {
