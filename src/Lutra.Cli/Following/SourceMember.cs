@@ -38,7 +38,7 @@ internal sealed class SourceMember : IDisposable
         user = settings.User;
         channel = new GrpcChannel(
             endpoint, settings.Tls, new(OptionTable.FollowCaCert.Flag, OptionTable.FollowCert.Flag, OptionTable.FollowKey.Flag),
-            () => token);
+            () => token, sendsLutraHeaders: true);
         connection = new EtcdConnection(channel, endpoint.Authority);
     }
 

@@ -31,8 +31,8 @@ public sealed class GrpcChannel : IDisposable
     {
     }
 
-    internal GrpcChannel(Uri endpoint, ClientTlsOptions? tls, TlsOptionNames names, Func<string?>? token)
-        : this(new HttpMessageInvoker(HttpConnections.Handler(tls, names, isSingle: true)), endpoint, sendsLutraHeaders: false, token) =>
+    internal GrpcChannel(Uri endpoint, ClientTlsOptions? tls, TlsOptionNames names, Func<string?>? token, bool sendsLutraHeaders = false)
+        : this(new HttpMessageInvoker(HttpConnections.Handler(tls, names, isSingle: true)), endpoint, sendsLutraHeaders, token) =>
         ownsHttp = true;
 
     /// <param name="sendsLutraHeaders">Ask Lutra's servers for the details that etcd's API lacks.</param>

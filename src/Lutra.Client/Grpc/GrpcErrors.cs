@@ -20,9 +20,6 @@ internal static class GrpcErrors
     private const int Internal = 13;
     private const int Unauthenticated = 16;
 
-    // What a follower tells a caller that does not ask for error codes, such as its own follower.
-    private const string ReadOnlyPrefix = "lutra: This cluster follows ";
-
     private static readonly (string Text, LutraError Error)[] Texts =
     [
         ("etcdserver: mvcc: required revision has been compacted", LutraError.Compacted),
@@ -90,8 +87,6 @@ internal static class GrpcErrors
         {
             PermissionDenied or Unauthenticated => new LutraException(LutraError.Denied, $"{answered}.", failure),
             ResourceExhausted => new LutraException(LutraError.TooLarge, $"{answered}.", failure),
-            FailedPrecondition when failure.Message.StartsWith(ReadOnlyPrefix, StringComparison.Ordinal) =>
-                new LutraException(LutraError.ReadOnly, $"{answered}.", failure),
             FailedPrecondition => new LutraException(LutraError.ChangeRefused, $"{answered}.", failure),
             Unimplemented => new LutraException(LutraError.InvalidArgument, $"{answered}. The server does not support this request; check its type and version.", failure),
             Cancelled or Unknown or DeadlineExceeded or Internal or GrpcException.Unavailable => isWrite
