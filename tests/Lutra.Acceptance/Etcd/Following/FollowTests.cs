@@ -227,6 +227,22 @@ public sealed class FollowTests
 
     [Fact]
     [FullTier]
+    public async Task Following_resumes_when_the_advice_for_a_long_key_is_taken()
+    {
+        await using var etcd = await SourceEtcd.StartAsync();
+        await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
+        await lutra.FollowAsync();
+        var key = ByteString.CopyFromUtf8(new string('k', 70_000));
+        await etcd.CallAsync("KV/Put", new Pb.PutRequest { Key = key }, Pb.PutResponse.Parser);
+        await lutra.UntilAsync("/doctor", "Delete it there, and compact at a later revision");
+
+        await etcd.CallAsync("KV/DeleteRange", new Pb.DeleteRangeRequest { Key = key }, Pb.DeleteRangeResponse.Parser);
+        await etcd.Client.CompactAsync((await etcd.Client.PutAsync("later", "1")).Revision);
+        await lutra.UntilEqualAsync(etcd);
+    }
+
+    [Fact]
+    [FullTier]
     public async Task Two_changes_of_a_key_in_one_revision_differ_only_until_they_are_compacted()
     {
         await using var etcd = await SourceEtcd.StartAsync();
