@@ -40,7 +40,7 @@ internal sealed class FollowStatusCommand() : FollowClientCommand(
         foreach (var line in lines.OfType<string>().Concat(state.Discarded ? await cluster.SavedCopiesAsync() : []))
             await text.WriteLineAsync(line);
         return state is { Phase: FollowPhases.Diverged or FollowPhases.Refused } or { Failure: not null }
-            or { LastComparison.Outcome: ComparisonOutcomes.KeysDiffer }
+            or { LastComparison.Outcome: ComparisonOutcomes.KeysDiffer } or { Phase: FollowPhases.TakenOver, Obstacles: not [] }
             ? ExitCode.Error
             : ExitCode.Ok;
     }

@@ -137,8 +137,10 @@ public sealed class TakeoverTests
         proxy.Cut();
         await etcd.Client.PutAsync("lost", "1");
         Assert.Matches("^5 .*takeover --force", Line(await lutra.RunAsync("follow", "takeover", "--yes")));
+        await lutra.UntilAsync("/doctor", "fails on");
         Assert.Matches(
-            $"^0 .*This cluster has revision {kept}. What .* may be lost.*only cut off.*by force. This cluster accepts writes",
+            $"^0 .*Following [^ ]* fails on .*This cluster has revision {kept}. What .* may be lost.*only cut off.*by force. "
+            + "This cluster accepts writes",
             Line(await lutra.RunAsync("follow", "takeover", "--force", "--yes")));
         Assert.InRange((await lutra.Client.PutAsync("new", "1")).Revision.Value, 1_000_000_000, long.MaxValue);
         Assert.Equal(kept, (await lutra.Client.GetAsync("kept"))?.ModRevision);
@@ -285,6 +287,7 @@ public sealed class TakeoverTests
         await using var other = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await Task.WhenAll(one.FollowAsync(), other.FollowAsync());
         Assert.StartsWith("0 ", Line(await one.RunAsync("follow", "takeover", "--yes")), StringComparison.Ordinal);
+        Assert.StartsWith("0 Took over", Line(await one.RunAsync("follow", "status")), StringComparison.Ordinal);
         await other.UntilPrintsAsync("^5 .*another cluster may have taken over", "get", "writable", "--timeout=2");
         Assert.Matches("^1 .*has not taken over.*another one has taken over", Line(await other.RunAsync("follow", "takeover", "--yes")));
         Assert.Equal(
@@ -293,6 +296,7 @@ public sealed class TakeoverTests
         await other.UntilPrintsAsync("another one has taken over", "doctor");
         Assert.Matches("^0 .*another one has taken over", Line(await other.RunAsync("follow", "takeover", "--force", "--yes")));
         await other.UntilPrintsAsync("^1 .*another one has taken over.*write to only one cluster", "doctor");
+        await other.UntilPrintsAsync("^1 Took over .*another one has taken over", "follow", "status");
     }
 
     [Fact]
