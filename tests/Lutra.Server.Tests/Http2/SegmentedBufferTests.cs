@@ -17,7 +17,7 @@ public sealed class SegmentedBufferTests
         var (bufferBytes, movedBytes) = (new List<byte>(), new List<byte>());
         for (var step = 0; step < 1000; step++)
         {
-            switch (random.Next(7))
+            switch (random.Next(8))
             {
                 case 0:
                     var written = Some(random, 100_000);
@@ -40,6 +40,11 @@ public sealed class SegmentedBufferTests
                     byte[] shared = [1, 2, .. Some(random, 100_000)];
                     buffer.Share(shared, copiedBytes: random.Next(1, Math.Min(shared.Length, 5000)));
                     bufferBytes.AddRange(shared);
+                    break;
+                case 4:
+                    var added = Some(random, 100_000);
+                    buffer.Add(new(added));
+                    bufferBytes.AddRange(added);
                     break;
                 default:
                     var read = new byte[random.Next(Math.Min(movedBytes.Count, 150_000) + 1)];
@@ -75,6 +80,16 @@ public sealed class SegmentedBufferTests
         var read = new byte[5];
         buffer.Read(read);
         Assert.Equal([0, 0, 0, 4, 5], read);
+    }
+
+    /// <summary>At the lowest memory limit, a request that waits holds these two frames.</summary>
+    [Fact]
+    public void Added_bytes_take_no_more_memory_than_their_length()
+    {
+        var buffer = new SegmentedBuffer();
+        buffer.Add(new(new byte[16 * 1024]));
+        buffer.Add(new(new byte[(4 * 1024) - 1]));
+        Assert.Equal(1, buffer.GetSpan().Length);
     }
 
     /// <summary>The pool would keep large arrays.</summary>

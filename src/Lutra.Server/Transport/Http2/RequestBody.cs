@@ -39,12 +39,7 @@ internal sealed class RequestBody(Http2Connection connection, Http2Stream stream
         IsComplete = isLast;
         if (isClosed)
             return;
-        foreach (var part in data)
-        {
-            part.Span.CopyTo(arrived.GetSpan(part.Length));
-            arrived.Advance(part.Length);
-        }
-
+        arrived.Add(data);
         if (isLast || arrived.Length >= awaitedBytes)
             Wake();
         Changed();

@@ -37,6 +37,21 @@ internal sealed class SegmentedBuffer : IBufferWriter<byte>
         return last!.Bytes.AsSpan(last.End);
     }
 
+    /// <summary>Appends a copy, without room for more to come. It is for bytes that may stay long, and are charged by their length.</summary>
+    public void Add(ReadOnlySequence<byte> bytes)
+    {
+        while (!bytes.IsEmpty)
+        {
+            if (!HasRoom(1))
+                AddSegment((int)Math.Clamp(bytes.Length, SegmentBytesMin, SegmentBytesMax));
+            var room = GetSpan();
+            var count = (int)Math.Min(bytes.Length, room.Length);
+            bytes.Slice(0, count).CopyTo(room);
+            Advance(count);
+            bytes = bytes.Slice(count);
+        }
+    }
+
     /// <summary>Appends bytes that no longer change, and copies only the last ones.</summary>
     /// <param name="copiedBytes">At least one, and not all.</param>
     public void Share(ReadOnlyMemory<byte> bytes, int copiedBytes)
@@ -93,9 +108,12 @@ internal sealed class SegmentedBuffer : IBufferWriter<byte>
 
     private void Reserve(int count)
     {
-        if (HasRoom(Math.Max(count, 1)))
-            return;
-        var sizeBytes = Math.Max(count, Math.Clamp(Length, SegmentBytesMin, SegmentBytesMax));
+        if (!HasRoom(Math.Max(count, 1)))
+            AddSegment(Math.Max(count, Math.Clamp(Length, SegmentBytesMin, SegmentBytesMax)));
+    }
+
+    private void AddSegment(int sizeBytes)
+    {
         var segment = new Segment(BufferPool.Rent(sizeBytes));
         Append(segment, segment);
     }
