@@ -6,6 +6,9 @@ namespace Lutra.Keyspace;
 /// </summary>
 internal sealed class WriteCheck(KeyTable keys, TransactionPath path)
 {
+    // The puts of a transaction often share a lease.
+    private long foundLease;
+
     /// <summary>Call it at the beginning of a walk.</summary>
     public Refusal? Check(Operation operation, long floor)
     {
@@ -39,9 +42,13 @@ internal sealed class WriteCheck(KeyTable keys, TransactionPath path)
             : null;
     }
 
-    private Refusal? CheckLease(PutOperation put) =>
-        put.Lease != 0 && !keys.HasLease(put.Lease) ? new Refusal(LutraError.LeaseNotFound,
-            $"Lease {put.Lease} does not exist or has expired.") : null;
+    private Refusal? CheckLease(PutOperation put)
+    {
+        if (put.Lease != 0 && put.Lease != foundLease && !keys.HasLease(put.Lease))
+            return new Refusal(LutraError.LeaseNotFound, $"Lease {put.Lease} does not exist or has expired.");
+        foundLease = put.Lease;
+        return null;
+    }
 
     private Refusal? CheckKept(PutOperation put)
     {

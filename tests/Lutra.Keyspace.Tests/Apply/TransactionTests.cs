@@ -1,3 +1,4 @@
+using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Tests.Model;
 using static Lutra.Keyspace.Tests.Text;
 
@@ -62,6 +63,14 @@ public sealed class TransactionTests : IDisposable
         Assert.Equal(LutraError.KeyNotFound, fixture.Refused(Do(future, Do(noKey))).Error);
         Assert.Equal(LutraError.LeaseNotFound, fixture.Refused(noKey).Error);
         Assert.Equal(LutraError.FutureRevision, fixture.Refused(Do(Put("a"), Do(future))).Error);
+    }
+
+    [Fact]
+    public void Every_lease_of_a_transaction_must_exist()
+    {
+        fixture.Do(new GrantLeaseCommand(7, 60));
+        var puts = Do(Put("a", "", lease: 7), Put("b", "", lease: 7), Put("c", "", lease: 8));
+        Assert.Equal(LutraError.LeaseNotFound, fixture.Refused(puts).Error);
     }
 
     [Fact]
