@@ -54,6 +54,30 @@ public sealed class ClientSocketTests : IAsyncLifetime
         Assert.True(bytes.AsSpan().SequenceEqual(received.ToArray()));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task An_idle_connection_does_not_keep_what_it_has_sent(int segments)
+    {
+        const int SegmentBytes = 128 * 1024;
+        using var memory = new TrackedPool();
+        using var sending = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        using var listening = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        listening.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        listening.Listen();
+        await sending.ConnectAsync(listening.LocalEndPoint!);
+        await using var received = new NetworkStream(await listening.AcceptAsync(), ownsSocket: true);
+        var writer = new SocketWriter(memory);
+        var running = writer.RunAsync(sending);
+
+        for (var at = 0; at < segments; at++)
+            writer.Advance(writer.GetMemory(SegmentBytes).Length);
+        await Task.WhenAll(writer.FlushAsync().AsTask(), received.ReadExactlyAsync(new byte[segments * SegmentBytes]).AsTask());
+        await Poll.UntilAsync(memory.AreAllCollected);
+        writer.Stop();
+        await running;
+    }
+
     [Fact]
     public async Task Receiving_pauses_at_the_limit_and_loses_nothing()
     {
@@ -147,6 +171,38 @@ public sealed class ClientSocketTests : IAsyncLifetime
         {
             pipe.Reader.AdvanceTo((await pipe.Reader.ReadAsync()).Buffer.End);
             return gate.IsHeldByCurrentThread;
+        }
+    }
+
+    /// <summary>Gives out new arrays, and keeps none.</summary>
+    private sealed class TrackedPool : MemoryPool<byte>
+    {
+        private readonly List<WeakReference> arrays = [];
+
+        public override int MaxBufferSize => int.MaxValue;
+
+        public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
+        {
+            var array = new byte[minBufferSize];
+            arrays.Add(new(array));
+            return new Owner { Memory = array };
+        }
+
+        public bool AreAllCollected()
+        {
+            GC.Collect();
+            return !arrays.Exists(array => array.IsAlive);
+        }
+
+        protected override void Dispose(bool disposing)
+        {
+        }
+
+        private sealed class Owner : IMemoryOwner<byte>
+        {
+            public Memory<byte> Memory { get; set; }
+
+            public void Dispose() => Memory = default;
         }
     }
 }

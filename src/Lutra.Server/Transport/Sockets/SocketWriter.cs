@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using Lutra.Node.Admission;
 
 namespace Lutra.Server.Transport.Sockets;
@@ -59,13 +58,11 @@ internal sealed class SocketWriter : PipeWriter
     /// <summary>Sends until this writer is completed or stopped, or the socket fails. Later flushes are dropped.</summary>
     public async Task RunAsync(Socket socket)
     {
+        using var sends = new SocketSender(socket);
         try
         {
             while (await pipe.Reader.ReadAsync() is { IsCanceled: false, Buffer: var bytes } read && !(read.IsCompleted && bytes.IsEmpty))
-            {
-                var count = bytes.IsSingleSegment ? await socket.SendAsync(bytes.First) : await socket.SendAsync(SegmentsOf(bytes));
-                pipe.Reader.AdvanceTo(bytes.GetPosition(count));
-            }
+                pipe.Reader.AdvanceTo(bytes.GetPosition(await sends.SendAsync(bytes)));
         }
         finally
         {
@@ -75,12 +72,4 @@ internal sealed class SocketWriter : PipeWriter
 
     /// <summary>Thread-safe.</summary>
     public void Stop() => pipe.Reader.CancelPendingRead();
-
-    private static List<ArraySegment<byte>> SegmentsOf(in ReadOnlySequence<byte> bytes)
-    {
-        List<ArraySegment<byte>> segments = [];
-        foreach (var part in bytes)
-            segments.Add(MemoryMarshal.TryGetArray(part, out var segment) ? segment : part.ToArray());
-        return segments;
-    }
 }
