@@ -37,7 +37,7 @@ internal sealed class SegmentedBuffer : IBufferWriter<byte>
         return last!.Bytes.AsSpan(last.End);
     }
 
-    /// <summary>Appends a copy, without room for more to come. It is for bytes that may stay long, and are charged by their length.</summary>
+    /// <summary>Appends a copy without reserving room for more, for bytes that are charged by their length.</summary>
     public void Add(ReadOnlySequence<byte> bytes)
     {
         while (!bytes.IsEmpty)
