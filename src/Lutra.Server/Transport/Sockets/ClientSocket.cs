@@ -83,12 +83,11 @@ internal sealed class ClientSocket : DefaultConnectionContext, IDuplexPipe, IMem
         {
             for (var wantedBytes = SmallReadBytes; closedBy is null;)
             {
-                var waiting = socket.ReceiveAsync(Memory<byte>.Empty);
-                var wasReady = waiting.IsCompleted;
-                await waiting;
+                await socket.ReceiveAsync(Memory<byte>.Empty);
 
-                // A client that never pauses must not keep this thread.
-                if (wasReady && ThreadPool.PendingWorkItemCount > 0)
+                // Other work goes first. The runtime reports ready sockets for only 15 ms in each round of the thread pool's queue, so
+                // handling requests in that time would delay all other sockets by many rounds.
+                if (ThreadPool.PendingWorkItemCount > 0)
                     await Task.Yield();
                 var buffer = received.Writer.GetMemory(wantedBytes);
                 var count = await socket.ReceiveAsync(buffer[..Math.Min(buffer.Length, largeReadBytes)]);
