@@ -1,8 +1,11 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Lutra.Node.Admission;
 using Lutra.Server.Transport.Port;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Lutra.Server.Tests.Port;
 
@@ -42,6 +45,42 @@ public sealed class ClientBodyReaderTests
         Assert.True(body.TryRead(out read));
         Assert.Equal("ter"u8.ToArray(), read.Buffer.ToArray());
         Assert.True(read.IsCompleted);
+    }
+
+    [Theory]
+    [InlineData(true, 5, false)]
+    [InlineData(true, 2, true)]
+    [InlineData(true, null, true)]
+    [InlineData(false, 2, false)]
+    public async Task A_connection_is_closed_if_its_read_is_left_open(bool isWhole, int? consumedBytes, bool closes)
+    {
+        var (pipe, connection, http) = (new Pipe(), new Lifetime(), new DefaultHttpContext());
+        http.Request.Protocol = HttpProtocol.Http11;
+        http.Features.Set<IRequestBodyPipeFeature>(new BodyPipe(pipe.Reader));
+        http.Features.Set<IConnectionLifetimeNotificationFeature>(connection);
+        await pipe.Writer.WriteAsync("otter"u8.ToArray());
+        if (isWhole)
+            await pipe.Writer.CompleteAsync();
+
+        using (var body = new ClientBodyReader(http, new ClientAccounts(new LutraNodeOptions()).Embedded, sizeBytesMax: 5))
+        {
+            var read = await body.ReadAsync(CancellationToken.None);
+            if (consumedBytes is { } count)
+                body.AdvanceTo(read.Buffer.GetPosition(count));
+        }
+
+        Assert.Equal(closes, connection.IsClosing);
+    }
+
+    private sealed record BodyPipe(PipeReader Reader) : IRequestBodyPipeFeature;
+
+    private sealed class Lifetime : IConnectionLifetimeNotificationFeature
+    {
+        public CancellationToken ConnectionClosedRequested { get; set; }
+
+        public bool IsClosing { get; private set; }
+
+        public void RequestClose() => IsClosing = true;
     }
 
     private sealed class FailingReader(IOException failure) : PipeReader

@@ -29,7 +29,7 @@ internal sealed class GatewayMessageReader(ClientBodyReader body, MessageDescrip
             }
 
             var sizeBytes = read.Buffer.Length;
-            body.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            Return(read);
             if (read.IsCompleted)
                 return false;
             Check(sizeBytes);
@@ -49,8 +49,7 @@ internal sealed class GatewayMessageReader(ClientBodyReader body, MessageDescrip
                 return;
             }
 
-            // Return the buffer before refusing: the host reads the rest of the body to keep the connection usable.
-            body.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            Return(read);
             Check(sizeBytes);
         }
     }
@@ -60,6 +59,9 @@ internal sealed class GatewayMessageReader(ClientBodyReader body, MessageDescrip
         base.Release();
         body.Release();
     }
+
+    /// <summary>Keeps the bytes if more will follow. Precedes a refusal, so that the connection stays usable.</summary>
+    private void Return(in ReadResult read) => body.AdvanceTo(read.IsCompleted ? read.Buffer.End : read.Buffer.Start, read.Buffer.End);
 
     private void Check(long sizeBytes)
     {

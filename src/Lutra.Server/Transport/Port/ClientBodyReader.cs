@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using Lutra.Node.Admission;
 using Lutra.Server.Transport.Http2;
@@ -21,6 +22,9 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
     private IRequestBody? stream;
     private Reservation? reserved;
     private long keptBytes;
+
+    // What is left of a body that has arrived in full.
+    private ReadOnlySequence<byte> rest;
     private volatile bool isReading;
     private volatile bool isTooSlow;
 
@@ -92,6 +96,8 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
             reserved?.EndTransfer();
         }
 
+        if (!rest.IsEmpty)
+            rest = rest.Slice(consumed) is { IsEmpty: false } left ? left : default;
         try
         {
             body.AdvanceTo(consumed, examined);
@@ -111,8 +117,9 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
     {
         Release();
 
-        // After an interrupted read Kestrel would fail to read the next request, and log that with a stack trace.
-        if (http is not null && (isReading || http.RequestAborted.IsCancellationRequested) && HttpProtocol.IsHttp11(http.Request.Protocol))
+        // In both cases Kestrel's read of the connection is still open. If the client has gone, Kestrel does not end it, and logs a stack
+        // trace when it reads the next request.
+        if (http is not null && (isReading || !rest.IsEmpty) && HttpProtocol.IsHttp11(http.Request.Protocol))
             http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
     }
 
@@ -146,6 +153,7 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
     private void Received(ReadResult result)
     {
         keptBytes = result.Buffer.Length;
+        rest = result.IsCompleted ? result.Buffer : default;
         if (!isTooSlow || result.IsCompleted)
             return;
         AdvanceTo(result.Buffer.End);
