@@ -77,6 +77,8 @@ public sealed class LimitTests
             request.Headers.TransferEncodingChunked = true;
             using var answer = await server.Http.SendAsync(request);
             Assert.Equal(above == 0 ? 200 : 413, (int)answer.StatusCode);
+            if (above > 0)
+                Assert.Contains($"The body has {Value + above} bytes", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         }
     }
 

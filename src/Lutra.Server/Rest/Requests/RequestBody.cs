@@ -42,10 +42,10 @@ internal static class RequestBody
         {
             if (!reader.TryRead(out var read))
                 read = await reader.ReadAsync(call.Aborted);
-            if (read.Buffer.Length > sizeBytesMax)
+            if (read.Buffer.Length is var sizeBytes && sizeBytes > sizeBytesMax)
             {
                 reader.AdvanceTo(read.Buffer.End);
-                throw TooLarge(call, read.Buffer.Length, sizeBytesMax);
+                throw TooLarge(call, sizeBytes, sizeBytesMax);
             }
 
             if (read.IsCompleted)
