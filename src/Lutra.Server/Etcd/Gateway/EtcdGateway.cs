@@ -75,7 +75,11 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
         {
             http.Abort();
         }
-        catch (Exception broken) when (broken is ConnectionResetException or OperationCanceledException or BadHttpRequestException)
+        catch (BadHttpRequestException refused)
+        {
+            Refuse(http.Response, refused.StatusCode, GrpcStatusCode.InvalidArgument, refused.Message, route.IsStream);
+        }
+        catch (Exception broken) when (broken is ConnectionResetException or OperationCanceledException)
         {
             http.Abort();
         }
@@ -96,13 +100,22 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
         var sizeBytesMax = JsonPerMessageBytes * api.Options.MessageSizeBytesMax;
         var client = api.Accounts.Of(http);
         client.LatestRequest = method.Path;
-        var requests = new GatewayMessageReader(new ClientBodyReader(http, client, sizeBytesMax), route.Method.InputType, sizeBytesMax);
+        var body = new ClientBodyReader(http, client, sizeBytesMax);
+        var requests = new GatewayMessageReader(body, route.Method.InputType, sizeBytesMax);
         if (method is SingleRequestMethod)
             await requests.ReadOnlyMessageAsync(http.RequestAborted);
         http.Response.ContentType = "application/json";
         http.Response.Headers["Grpc-Metadata-Content-Type"] = "application/grpc";
         using var reply = new GatewayMessageWriter(http.Response, route.Method.OutputType, route.IsStream);
-        await new EtcdInvocation(api, client, name => Metadata(http.Request, name), certificate: null, reply, deadline, http.RequestAborted).RunAsync(method, requests);
+        try
+        {
+            await new EtcdInvocation(api, client, name => Metadata(http.Request, name), certificate: null, reply, deadline, http.RequestAborted)
+                .RunAsync(method, requests);
+        }
+        finally
+        {
+            body.DiscardRest();
+        }
     }
 
     // The gateway ignores client certificates. Like etcd, refuse one that names a user instead of treating its owner as anonymous.

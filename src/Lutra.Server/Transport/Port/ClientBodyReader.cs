@@ -50,6 +50,13 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
         reserved = null;
     }
 
+    /// <summary>Called when a stream ends, which may be before its last message. It keeps the connection usable.</summary>
+    public void DiscardRest()
+    {
+        if (!isReading && !rest.IsEmpty && TryRead(out var read))
+            AdvanceTo(read.Buffer.End);
+    }
+
     public override bool TryRead(out ReadResult result)
     {
         result = default;
@@ -60,7 +67,7 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
             isReading = true;
             if (!body.TryRead(out result))
                 return isReading = false;
-            Received(result);
+            Received(result, CancellationToken.None);
             return true;
         }
         catch (IOException reset) when (IsPlain(reset))
@@ -71,13 +78,16 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
 
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
+        cancellationToken.ThrowIfCancellationRequested();
         if (NeedsMemory)
             await ReserveAsync(client!, http!, cancellationToken);
         try
         {
+            // After a read that was cancelled by its token, Kestrel fails to read the rest of the body.
             isReading = true;
-            var result = await body.ReadAsync(cancellationToken);
-            Received(result);
+            using var cancelling = cancellationToken.UnsafeRegister(static reader => ((PipeReader)reader!).CancelPendingRead(), this);
+            var result = await body.ReadAsync(CancellationToken.None);
+            Received(result, cancellationToken);
             return result;
         }
         catch (IOException reset) when (IsPlain(reset))
@@ -109,7 +119,17 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
         }
     }
 
-    public override void CancelPendingRead() => body.CancelPendingRead();
+    public override void CancelPendingRead()
+    {
+        try
+        {
+            body.CancelPendingRead();
+        }
+        catch (Exception aborted) when (aborted is OperationCanceledException or IOException)
+        {
+            // That ends the read too.
+        }
+    }
 
     public override void Complete(Exception? exception = null) => body.Complete(exception);
 
@@ -117,8 +137,7 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
     {
         Release();
 
-        // In both cases Kestrel's read of the connection is still open. If the client has gone, Kestrel does not end it, and logs a stack
-        // trace when it reads the next request.
+        // The client has gone, and Kestrel's read of the connection is still open. It would log a stack trace at the next request.
         if (http is not null && (isReading || !rest.IsEmpty) && HttpProtocol.IsHttp11(http.Request.Protocol))
             http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
     }
@@ -145,19 +164,20 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
     {
         isTooSlow = true;
         if (isReading)
-            body.CancelPendingRead();
+            CancelPendingRead();
         else
             http!.Abort();
     }
 
-    private void Received(ReadResult result)
+    private void Received(ReadResult result, CancellationToken cancellationToken)
     {
         keptBytes = result.Buffer.Length;
         rest = result.IsCompleted ? result.Buffer : default;
-        if (!isTooSlow || result.IsCompleted)
+        if (result.IsCompleted || !(isTooSlow || cancellationToken.IsCancellationRequested))
             return;
         AdvanceTo(result.Buffer.End);
         Release();
+        cancellationToken.ThrowIfCancellationRequested();
         throw ClientAccount.TooSlow();
     }
 
