@@ -42,7 +42,8 @@ internal static class RequestBody
         {
             if (!reader.TryRead(out var read))
                 read = await reader.ReadAsync(call.Aborted);
-            if (read.Buffer.Length is var sizeBytes && sizeBytes > sizeBytesMax)
+            var sizeBytes = read.Buffer.Length;
+            if (sizeBytes > sizeBytesMax)
             {
                 reader.AdvanceTo(read.Buffer.End);
                 throw TooLarge(call, sizeBytes, sizeBytesMax);
