@@ -78,7 +78,7 @@ public sealed class LimitTests
             using var answer = await server.Http.SendAsync(request);
             Assert.Equal(above == 0 ? 200 : 413, (int)answer.StatusCode);
             if (above > 0)
-                Assert.Contains($"The body has {Value + above} bytes", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+                Assert.Contains($"was read has {Value + above} bytes", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         }
     }
 

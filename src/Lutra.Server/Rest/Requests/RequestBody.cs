@@ -36,7 +36,7 @@ internal static class RequestBody
     {
         var request = call.Http.Request;
         if (request.ContentLength > sizeBytesMax)
-            throw TooLarge(call, request.ContentLength.Value, sizeBytesMax);
+            throw TooLarge(call, "The body", request.ContentLength.Value, sizeBytesMax);
         var reader = call.Body = new ClientBodyReader(call.Http, call.Client, sizeBytesMax);
         while (true)
         {
@@ -46,7 +46,7 @@ internal static class RequestBody
             if (sizeBytes > sizeBytesMax)
             {
                 reader.AdvanceTo(read.Buffer.End);
-                throw TooLarge(call, sizeBytes, sizeBytesMax);
+                throw TooLarge(call, "The part of the body that was read", sizeBytes, sizeBytesMax);
             }
 
             if (read.IsCompleted)
@@ -67,6 +67,6 @@ internal static class RequestBody
         }
     }
 
-    private static RefusedException TooLarge(RestCall call, long size, int limit) =>
-        new(Problem.TooLarge("The body", size, limit, "bytes", call.Api.Options.RequestSizeOption));
+    private static RefusedException TooLarge(RestCall call, string what, long size, int limit) =>
+        new(Problem.TooLarge(what, size, limit, "bytes", call.Api.Options.RequestSizeOption));
 }
