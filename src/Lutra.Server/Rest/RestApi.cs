@@ -213,7 +213,10 @@ internal sealed class RestApi
             return;
         }
 
+        // A connection that is to close still announces it.
+        var connection = http.Response.Headers.Connection;
         http.Response.Clear();
+        http.Response.Headers.Connection = connection;
         ProblemWriter.Write(http, problem);
     }
 }

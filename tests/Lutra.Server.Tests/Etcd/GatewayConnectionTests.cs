@@ -10,10 +10,10 @@ public sealed class GatewayConnectionTests(EtcdNode node) : IClassFixture<EtcdNo
     private const string Version = "GET /version HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
 
     [Theory]
-    [InlineData("watch", "1H", """{"create_request":{"key":"not base64!"}} """, "")]
-    [InlineData("lease/keepalive", "1H", """{"ID":"x"}{"ID":"1"}""", "")]
-    [InlineData("watch", "100m", """{"create_request":{"key":"YQ=="}}""", """{"progress_request":{}}""")]
-    [InlineData("lease/keepalive", "100m", """{"ID":"1"}{"ID""", """ ":"1"}""")]
+    [InlineData("/v3/watch", "1H", """{"create_request":{"key":"not base64!"}} """, "")]
+    [InlineData("/v3/lease/keepalive", "1H", """{"ID":"x"}{"ID":"1"}""", "")]
+    [InlineData("/v3/watch", "100m", """{"create_request":{"key":"YQ=="}}""", """{"progress_request":{}}""")]
+    [InlineData("/v3/lease/keepalive", "100m", """{"ID":"1"}{"ID""", """ ":"1"}""")]
     public async Task The_next_request_is_served_after_a_stream_has_failed(string path, string timeout, string sent, string late)
     {
         await using var connection = await ConnectAsync();
@@ -30,18 +30,24 @@ public sealed class GatewayConnectionTests(EtcdNode node) : IClassFixture<EtcdNo
         Assert.StartsWith("\r\nHTTP/1.1 200 ", await lines.ReadToEndAsync(), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_malformed_chunk_is_refused()
+    [Theory]
+    [InlineData("/v3/kv/range", "zz")]
+    [InlineData("/v3/kv/range", "ffffffff")]
+    [InlineData("/txn", "zz")]
+    [InlineData("/txn", "ffffffff")]
+    public async Task A_malformed_chunk_is_refused_and_the_end_of_the_connection_announced(string path, string size)
     {
         await using var connection = await ConnectAsync();
         using var lines = new StreamReader(connection);
 
-        await SendAsync(connection, $"{Head("kv/range")}Transfer-Encoding: chunked\r\nConnection: close\r\n\r\nzz\r\n");
+        await SendAsync(connection, $"{Head(path)}Transfer-Encoding: chunked\r\n\r\n{size}\r\n");
 
-        Assert.StartsWith("HTTP/1.1 400 ", await lines.ReadLineAsync(), StringComparison.Ordinal);
+        var response = await lines.ReadToEndAsync();
+        Assert.StartsWith("HTTP/1.1 400 ", response, StringComparison.Ordinal);
+        Assert.Contains("\r\nConnection: close\r\n", response, StringComparison.Ordinal);
     }
 
-    private static string Head(string path) => $"POST /v3/{path} HTTP/1.1\r\nHost: localhost\r\n";
+    private static string Head(string path) => $"POST {path} HTTP/1.1\r\nHost: localhost\r\n";
 
     private static ValueTask SendAsync(Stream connection, string text) => connection.WriteAsync(Encoding.ASCII.GetBytes(text));
 

@@ -70,9 +70,9 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
             Received(result, CancellationToken.None);
             return true;
         }
-        catch (IOException reset) when (IsPlain(reset))
+        catch (IOException failure) when (failure is not ConnectionResetException)
         {
-            throw Gone(reset);
+            throw Classify(failure);
         }
     }
 
@@ -90,9 +90,9 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
             Received(result, cancellationToken);
             return result;
         }
-        catch (IOException reset) when (IsPlain(reset))
+        catch (IOException failure) when (failure is not ConnectionResetException)
         {
-            throw Gone(reset);
+            throw Classify(failure);
         }
     }
 
@@ -113,9 +113,9 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
             body.AdvanceTo(consumed, examined);
             isReading = false;
         }
-        catch (IOException reset) when (IsPlain(reset))
+        catch (IOException failure) when (failure is not ConnectionResetException)
         {
-            throw Gone(reset);
+            throw Classify(failure);
         }
     }
 
@@ -181,7 +181,15 @@ internal sealed class ClientBodyReader : PipeReader, IDisposable
         throw ClientAccount.TooSlow();
     }
 
-    private static bool IsPlain(IOException failure) => failure is not (ConnectionResetException or BadHttpRequestException);
+    private IOException Classify(IOException failure)
+    {
+        // Kestrel reports a chunk size that overflows as a plain IOException too.
+        if (failure is not (BadHttpRequestException or { InnerException: OverflowException }))
+            return new ConnectionResetException(failure.Message, failure);
 
-    private static ConnectionResetException Gone(IOException reset) => new(reset.Message, reset);
+        // Kestrel closes the connection after a malformed body, but announces that only in responses of its own.
+        if (http is { Response.HasStarted: false } && HttpProtocol.IsHttp11(http.Request.Protocol))
+            http.Response.Headers.Connection = "close";
+        return failure as BadHttpRequestException ?? new BadHttpRequestException(failure.Message, failure);
+    }
 }
