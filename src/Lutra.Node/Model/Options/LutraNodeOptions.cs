@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Text;
 using Lutra.Node;
+using Lutra.Storage.Tables;
 using Lutra.Tls;
 
 namespace Lutra;
@@ -222,6 +223,9 @@ public sealed record LutraNodeOptions
     /// <summary>The same with leases that expire by this clock. Only for a node in memory.</summary>
     internal LutraNodeOptions WithLeaseTime(TimeProvider? time) =>
         this with { Tuning = Tuning with { Leases = Tuning.Leases with { Time = time } } };
+
+    internal LutraNodeOptions WithUnlisted(UnlistedPrefixes unlisted) =>
+        this with { Tuning = Tuning with { Tables = Tuning.Tables with { Unlisted = unlisted } } };
 
     /// <summary>What messages call these options.</summary>
     internal OptionNames Names { get; init; } = OptionNames.Embedded;

@@ -1,11 +1,23 @@
+using System.Collections.Immutable;
+
 namespace Lutra.Storage.Tables;
 
 /// <summary>
 /// Divides the entries of a memtable between a blob table and the table that refers to it. Each method is an <see cref="EntryCopy"/>.
 /// </summary>
-/// <param name="valueBytesMax">A longer value becomes a blob if the rule allows it.</param>
-internal sealed class BlobSeparation(ulong group, int valueBytesMax, IMergeRule rule)
+internal sealed class BlobSeparation(ulong group, TableOptions options, IMergeRule rule)
 {
+    // A blob takes its key twice, and about 100 bytes, more than a value beside its key. These limit that to a quarter of the value.
+    private const int UnlistedValueBytesMin = 512;
+    private const int UnlistedValueBytesPerKeyByte = 8;
+
+    // Read once, because both methods must choose the same entries.
+    private readonly ImmutableArray<byte[]> unlisted = options.Unlisted?.Current ?? [];
+
+    public bool MayFindBlobs(Memtable memtable) =>
+        memtable.LongestValueBytes > options.InlineValueBytesMax
+        || (memtable.LongestValueBytes > UnlistedValueBytesMin && !unlisted.IsEmpty);
+
     public int CopyBlob(TableCursor source, TableWriter writer)
     {
         var key = source.Key;
@@ -35,5 +47,17 @@ internal sealed class BlobSeparation(ulong group, int valueBytesMax, IMergeRule 
     }
 
     private bool IsBlob(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        value.Length > Math.Max(valueBytesMax, BlobReference.HeadBytes) && key.Length <= BlobReference.KeyBytesMax && rule.AllowsBlob(key);
+        (value.Length > Math.Max(options.InlineValueBytesMax, BlobReference.HeadBytes)
+            || (value.Length > UnlistedValueBytesMin + (key.Length * UnlistedValueBytesPerKeyByte) && IsUnlisted(key)))
+        && key.Length <= BlobReference.KeyBytesMax && rule.AllowsBlob(key);
+
+    private bool IsUnlisted(ReadOnlySpan<byte> key)
+    {
+        foreach (var prefix in unlisted)
+        {
+            if (key.StartsWith(prefix))
+                return true;
+        }
+        return false;
+    }
 }
