@@ -111,6 +111,7 @@ internal sealed class MountedFiles(SimulatedDisk disk, SimulatedProcess process,
         RequireAlive();
         if (disk.Faults.IsReadFailing())
             throw new DiskException(file.Path, "read", "Input/output error (simulated)");
+        disk.Reads++;
         var count = file.Image.Read(target, offset);
         if (count > 0 && disk.Faults.IsMisreading())
             target[count / 2] ^= 0x10;

@@ -28,6 +28,8 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, string name)
     /// </summary>
     public long Operations { get; private set; }
 
+    public long Reads { get; internal set; }
+
     /// <summary>Whether a power cut keeps a prefix of the unsynced names, as journaling file systems do, rather than any subset.</summary>
     public bool KeepsNamesInOrder { get; set; }
 

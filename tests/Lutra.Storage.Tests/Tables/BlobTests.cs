@@ -76,6 +76,32 @@ public sealed class BlobTests
         fixture.AssertShown(new Random(1));
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(270)]
+    public void A_scan_that_alternates_between_blob_tables_reads_little_more_than_the_blobs(int tables)
+    {
+        const int Keys = 100;
+        var options = new TableOptions(BlockBytes: 2048) { InlineValueBytesMax = 30, SmallBlobTablesMax = tables };
+        using var fixture = new TableFixture(options: options);
+        fixture.Open();
+        for (var table = 0; table < tables; table++)
+        {
+            for (byte key = 0; key < Keys; key++)
+                fixture.Store.Put([key], (ulong)table + 1, [.. Enumerable.Repeat((byte)(key + table), 40)]);
+            fixture.Publish();
+            fixture.FlushAll();
+        }
+
+        using var view = fixture.Store.Pin();
+        using var scan = view.OpenScan();
+        var (readsBefore, blobs) = (fixture.Disk.Reads, 0);
+        for (scan.Seek([], ulong.MaxValue); scan.IsValid; scan.Next(), blobs++)
+            Assert.Equal((byte)(scan.Key[0] + scan.Version - 1), scan.Value.Span[^1]);
+        Assert.Equal((tables, tables * Keys), (fixture.BlobPaths.Count, blobs));
+        Assert.InRange(fixture.Disk.Reads - readsBefore, blobs, blobs * 1.25);
+    }
+
     [Fact]
     public void A_merge_that_begins_before_the_format_is_set_writes_format_4_for_its_references()
     {

@@ -40,17 +40,13 @@ internal sealed class TableTree(Table table, TreeRoot start)
     /// <param name="scan">Memory for the blocks; null: the cache has them.</param>
     public Block? FindLarge(ReadOnlySpan<byte> key, ulong version, bool keeps, ScanMemory? scan)
     {
-        var block = Root();
-        for (var level = 1; level <= IndexLevels; level++)
-        {
-            var (parent, entry, isLowest) = (block, block.FirstFrom(key, version), level == IndexLevels);
-            if (entry == parent.Count || (isLowest && EntryOrder.Compare(parent.Key(entry), parent.Version(entry), key, version) != 0))
-                return null;
-            block = isLowest && keeps ? table.ReadChild(Handle(parent, entry), key, version) : Child(parent, entry, scan);
-            if (level > 1)
-                scan?.Return(parent);
-        }
-        return ExpectLarge(block);
+        var index = scan?.IndexAround(this, key, version) ?? FindLowestIndex(key, version, scan);
+        if (index is null)
+            return null;
+        var entry = index.FirstFrom(key, version);
+        if (entry == index.Count || EntryOrder.Compare(index.Key(entry), index.Version(entry), key, version) != 0)
+            return null;
+        return ExpectLarge(keeps ? table.ReadChild(Handle(index, entry), key, version) : Child(index, entry, scan));
     }
 
     /// <summary>Finds the newest version of <paramref name="key"/> at or below <paramref name="versionMax"/> in this tree.</summary>
@@ -108,6 +104,23 @@ internal sealed class TableTree(Table table, TreeRoot start)
     }
 
     public DamagedFileException Damaged(string reason) => new(table.Path, start.Block.Offset, reason);
+
+    private Block? FindLowestIndex(ReadOnlySpan<byte> key, ulong version, ScanMemory? scan)
+    {
+        var block = Root();
+        for (var level = 1; level < IndexLevels; level++)
+        {
+            var (parent, entry) = (block, block.FirstFrom(key, version));
+            if (entry == parent.Count)
+                return null;
+            block = Child(parent, entry, scan);
+            if (level > 1)
+                scan?.Return(parent);
+        }
+        if (IndexLevels > 1)
+            scan?.KeepIndex(this, block);
+        return block;
+    }
 
     private Block ExpectLarge(Block block) =>
         block.Count > 1 ? throw Damaged("a large block has more than one entry")

@@ -9,7 +9,14 @@ internal sealed class ScanMemory
     /// <summary>Longer values are rare. Their memory is not kept.</summary>
     private const int KeptBytesMax = 4 * 1024 * 1024;
 
+    /// <summary>They take up to 2 MiB.</summary>
+    private const int IndexesMax = 256;
+
     private readonly Stack<byte[]> shared = [];
+
+    // A scan takes turns between blob tables, but reads each in order, so its next blob there is mostly in the same index block.
+    private readonly Dictionary<TableTree, Block> indexes = [];
+    private TableTree? lastIndexed;
     private byte[] large = [];
 
     /// <returns>At least this many bytes.</returns>
@@ -34,6 +41,22 @@ internal sealed class ScanMemory
         else if (memory.Length > large.Length && memory.Length < KeptBytesMax)
             large = memory;
     }
+
+    /// <summary>Takes over a block of the lowest index, in place of the tree's previous one. It is valid until the next call.</summary>
+    public void KeepIndex(TableTree tree, Block index)
+    {
+        // At the limit the others stay: evicting the oldest would evict each just before its turn.
+        if (indexes.Remove(tree, out var previous) || (indexes.Count == IndexesMax && indexes.Remove(lastIndexed!, out previous)))
+            Return(previous);
+        (indexes[tree], lastIndexed) = (index, tree);
+    }
+
+    /// <summary>The kept index block of a tree, if this entry lies within its range.</summary>
+    public Block? IndexAround(TableTree tree, ReadOnlySpan<byte> key, ulong version) =>
+        indexes.TryGetValue(tree, out var index) && EntryOrder.Compare(index.Key(0), index.Version(0), key, version) <= 0
+        && EntryOrder.Compare(index.Key(index.Count - 1), index.Version(index.Count - 1), key, version) >= 0
+            ? index
+            : null;
 
     /// <summary>Lets tests fail if somebody uses a block after the cursor has left it.</summary>
     [System.Diagnostics.Conditional("DEBUG")]
