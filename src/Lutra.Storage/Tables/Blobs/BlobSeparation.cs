@@ -7,7 +7,7 @@ namespace Lutra.Storage.Tables;
 /// </summary>
 internal sealed class BlobSeparation(ulong group, TableOptions options, IMergeRule rule)
 {
-    // A blob takes its key twice, and about 100 bytes, more than a value beside its key. These limit that to a quarter of the value.
+    // A blob costs two more copies of its key and about 100 bytes. These thresholds keep that overhead below a quarter of the value.
     private const int UnlistedValueBytesMin = 512;
     private const int UnlistedValueBytesPerKeyByte = 8;
 
