@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
-using Lutra.Cli.Following;
 using Lutra.Cli.Memory;
 using Lutra.Cli.Output;
+using Lutra.Hosting.Following;
 using Lutra.Node;
 using Lutra.Server;
 using Lutra.Server.Diagnostics;

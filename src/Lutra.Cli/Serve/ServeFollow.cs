@@ -1,7 +1,7 @@
 using System.Text;
-using Lutra.Cli.Following;
 using Lutra.Cli.Settings;
 using Lutra.Client;
+using Lutra.Hosting.Following;
 using Lutra.Keyspace.Following;
 using Lutra.Node;
 using Lutra.Tls;
@@ -38,7 +38,7 @@ internal static class ServeFollow
             var scheme = tls is null ? "http" : "https";
             var settings = new FollowSettings(
                 [.. source.List(OptionTable.Follow).Select(endpoint => Endpoints.Parse(endpoint, scheme)).Distinct()],
-                tls, UserOf(source, errors), source.Duration(OptionTable.FollowCompareInterval, CompareIntervalDefault));
+                tls, UserOf(source, errors), source.Duration(OptionTable.FollowCompareInterval, CompareIntervalDefault), OptionNames.Serve);
             if (settings.Endpoints.Count == 0)
             {
                 errors.Add(

@@ -1,5 +1,5 @@
-using Lutra.Cli.Following;
 using Lutra.Cli.Settings;
+using Lutra.Hosting.Following;
 using Lutra.Node;
 using Lutra.Server.Auth;
 

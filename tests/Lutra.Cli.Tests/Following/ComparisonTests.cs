@@ -1,4 +1,4 @@
-using Lutra.Cli.Following;
+using Lutra.Hosting.Following;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Cli.Tests.Following;
@@ -11,7 +11,8 @@ public sealed class ComparisonTests
         await using var served = await ServedNode.StartAsync();
         var compared = (await served.Node.PutAsync("a", "1")).Revision;
         await served.Node.CompactAsync((await served.Node.PutAsync("a", "2")).Revision);
-        var settings = new FollowSettings([new Uri($"http://{served.Address}")], Tls: null, User: null, TimeSpan.FromHours(1));
+        var settings = new FollowSettings(
+            [new Uri($"http://{served.Address}")], Tls: null, User: null, TimeSpan.FromHours(1), Node.OptionNames.Serve);
         using var member = new SourceMember(settings.Endpoints[0], settings);
         var context = new FollowContext(served.Node, settings, new FollowStatus(), _ => { });
         var refused = await Assert.ThrowsAsync<LutraException>(

@@ -1,7 +1,7 @@
 using Lutra.Keyspace.Following;
 using Pb = Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>Compacts where the source has. No cheap call returns that revision, so it bisects with reads of one key.</summary>
 internal sealed class CompactionMirror(SourceLink link)

@@ -3,7 +3,7 @@ using Lutra.Keyspace;
 using Lutra.Keyspace.Following;
 using Pb = Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>Turns the responses of one watch into log entries, one for each revision. It never skips a revision.</summary>
 internal sealed class ChangeFeed

@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>
 /// Delays a comparison whose last attempts ended with their session, because each stalls a member of the source and may be what ended it.

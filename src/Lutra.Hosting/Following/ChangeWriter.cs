@@ -1,7 +1,7 @@
 using Lutra.Keyspace.Following;
 using Lutra.Node;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>Writes changes to the log in order, many commands at a time. For one caller at a time.</summary>
 internal sealed class ChangeWriter(FollowContext context)

@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>Copies what a watch does not announce, by asking the source for it.</summary>
 internal sealed class Mirrors(SourceLink link) : IDisposable

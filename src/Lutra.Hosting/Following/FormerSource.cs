@@ -4,7 +4,7 @@ using Lutra.Keyspace.Following;
 using Lutra.Server.Etcd;
 using Pb = Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>What remains to be done with the source after a takeover.</summary>
 internal static class FormerSource

@@ -4,7 +4,7 @@ using Lutra.Node;
 using Lutra.Server.Logging;
 using Pb = Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>Finds what would stop a takeover, or would fail the source's clients after it.</summary>
 internal sealed class Obstacles(SourceLink link)

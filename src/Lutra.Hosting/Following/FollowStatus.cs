@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Lutra.Keyspace.Following;
 using Lutra.Node;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>What this process knows about following beside the replicated state, for its reports. Thread-safe.</summary>
 internal sealed class FollowStatus

@@ -3,7 +3,7 @@ using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Following;
 using Lutra.Storage.Bytes;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>
 /// Makes users and roles equal to the source's. Only a snapshot reveals passwords, so each change costs one. Nothing is copied from

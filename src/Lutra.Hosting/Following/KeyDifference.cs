@@ -1,6 +1,6 @@
 using Lutra.Client.Grpc;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>Compares the keys of the store and the source at one revision, page by page.</summary>
 internal static class KeyDifference

@@ -1,6 +1,6 @@
 using Lutra.Node;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>The members of the source. It keeps to one until that fails. Thread-safe.</summary>
 internal sealed class SourceCluster(FollowSettings settings) : IDisposable

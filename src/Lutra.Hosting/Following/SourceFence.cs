@@ -1,6 +1,6 @@
 using Lutra.Keyspace.Following;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>Performs the steps of the leader's <see cref="TakeoverPlan"/>.</summary>
 internal sealed class SourceFence(SourceLink link, Mirrors mirrors)

@@ -3,7 +3,7 @@ using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Following;
 using Lutra.Node;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>What the parts of a follower share.</summary>
 internal sealed record FollowContext(LutraNode Node, FollowSettings Settings, FollowStatus Status, Action<NodeEvent> Log)

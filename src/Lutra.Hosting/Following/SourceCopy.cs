@@ -6,7 +6,7 @@ using Lutra.Node.Api;
 using Lutra.Server.Logging;
 using Pb = Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>
 /// Brings the store to the revision of a new snapshot of the source. Only what the store lacks goes through the log. If the snapshot has

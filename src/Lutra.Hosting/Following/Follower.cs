@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Lutra.Keyspace.Following;
 using Lutra.Node;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>
 /// Implements <c>--follow</c> in one node. Every node probes the source, and the leader runs a <see cref="FollowSession"/>. See

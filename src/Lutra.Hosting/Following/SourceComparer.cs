@@ -3,7 +3,7 @@ using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Following;
 using Pb = Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>
 /// Compares the store with the source after each copy, at an interval, and on request. Each time the source reads all its data.

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Pb = Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>Reads a member's status, which unlike the list of alarms adds no entry to etcd's log.</summary>
 internal static partial class SourceStatus

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Lutra.Keyspace.Following;
 using AlarmAction = Lutra.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>Performs the <see cref="TakeoverStep"/>s that need no session.</summary>
 internal static class SourceSteps

@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>The two ends of a session: one member of the source, and the log of this cluster.</summary>
 /// <param name="Session">The number that the session's commands carry.</param>

@@ -3,7 +3,7 @@ using Lutra.Keyspace.Snapshots.Etcd;
 using Lutra.Node.Api;
 using Lutra.Storage.Files;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>A temporary file in the node's directory. It never takes the disk space that the node reserves for itself.</summary>
 internal sealed class WorkFile : IDisposable

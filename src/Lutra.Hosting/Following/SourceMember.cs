@@ -5,7 +5,7 @@ using Lutra.Client.Grpc;
 using Lutra.Node;
 using Pb = Lutra.Protocol.Etcd;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>
 /// The calls to one member of the source. Each throws <see cref="LutraException"/> if it fails or times out. Thread-safe.
@@ -24,6 +24,7 @@ internal sealed class SourceMember : IDisposable
     private static readonly TimeSpan HashStallMax = TimeSpan.FromMinutes(5);
 
     private readonly ClientCredentials? user;
+    private readonly OptionNames names;
     private readonly GrpcChannel channel;
     private readonly EtcdConnection connection;
     private readonly SemaphoreSlim login = new(1);
@@ -35,9 +36,10 @@ internal sealed class SourceMember : IDisposable
     /// <exception cref="Tls.TlsException">A certificate or key file is invalid.</exception>
     public SourceMember(Uri endpoint, FollowSettings settings)
     {
-        user = settings.User;
+        (user, names) = (settings.User, settings.Names);
         channel = new GrpcChannel(
-            endpoint, settings.Tls, new(OptionTable.FollowCaCert.Flag, OptionTable.FollowCert.Flag, OptionTable.FollowKey.Flag),
+            endpoint, settings.Tls,
+            new(names[OptionTable.FollowCaCert], names[OptionTable.FollowCert], names[OptionTable.FollowKey]),
             () => token, sendsLutraHeaders: true);
         connection = new EtcdConnection(channel, endpoint.Authority);
     }
@@ -204,7 +206,7 @@ internal sealed class SourceMember : IDisposable
             if (user is null)
             {
                 throw new LutraException(
-                    refused.Error, $"{connection.Name} requires a user with the role root: set {OptionTable.FollowUser.Flag}.");
+                    refused.Error, $"{connection.Name} requires a user with the role root: set {names[OptionTable.FollowUser]}.");
             }
             await LoginAsync(loginsBefore, stop);
             return await SendAsync(method, request, parser, timeout, stop);

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Lutra.Keyspace;
 using Lutra.Keyspace.Following;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>Makes the leases equal to the source's. Thread-safe.</summary>
 internal sealed class LeaseMirror(SourceLink link) : IDisposable

@@ -4,7 +4,7 @@ using Lutra.Keyspace;
 using Lutra.Keyspace.Following;
 using Lutra.Node;
 
-namespace Lutra.Cli.Following;
+namespace Lutra.Hosting.Following;
 
 /// <summary>
 /// The leader's work with one member of the source, until anything fails. It begins from the replicated state alone, so any leader can
