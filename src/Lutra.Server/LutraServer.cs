@@ -1,7 +1,5 @@
-using Lutra.Node.Platform;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Calls.Errors;
 using Lutra.Server.Diagnostics;
 using Lutra.Server.Doctor;
 using Lutra.Server.Etcd;
@@ -13,7 +11,6 @@ using Lutra.Server.Options;
 using Lutra.Server.Port;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Peers;
-using Lutra.Server.Rest.Replies;
 using Lutra.Server.Transport.Http2.AspNet;
 using Lutra.Server.Transport.Port;
 using Lutra.Server.Transport.Tls;
@@ -23,7 +20,6 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -128,47 +124,19 @@ public sealed class LutraServer : IAsyncDisposable
                 GrpcCounters = etcd.Counters,
                 Peers = new PeerStreamHandler(options.Rest.PeerDoor, logger, application.Lifetime.ApplicationStopping) { Upgraded = drain.Connections.Upgraded },
                 ConnectionsMax = connectionsMax,
-                MorePaths = [.. reports.Paths, .. console?.Paths ?? []],
             };
             var gateway = new EtcdGateway(etcd, logger);
             var certificates = options.Tls is { } tls ? new CertificateCheck(tls.ClientCertificateRequired, names) : null;
-            if (certificates is not null)
-                Guard(application, certificates);
             var pipeline = (AspNetServer)application.Services.GetRequiredService<IServer>();
             http2 = new Http2Server(new GrpcServer(etcd, logger), pipeline, KestrelSetup.LimitsFor(options.Etcd, accounts.All), certificates, options.Rest.Time);
-            application.Run(Serve);
+            var routes = new RouteTable([.. RestRoutes.All, .. reports.Routes, .. console?.Routes ?? []]);
+            application.Run(new RequestRouter(routes, api, gateway, certificates, hosts, drain.Connections).HandleAsync);
             await application.StartAsync(cancellationToken);
             var bound = options.HasOnlySockets ? address : address with { Port = BoundPort(application, address) };
             string[] sockets = [.. options.Sockets.Select(socket => socket.ToString())];
             var listening = string.Join(", ", options.HasOnlySockets ? sockets : sockets.Prepend(bound.ToString()));
             logger.Listening(listening);
             return new LutraServer(application, drain, options.StopTimeout, logger, bound);
-
-            async Task ServeAfterCreationAsync(HttpContext http, LutraNode starting)
-            {
-                await starting.Lifecycle.WaitForCreationAsync(http.RequestAborted);
-                await Serve(http);
-            }
-
-            Task Serve(HttpContext http)
-            {
-                if (own() is { Lifecycle.IsAboutToCreate: true } starting && http.Request.Path != UpgradeHandshake.Path)
-                    return ServeAfterCreationAsync(http, starting);
-                drain.Connections.BeginRequest(http);
-                if (hosts.Refusal(http.Request) is { } refusal)
-                {
-                    ProblemWriter.WriteForBrowser(http, refusal);
-                    return Task.CompletedTask;
-                }
-
-                if (!addresses.Serves(http.Connection.LocalIpAddress, http.Connection.LocalPort, http.Request.Path.Value ?? ""))
-                {
-                    ProblemWriter.Write(http, Problem.NoSuchPath);
-                    return Task.CompletedTask;
-                }
-
-                return EtcdGateway.Serves(http.Request) ? gateway.HandleAsync(http) : api.HandleAsync(http, "");
-            }
         }
         catch (Exception failure)
         {
@@ -211,14 +179,6 @@ public sealed class LutraServer : IAsyncDisposable
         await application.StopAsync();
         await application.DisposeAsync();
     }
-
-    private static void Guard(WebApplication application, CertificateCheck gate) => application.Use((http, next) =>
-    {
-        if (gate.Refusal(http) is not { } refusal)
-            return next(http);
-        ProblemWriter.Write(http, refusal);
-        return Task.CompletedTask;
-    });
 
     private static void SetUpLogging(WebApplicationBuilder builder, LutraServerOptions options)
     {

@@ -39,17 +39,20 @@ internal sealed class ClusterReports : IAsyncDisposable
                 MemberReportJson.Write(await own.CreateAsync(await local.StatusAsync(stop), isForRoot, stop));
         }
 
-        RestRoute[] routes =
+        Routes =
         [
             RestRoute.Get("/doctor", RequiredAccess.User, SendFindingsAsync) with { IsNodeStatus = true },
             RestRoute.Get("/doctor/cluster", RequiredAccess.User, SendClusterAsync) with { IsNodeStatus = true },
-            RestRoute.Get(PeerReports.Path, RequiredAccess.User, SendNodeAsync) with { IsNodeStatus = true },
+            RestRoute.Get(PeerReports.Path, RequiredAccess.User, SendNodeAsync) with
+            {
+                IsNodeStatus = true,
+                Audience = Audience.ClientsAndPeers,
+            },
         ];
-        Paths = [.. routes.Select(route => new RestPath(route.Template, [route]))];
     }
 
     /// <summary>These routes serve Lutra's own programs, so openapi.json leaves them out.</summary>
-    public IReadOnlyList<RestPath> Paths { get; }
+    public IReadOnlyList<RestRoute> Routes { get; }
 
     public async ValueTask DisposeAsync()
     {

@@ -79,6 +79,7 @@ internal static class KestrelSetup
         void ServeMetrics(ListenOptions listen, ServerListener listener)
         {
             listen.Protocols = HttpProtocols.Http1;
+            ((IConnectionBuilder)listen).Use(MetricsConnection.Use);
             if (listener.AcceptsTls)
                 UseTls(listen);
         }

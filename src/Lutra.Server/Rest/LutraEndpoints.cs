@@ -34,9 +34,20 @@ public static class LutraEndpoints
         var api = new RestApi(node, () => node as LutraNode, authenticator, options ?? new RestFaceOptions(), logger, stopping);
 
         var group = endpoints.MapGroup(prefix);
-        foreach (var path in RestRoutes.Paths)
-            group.Map(path.Template, http => api.HandleAsync(http, MountOf(http, path.Template))).WithDisplayName($"Lutra {path.Template}").WithMetadata(path);
+        foreach (var path in RestRoutes.Table.Paths)
+        {
+            group.Map(path.Template, http => api.HandleAsync(http, Find(http, path)))
+                .WithDisplayName($"Lutra {path.Template}").WithMetadata(path);
+        }
+
         return group;
+    }
+
+    // The host has collapsed dot segments before it authorized the request, so it takes /key/a/../../health for /health.
+    private static RouteMatch Find(HttpContext http, RestPath authorized)
+    {
+        var match = RestRoutes.Table.Find(http, MountOf(http, authorized.Template));
+        return match.Path?.FirstSegment == authorized.FirstSegment ? match : default;
     }
 
     // Route groups and path bases may add to the path, which only the matched endpoint knows.

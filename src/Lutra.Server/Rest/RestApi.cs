@@ -10,17 +10,15 @@ using Lutra.Server.Rest.Health;
 using Lutra.Server.Rest.OlderClients;
 using Lutra.Server.Rest.Peers;
 using Lutra.Server.Rest.Replies;
-using Lutra.Server.Rest.Requests;
 using Lutra.Server.Transport.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.ObjectPool;
 
 namespace Lutra.Server.Rest;
 
-/// <summary>The REST API over a store: finds the route, authenticates the caller, and turns every failure into an answer.</summary>
+/// <summary>The REST API over a store: authenticates the caller, runs the route, and turns every failure into an answer.</summary>
 internal sealed class RestApi
 {
     /// <param name="stopping">Cancelled when the host begins to stop.</param>
@@ -76,9 +74,6 @@ internal sealed class RestApi
     /// <summary>The gRPC calls of the same server, which <c>/metrics</c> includes; null if it serves none.</summary>
     public GrpcCounters? GrpcCounters { get; init; }
 
-    /// <summary>Routes beside those of the REST API.</summary>
-    public IReadOnlyList<RestPath> MorePaths { get; init; } = [];
-
     /// <summary>Null if the host application accepts the connections.</summary>
     public int? ConnectionsMax { get; init; }
 
@@ -86,13 +81,12 @@ internal sealed class RestApi
 
     public ProcessMetrics ProcessMetrics { get; } = new();
 
-    /// <param name="mount">The path under which the API is mounted, without a trailing slash; empty at the root.</param>
-    public Task HandleAsync(HttpContext http, string mount)
+    public Task HandleAsync(HttpContext http, in RouteMatch match)
     {
         Task answer;
         try
         {
-            answer = RouteAsync(http, mount);
+            answer = CallAsync(http, match);
         }
         catch (Exception failure)
         {
@@ -105,31 +99,18 @@ internal sealed class RestApi
         return answer;
     }
 
-    private Task RouteAsync(HttpContext http, string mount)
+    private Task CallAsync(HttpContext http, in RouteMatch match)
     {
-        if (!RequestTarget.TryParse(http.Features.Get<IHttpRequestFeature>()!.RawTarget, mount, out var target))
-            throw new RefusedException(Problem.NoSuchPath);
-        if (target.FirstSegment.Span is "v2")
-            return EtcdV2.Refuse(http.Response);
-        var path = RestRoutes.Find(target, out var values) ?? FindMore(target, out values) ?? throw new RefusedException(Problem.NoSuchPath);
-        var route = path.Find(http.Request.Method) ?? throw new RefusedException(Problem.WrongMethod(http.Request.Method, path.Methods));
+        var (target, path, route, values) = match;
+        if (path is null)
+            return target.FirstSegment.Span is "v2" ? EtcdV2.Refuse(http.Response) : throw new RefusedException(Problem.NoSuchPath);
+        if (route is null)
+            throw new RefusedException(Problem.WrongMethod(http.Request.Method, path.Methods));
         if (route.Access == RequiredAccess.None || LocalNode() is not { } local)
             return new RestCall(http, this, route, values, target.Query, Node).HandleAsync();
         return Authenticator.IsOpen(local)
             ? new RestCall(http, this, route, values, target.Query, local.As(Caller.Nobody)).HandleAsync()
             : AuthenticateAsync(http, route, values, target.Query, local);
-    }
-
-    private RestPath? FindMore(in RequestTarget target, out PathValues values)
-    {
-        values = default;
-        foreach (var path in MorePaths)
-        {
-            if (target.FirstSegment.Span.SequenceEqual(path.FirstSegment) && path.TryMatch(target.Subpath, out values))
-                return path;
-        }
-
-        return null;
     }
 
     private async Task AuthenticateAsync(HttpContext http, RestRoute route, PathValues values, ReadOnlyMemory<char> query, LutraNode local)

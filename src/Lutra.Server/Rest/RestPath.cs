@@ -3,13 +3,12 @@ namespace Lutra.Server.Rest;
 /// <summary>All routes that share a path template.</summary>
 internal sealed class RestPath
 {
-    private readonly IReadOnlyList<RestRoute> routes;
     // The template's segments after the first one.
     private readonly string[] subsegments;
 
     public RestPath(string template, IReadOnlyList<RestRoute> routes)
     {
-        this.routes = routes;
+        Routes = routes;
         Template = template;
         var segments = template.Split('/')[1..];
         FirstSegment = segments[0];
@@ -19,6 +18,8 @@ internal sealed class RestPath
 
     public string Template { get; }
 
+    public IReadOnlyList<RestRoute> Routes { get; }
+
     public string FirstSegment { get; }
 
     public IReadOnlyList<string> Methods { get; }
@@ -26,7 +27,7 @@ internal sealed class RestPath
     /// <returns>Null where the path does not have this method.</returns>
     public RestRoute? Find(string method)
     {
-        foreach (var route in routes)
+        foreach (var route in Routes)
         {
             if (route.Method == method || (method == "HEAD" && route.AllowsHead))
                 return route;

@@ -11,7 +11,10 @@ internal sealed record RestRoute(string Method, string Template, RequiredAccess 
 {
     public string Name { get; } = $"{Method} {Template.Replace("**", "", StringComparison.Ordinal)}";
 
-    /// <summary>Whether its response takes as long as the client wants, so that it never counts as slow.</summary>
+    /// <summary>The listeners and callers that it accepts.</summary>
+    public Audience Audience { get; init; } = Audience.Clients;
+
+    /// <summary>Whether clients decide how long it takes, as for a watch or a lock. It then never counts as slow.</summary>
     public bool IsLongRunning { get; init; }
 
     /// <summary>Whether HEAD is answered like GET, but without the body.</summary>

@@ -25,7 +25,7 @@ internal sealed class ConsoleRoutes
     public ConsoleRoutes(Func<LutraNode?> node, ConsoleAccess access, ClusterReports reports, LabFiles? lab)
     {
         (this.node, this.access, this.reports, hasLab) = (node, access, reports, lab is not null);
-        RestRoute[] routes =
+        Routes =
         [
             RestRoute.Get("/", RequiredAccess.None, RedirectBrowserAsync),
             RestRoute.Get("/console", RequiredAccess.None, call => RedirectAsync(call, "/console/")),
@@ -36,10 +36,9 @@ internal sealed class ConsoleRoutes
             RestRoute.Get("/console/{file}", RequiredAccess.None, SendFileAsync),
             .. lab is null ? [] : LabRoutes(lab),
         ];
-        Paths = [.. routes.Select(route => new RestPath(route.Template, [route]))];
     }
 
-    public IReadOnlyList<RestPath> Paths { get; }
+    public IReadOnlyList<RestRoute> Routes { get; }
 
     // Without a slash at the end, the browser would look for the page's files beside it.
     private static Task RedirectAsync(RestCall call, string path)

@@ -7,6 +7,7 @@ using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd;
 using Lutra.Server.Etcd.Gateway;
 using Lutra.Server.Etcd.Grpc;
+using Lutra.Server.Rest;
 using Lutra.Server.Transport.Port;
 
 namespace Lutra.Fuzz.Targets;
@@ -54,17 +55,17 @@ internal sealed class GatewayTarget : FuzzTarget
         var http = Bed(() => RequestText.ToHttp(input));
         if (http is null)
             return;
-        var path = Bed(() => PathOf(http.Features.Get<Microsoft.AspNetCore.Http.Features.IHttpRequestFeature>()!.RawTarget));
-        http.Request.Path = path;
-        if (!EtcdGateway.Serves(http.Request))
+        var target = RestRoutes.Table.Find(http, mount: "").Target;
+        if (!EtcdGateway.Serves(target))
             return;
-        var answer = gateway.HandleAsync(http);
+        var answer = gateway.HandleAsync(http, target);
         Require(answer.IsCompleted, "the request has no end");
         answer.GetAwaiter().GetResult();
         if (failures.Take() is { } failure)
             throw new InvalidDataException("The request failed in a way that nobody foresaw.", failure);
         Require(http.Response.StatusCode is >= 200 and < 500 or 501 or 503, $"the answer is {http.Response.StatusCode}");
-        if (GatewayRoute.All.FirstOrDefault(route => path.EndsWith(route.Path, StringComparison.Ordinal)) is { } known)
+        var path = $"/{target.Subpath}";
+        if (GatewayRoute.All.FirstOrDefault(route => route.Path == path) is { } known)
             ReadMessages(known, input);
     }
 
@@ -100,6 +101,4 @@ internal sealed class GatewayTarget : FuzzTarget
         Require(read.IsCompleted, "it waits for a body that has ended");
         return read.Result;
     }
-
-    private static string PathOf(string target) => Uri.UnescapeDataString(target.Split('?')[0]);
 }

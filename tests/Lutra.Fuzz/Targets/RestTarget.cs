@@ -62,7 +62,7 @@ internal sealed class RestTarget : FuzzTarget
             return;
         using var ended = new CancellationTokenSource();
         http.RequestAborted = ended.Token;
-        var answer = api.HandleAsync(http, mount: "");
+        var answer = api.HandleAsync(http, RestRoutes.Table.Find(http, mount: ""));
 
         // An open watch goes on until the client disconnects.
         if (!answer.IsCompleted)

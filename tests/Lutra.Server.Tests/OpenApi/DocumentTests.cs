@@ -31,7 +31,7 @@ public sealed partial class DocumentTests
     public async Task Every_route_accepts_its_methods_and_refuses_others_with_Allow()
     {
         await using var server = await RunningServer.StartAsync();
-        foreach (var route in RestRoutes.Paths)
+        foreach (var route in RestRoutes.Table.Paths)
         {
             var target = Parameter().Replace(route.Template, "7");
             foreach (var verb in AllVerbs)

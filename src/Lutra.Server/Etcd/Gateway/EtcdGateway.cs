@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text.Json;
 using Lutra.Protocol;
+using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Etcd.Errors;
@@ -26,21 +27,14 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
     // Base64 and escapes make a message longer in JSON.
     private const int JsonPerMessageBytes = 2;
 
-    private static readonly string[] Versions = ["/v3/", "/v3beta/", "/v3alpha/"];
-
     private readonly FrozenDictionary<string, GatewayRoute> routes = GatewayRoute.All.ToFrozenDictionary(route => route.Path, StringComparer.Ordinal);
 
     /// <summary>Whether the request's path belongs to the gateway.</summary>
-    public static bool Serves(HttpRequest request)
-    {
-        var path = request.Path.Value ?? "";
-        return path.StartsWith("/v3", StringComparison.Ordinal) && Versions.Any(version => path.StartsWith(version, StringComparison.Ordinal));
-    }
+    public static bool Serves(in RequestTarget target) => target is { FirstSegment.Span: "v3" or "v3beta" or "v3alpha", Subpath: not null };
 
-    public async Task HandleAsync(HttpContext http)
+    public async Task HandleAsync(HttpContext http, RequestTarget target)
     {
-        var path = http.Request.Path.Value!;
-        if (!routes.TryGetValue(path[path.IndexOf('/', 1)..], out var route))
+        if (!routes.TryGetValue(Uri.UnescapeDataString($"/{target.Subpath}"), out var route))
         {
             Refuse(http.Response, StatusCodes.Status404NotFound, GrpcStatusCode.NotFound, "Not Found", isStream: false);
             return;
@@ -85,7 +79,7 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
         }
         catch (Exception failure)
         {
-            logger.EtcdCallFailed(path, failure);
+            logger.EtcdCallFailed(route.MethodPath, failure);
             Refuse(http.Response, StatusCodes.Status500InternalServerError, GrpcStatusCode.Internal, "internal error: see the node's log", route.IsStream);
         }
     }

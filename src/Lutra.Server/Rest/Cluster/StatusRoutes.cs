@@ -17,7 +17,7 @@ internal static class StatusRoutes
         RestRoute.Get("/status", RequiredAccess.User, GetStatusAsync) with { IsNodeStatus = true },
         RestRoute.Get("/leader", RequiredAccess.User, GetLeaderAsync),
         RestRoute.Post("/leader", RequiredAccess.Root, MoveLeaderAsync),
-        RestRoute.Get("/version", RequiredAccess.None, GetVersionAsync),
+        RestRoute.Get("/version", RequiredAccess.None, GetVersionAsync) with { Audience = Audience.Monitoring },
     ];
 
     private static async Task GetStatusAsync(RestCall call)

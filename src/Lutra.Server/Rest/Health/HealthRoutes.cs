@@ -12,11 +12,11 @@ internal static class HealthRoutes
 {
     public static RestRoute[] All =>
     [
-        RestRoute.Get("/health", RequiredAccess.None, GetHealthAsync),
-        RestRoute.Get("/livez", RequiredAccess.None, GetLivenessAsync),
-        RestRoute.Get("/livez/{check}", RequiredAccess.None, GetLivenessAsync),
-        RestRoute.Get("/readyz", RequiredAccess.None, GetReadinessAsync),
-        RestRoute.Get("/readyz/{check}", RequiredAccess.None, GetReadinessAsync),
+        RestRoute.Get("/health", RequiredAccess.None, GetHealthAsync) with { Audience = Audience.Monitoring },
+        RestRoute.Get("/livez", RequiredAccess.None, GetLivenessAsync) with { Audience = Audience.Monitoring },
+        RestRoute.Get("/livez/{check}", RequiredAccess.None, GetLivenessAsync) with { Audience = Audience.Monitoring },
+        RestRoute.Get("/readyz", RequiredAccess.None, GetReadinessAsync) with { Audience = Audience.Monitoring },
+        RestRoute.Get("/readyz/{check}", RequiredAccess.None, GetReadinessAsync) with { Audience = Audience.Monitoring },
     ];
 
     /// <summary>

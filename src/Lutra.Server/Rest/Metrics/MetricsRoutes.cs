@@ -11,7 +11,7 @@ internal static class MetricsRoutes
     // Scrapers give up after ten seconds by default. If the node's loop hangs, they still get the other metrics.
     private static readonly TimeSpan LoopTimeout = TimeSpan.FromSeconds(2);
 
-    public static RestRoute[] All => [RestRoute.Get("/metrics", RequiredAccess.None, GetAsync)];
+    public static RestRoute[] All => [RestRoute.Get("/metrics", RequiredAccess.None, GetAsync) with { Audience = Audience.Monitoring }];
 
     private static async Task GetAsync(RestCall call)
     {

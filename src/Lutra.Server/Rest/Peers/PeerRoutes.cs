@@ -10,7 +10,7 @@ internal static class PeerRoutes
 {
     public static RestRoute[] All =>
     [
-        RestRoute.Stream("/raft/stream", RequiredAccess.None, call => call.Api.Peers.OpenAsync(call)),
+        RestRoute.Stream("/raft/stream", RequiredAccess.None, call => call.Api.Peers.OpenAsync(call)) with { Audience = Audience.Peers },
         RestRoute.Post("/raft/requestVote", RequiredAccess.None, _ => throw new RefusedException(UpgradeRequired)),
         RestRoute.Post("/raft/appendEntries", RequiredAccess.None, _ => throw new RefusedException(UpgradeRequired)),
     ];

@@ -9,8 +9,6 @@ namespace Lutra.Server.Transport.Port;
 /// <param name="Metrics">Serve only metrics and health checks.</param>
 internal sealed record ServerAddresses(IReadOnlyList<ServerListener> Clients, IReadOnlyList<ServerListener> Metrics)
 {
-    private static readonly string[] MetricsPaths = ["/metrics", "/health", "/livez", "/readyz", "/version"];
-
     /// <summary>Those of <see cref="Clients"/> that are bound after a takeover.</summary>
     private IReadOnlyList<ServerListener> Late { get; init; } = [];
 
@@ -44,11 +42,6 @@ internal sealed record ServerAddresses(IReadOnlyList<ServerListener> Clients, IR
         && (listener.Address.Ip?.Equals(local.Address) ?? IPAddress.IsLoopback(local.Address)));
 
     public bool IsForMetrics(IPAddress? localIp, int localPort) => Metrics.Any(listener => listener.Covers(localIp, localPort));
-
-    /// <summary>Whether the address with this local end serves <paramref name="path"/>.</summary>
-    public bool Serves(IPAddress? localIp, int localPort, string path) =>
-        !IsForMetrics(localIp, localPort)
-        || MetricsPaths.Any(one => path == one || (path.StartsWith(one, StringComparison.Ordinal) && path[one.Length] == '/'));
 
     // An address that is named with both schemes accepts both. Each port 0 is another address.
     private static ServerListener[] Parse(IEnumerable<string> addresses, bool isTlsDefault) =>

@@ -1,7 +1,7 @@
-namespace Lutra.Server.Rest.Requests;
+namespace Lutra.Server.Calls;
 
 /// <summary>
-/// The request's target as it came over the wire, split but not decoded. No key may be read from Kestrel's own path: it cannot tell
+/// The request's target as it came over the wire, split but not decoded. Nothing may be read from Kestrel's own path: it cannot tell
 /// <c>%2F</c> from <c>%252F</c> and collapses <c>a/../b</c>.
 /// </summary>
 /// <param name="FirstSegment">The first segment below the mount: <c>key</c> in <c>/key/a/b</c>.</param>

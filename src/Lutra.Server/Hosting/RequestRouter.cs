@@ -1,0 +1,58 @@
+using Lutra.Server.Calls.Auth;
+using Lutra.Server.Calls.Errors;
+using Lutra.Server.Etcd.Gateway;
+using Lutra.Server.Rest;
+using Lutra.Server.Rest.Replies;
+using Lutra.Server.Transport.Port;
+using Microsoft.AspNetCore.Http;
+
+namespace Lutra.Server.Hosting;
+
+/// <summary>
+/// Takes every request but gRPC calls: finds its route, checks the route's <see cref="Audience"/> and passes it to its API. No check may
+/// read the path itself, because it could read it differently and guard another route than the one that runs.
+/// </summary>
+/// <param name="certificates">Null without TLS.</param>
+internal sealed class RequestRouter(
+    RouteTable routes, RestApi rest, EtcdGateway gateway, CertificateCheck? certificates, HostCheck hosts, ClientConnections connections)
+{
+    public Task HandleAsync(HttpContext http)
+    {
+        var match = routes.Find(http, mount: "");
+        if (certificates?.Refusal(http, match.Audience) is { } refusal)
+        {
+            ProblemWriter.Write(http, refusal);
+            return Task.CompletedTask;
+        }
+
+        return match.Audience != Audience.Peers && rest.LocalNode() is { Lifecycle.IsAboutToCreate: true } starting
+            ? ServeAfterCreationAsync(http, match, starting)
+            : ServeAsync(http, match);
+    }
+
+    private async Task ServeAfterCreationAsync(HttpContext http, RouteMatch match, LutraNode starting)
+    {
+        await starting.Lifecycle.WaitForCreationAsync(http.RequestAborted);
+        await ServeAsync(http, match);
+    }
+
+    private Task ServeAsync(HttpContext http, in RouteMatch match)
+    {
+        connections.BeginRequest(http);
+        if (hosts.Refusal(http.Request) is { } refusal)
+        {
+            ProblemWriter.WriteForBrowser(http, refusal);
+            return Task.CompletedTask;
+        }
+
+        if (match.Audience != Audience.Monitoring && http.Features.Get<MetricsConnection>() is not null)
+        {
+            ProblemWriter.Write(http, Problem.NoSuchPath);
+            return Task.CompletedTask;
+        }
+
+        return match.Path is null && EtcdGateway.Serves(match.Target)
+            ? gateway.HandleAsync(http, match.Target)
+            : rest.HandleAsync(http, match);
+    }
+}
