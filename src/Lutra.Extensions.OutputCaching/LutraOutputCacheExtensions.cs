@@ -25,6 +25,6 @@ public static class LutraOutputCacheExtensions
         services.TryAddSingleton(provider => new RequestStarts(provider.GetTime()));
         services.AddOptions<OutputCacheOptions>().Configure<RequestStarts>((options, starts) => options.AddBasePolicy(starts));
         return services.AddOutputCache().Replace(ServiceDescriptor.Singleton<IOutputCacheStore>(provider => new LutraOutputCacheStore(
-            provider.GetCacheStore(store, prefix), prefix, timeout, provider.GetRequiredService<RequestStarts>(), provider.GetTime())));
+            provider.GetStore(store), prefix, timeout, provider.GetRequiredService<RequestStarts>(), provider.GetTime())));
     }
 }

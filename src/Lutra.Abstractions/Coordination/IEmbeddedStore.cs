@@ -9,7 +9,4 @@ internal interface IEmbeddedStore
     CancellationToken Ending { get; }
 
     ValueTask<GrantLeaseResult> GrantHeldLeaseAsync(long ttlSeconds, CancellationToken cancellationToken);
-
-    /// <summary>Says that the values under a prefix are read only by key. Writing them then costs less, and listing them more.</summary>
-    void ExpectNoLists(ReadOnlySpan<byte> prefix);
 }

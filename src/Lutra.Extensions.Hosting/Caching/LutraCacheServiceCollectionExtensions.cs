@@ -21,7 +21,7 @@ public static class LutraCacheServiceCollectionExtensions
         return services.AddSingleton<IDistributedCache>(provider =>
         {
             var options = provider.GetRequiredService<IOptions<LutraCacheOptions>>().Value;
-            return new LutraCache(provider.GetCacheStore(options.Store, options.Prefix), options, provider.GetTime());
+            return new LutraCache(provider.GetStore(options.Store), options, provider.GetTime());
         });
     }
 #if NET9_0_OR_GREATER
@@ -44,8 +44,7 @@ public static class LutraCacheServiceCollectionExtensions
             var options = provider.GetRequiredService<IOptions<LutraHybridCacheOptions>>().Value;
             var serializers = new CacheSerializers(provider, options.JsonSerializerOptions);
             var logger = provider.GetService<ILogger<HybridCache>>() ?? NullLogger<HybridCache>.Instance;
-            var store = provider.GetCacheStore(options.Store, options.Prefix);
-            return new LutraHybridCache(store, options, serializers, provider.GetTime(), logger);
+            return new LutraHybridCache(provider.GetStore(options.Store), options, serializers, provider.GetTime(), logger);
         }));
 
         static bool IsUpToADay(TimeSpan timeout) => timeout >= TimeSpan.Zero && timeout <= TimeSpan.FromDays(1);

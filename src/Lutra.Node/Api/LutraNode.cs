@@ -7,7 +7,6 @@ using Lutra.Node.Admission;
 using Lutra.Node.Api;
 using Lutra.Node.Hosting;
 using Lutra.Node.Platform;
-using Lutra.Storage.Tables;
 using Lutra.Tls;
 
 namespace Lutra;
@@ -25,13 +24,12 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     private readonly CallerNode anonymous;
     private readonly ProcessLeases processLeases;
     private readonly TestClock? testClock;
-    private readonly UnlistedPrefixes unlisted = new();
 
     private LutraNode(LutraNodeOptions options, Action<NodeEvent>? log)
     {
         if (options.Tuning.Leases.Time is { } time)
             testClock = time == TimeProvider.System ? null : new TestClock(time, SettleLeasesAsync);
-        options = MemoryBudget.Of(options).Fit(options.WithLeaseTime(testClock).WithUnlisted(unlisted));
+        options = MemoryBudget.Of(options).Fit(options.WithLeaseTime(testClock));
         Clients = new ClientAccounts(options, applyDelay: () => Running?.ApplyDelay ?? TimeSpan.Zero);
         Reporter = new MemberReporter(options, Clients);
         Lifecycle = new NodeLifecycle(options, Reporter, log);
@@ -357,8 +355,6 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
 
     ValueTask<GrantLeaseResult> IEmbeddedStore.GrantHeldLeaseAsync(long ttlSeconds, CancellationToken cancellationToken) =>
         processLeases.GrantAsync(ttlSeconds, cancellationToken);
-
-    void IEmbeddedStore.ExpectNoLists(ReadOnlySpan<byte> prefix) => unlisted.Add([TableKeys.User, .. prefix]);
 
     internal NodeLifecycle Lifecycle { get; }
 

@@ -18,9 +18,6 @@ public sealed record TableOptions(
     /// <summary>A flush writes longer values to a blob table.</summary>
     internal int InlineValueBytesMax { get; init; } = 8 * 1024;
 
-    /// <summary>Under these prefixes, shorter values are written to a blob table too.</summary>
-    internal UnlistedPrefixes? Unlisted { get; init; }
-
     /// <summary>The number of small blob tables above which some are merged. Each costs an open file.</summary>
     internal int SmallBlobTablesMax { get; init; } = 200;
 }

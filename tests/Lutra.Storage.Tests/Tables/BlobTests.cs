@@ -1,4 +1,3 @@
-using System.Text;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
@@ -36,43 +35,6 @@ public sealed class BlobTests
         fixture.Publish();
         fixture.FlushAll();
         Assert.Equal((blobTables, 1 + blobTables), (fixture.BlobPaths.Count, fixture.TablePaths.Count));
-        fixture.AssertShown(new Random(1));
-    }
-
-    [Theory]
-    [InlineData("cache/a", 568, 0)]
-    [InlineData("cache/a", 569, 1)]
-    [InlineData("cache/a longer key", 569, 0)]
-    [InlineData("cached", 8000, 0)]
-    public void Under_an_unlisted_prefix_a_value_is_a_blob_if_that_adds_little_space(string key, int valueBytes, int blobTables)
-    {
-        var unlisted = new UnlistedPrefixes();
-        using var fixture = new TableFixture(options: TableFixture.Small with { Unlisted = unlisted });
-        fixture.Open().Format = TableFormat.Version4;
-        unlisted.Add([.. "another/"u8]);
-        unlisted.Add([.. "cache/"u8]);
-        fixture.Put(Encoding.UTF8.GetBytes(key), new byte[valueBytes]);
-        fixture.Publish();
-        fixture.FlushAll();
-        Assert.Equal(blobTables, fixture.BlobPaths.Count);
-        fixture.AssertShown(new Random(1));
-    }
-
-    [Fact]
-    public void A_prefix_that_is_added_during_a_flush_applies_from_the_next()
-    {
-        var unlisted = new UnlistedPrefixes();
-        unlisted.Add([1]);
-        using var fixture = new TableFixture(options: TableFixture.Small with { Unlisted = unlisted });
-        fixture.Open().Format = TableFormat.Version4;
-        fixture.Put([1], new byte[600]);
-        fixture.Put([2], new byte[600]);
-        fixture.Publish();
-        fixture.Store.RequestFlush();
-        Assert.True(fixture.Scheduler.RunUntil(() => fixture.TablePaths.Count == 1, TimeSpan.FromSeconds(1)));
-        unlisted.Add([2]);
-        fixture.FlushAll();
-        Assert.Single(fixture.BlobPaths);
         fixture.AssertShown(new Random(1));
     }
 

@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using System.Text;
 using Lutra.Node;
-using Lutra.Storage.Tables;
 using Lutra.Tls;
 
 namespace Lutra;
@@ -223,9 +222,6 @@ public sealed record LutraNodeOptions
     /// <summary>The same with leases that expire by this clock. Only for a node in memory.</summary>
     internal LutraNodeOptions WithLeaseTime(TimeProvider? time) =>
         this with { Tuning = Tuning with { Leases = Tuning.Leases with { Time = time } } };
-
-    internal LutraNodeOptions WithUnlisted(UnlistedPrefixes unlisted) =>
-        this with { Tuning = Tuning with { Tables = Tuning.Tables with { Unlisted = unlisted } } };
 
     /// <summary>What messages call these options.</summary>
     internal OptionNames Names { get; init; } = OptionNames.Embedded;

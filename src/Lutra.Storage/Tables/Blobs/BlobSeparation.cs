@@ -1,23 +1,11 @@
-using System.Collections.Immutable;
-
 namespace Lutra.Storage.Tables;
 
 /// <summary>
 /// Divides the entries of a memtable between a blob table and the table that refers to it. Each method is an <see cref="EntryCopy"/>.
 /// </summary>
-internal sealed class BlobSeparation(ulong group, TableOptions options, IMergeRule rule)
+/// <param name="valueBytesMax">A longer value becomes a blob if the rule allows it.</param>
+internal sealed class BlobSeparation(ulong group, int valueBytesMax, IMergeRule rule)
 {
-    // A blob costs two more copies of its key and about 100 bytes. These thresholds keep that overhead below a quarter of the value.
-    private const int UnlistedValueBytesMin = 512;
-    private const int UnlistedValueBytesPerKeyByte = 8;
-
-    // Read once, because both methods must choose the same entries.
-    private readonly ImmutableArray<byte[]> unlisted = options.Unlisted?.Current ?? [];
-
-    public bool MayFindBlobs(Memtable memtable) =>
-        memtable.LongestValueBytes > options.InlineValueBytesMax
-        || (memtable.LongestValueBytes > UnlistedValueBytesMin && !unlisted.IsEmpty);
-
     public int CopyBlob(TableCursor source, TableWriter writer)
     {
         var key = source.Key;
@@ -47,17 +35,5 @@ internal sealed class BlobSeparation(ulong group, TableOptions options, IMergeRu
     }
 
     private bool IsBlob(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        (value.Length > Math.Max(options.InlineValueBytesMax, BlobReference.HeadBytes)
-            || (value.Length > UnlistedValueBytesMin + (key.Length * UnlistedValueBytesPerKeyByte) && IsUnlisted(key)))
-        && key.Length <= BlobReference.KeyBytesMax && rule.AllowsBlob(key);
-
-    private bool IsUnlisted(ReadOnlySpan<byte> key)
-    {
-        foreach (var prefix in unlisted)
-        {
-            if (key.StartsWith(prefix))
-                return true;
-        }
-        return false;
-    }
+        value.Length > Math.Max(valueBytesMax, BlobReference.HeadBytes) && key.Length <= BlobReference.KeyBytesMax && rule.AllowsBlob(key);
 }

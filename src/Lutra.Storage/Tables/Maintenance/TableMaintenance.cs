@@ -329,12 +329,12 @@ internal sealed class TableMaintenance : IStage
 
     private FlushJob BeginFlush(Memtable memtable)
     {
-        var separation = new BlobSeparation(current.Latest.TableVersion.Blobs.NextGroup, options, rule);
-        if (current.Format < TableFormat.Version4 || !separation.MayFindBlobs(memtable))
+        if (current.Format < TableFormat.Version4 || memtable.LongestValueBytes <= options.InlineValueBytesMax)
         {
             var build = memtable.Count == 0 ? null : BeginBuild(memtable, TableBuild.Keeping(null));
             return new FlushJob(memtable, build, blobs: null, open, current, events);
         }
+        var separation = new BlobSeparation(current.Latest.TableVersion.Blobs.NextGroup, options.InlineValueBytesMax, rule);
         var blobs = BeginBuild(memtable, separation.CopyBlob, TableWriter.ForBlobs(options.BlockBytes));
         var entries = BeginBuild(memtable, separation.CopyEntry, new TableWriter(options.BlockBytes, memtable.Count, TableFormat.Version4));
         return new FlushJob(memtable, entries, blobs, open, current, events);
