@@ -72,13 +72,13 @@ internal sealed class CertificateFolder(string folder, DateTimeOffset now, TimeS
 
     private void Save(string name, (string Certificate, string Key) pair)
     {
-        PrivateFile.Write(In($"{name}.key"), pair.Key);
+        OutputFile.WriteText(In($"{name}.key"), pair.Key, isSecret: true);
         Print($"{name}.crt", pair.Certificate);
     }
 
     private void Print(string name, string text)
     {
-        File.WriteAllText(In(name), text);
+        OutputFile.WriteText(In(name), text, isSecret: false);
         Console.Out.WriteLine(In(name));
     }
 

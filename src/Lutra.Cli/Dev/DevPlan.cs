@@ -112,8 +112,12 @@ internal sealed class DevPlan
         throw new IOException("There are not enough free ports on this machine.");
     }
 
-    private void Save() =>
-        File.WriteAllLines(path, [Heading, .. members.Select(member => $"{member.Number} {member.ClientPort} {member.PeerPort} {(member.IsFounder ? "founder" : "joined")}{(member.IsRemoved ? " removed" : "")}")]);
+    private void Save()
+    {
+        var lines = members.Select(member => $"{member.Number} {member.ClientPort} {member.PeerPort} "
+            + $"{(member.IsFounder ? "founder" : "joined")}{(member.IsRemoved ? " removed" : "")}\n");
+        OutputFile.WriteText(path, $"{Heading}\n{string.Concat(lines)}", isSecret: false);
+    }
 }
 
 /// <param name="Number">Starts at 1. It is also the node's label, so it is never reused.</param>

@@ -1,11 +1,13 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text;
+using Lutra.Storage.Files;
 
 namespace Lutra.Cli.Output;
 
 /// <summary>
-/// A file that a command writes. A regular file gets its name only once it is complete; links keep pointing to it. Standard output
-/// (<c>-</c>), pipes and devices are written directly.
+/// A file that a command writes. A regular file gets its name only once it is complete and durable; links keep pointing to it.
+/// Standard output (<c>-</c>), pipes and devices are written directly.
 /// </summary>
 internal sealed partial class OutputFile
 {
@@ -36,32 +38,43 @@ internal sealed partial class OutputFile
     /// </summary>
     public static async Task WriteAsync(string path, Func<Stream, Task> write)
     {
-        var target = ResolveLink(path);
-        var unfinished = target + Unfinished;
-        try
-        {
-            await using (var output = PrivateFile.Create(unfinished))
-                await write(output);
-            if (File.Exists(target) && !OperatingSystem.IsWindows())
-                File.SetUnixFileMode(unfinished, File.GetUnixFileMode(target));
-            Replace(unfinished, target);
-        }
-        finally
-        {
-            File.Delete(unfinished);
-        }
+        using var replacement = Begin(path);
+        await write(((OsFile)replacement.File).Stream);
+        if (File.Exists(ResolveLink(path)) && !OperatingSystem.IsWindows())
+            File.SetUnixFileMode(replacement.File.Path, File.GetUnixFileMode(path));
+        Commit(replacement, path);
     }
 
-    private static void Replace(string unfinished, string target)
+    /// <param name="isSecret">Only its owner can read the file; otherwise everyone can.</param>
+    public static void WriteText(string path, string text, bool isSecret)
+    {
+        const UnixFileMode readable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+        using var replacement = Begin(path);
+        replacement.Append(Encoding.UTF8.GetBytes(text));
+        if (!isSecret && !OperatingSystem.IsWindows() && !File.GetUnixFileMode(replacement.File.Path).HasFlag(readable))
+            File.SetUnixFileMode(replacement.File.Path, readable);
+        Commit(replacement, path);
+    }
+
+    public static FileReplacement Begin(string path) => FileReplacement.Begin(ResolveLink(path), Unfinished);
+
+    /// <summary>Commits a replacement, also in places that would not do for a data directory.</summary>
+    public static void Commit(FileReplacement replacement, string path)
     {
         try
         {
-            File.Move(unfinished, target, overwrite: true);
+            replacement.Commit();
         }
-        catch (IOException) when (File.Exists(target) && File.Exists(unfinished))
+        catch (DiskException fault) when (fault.IsRefusal && replacement.IsRenamed)
+        {
+            // Write-only directories and those of some network file systems cannot be synced. The content was.
+        }
+        catch (DiskException fault) when (fault.IsRefusal && File.Exists(path))
         {
             // A mount point, such as a file that is mounted into a container, cannot be replaced.
-            File.Copy(unfinished, target, overwrite: true);
+            File.Copy(replacement.File.Path, path, overwrite: true);
+            using var copy = new OsFile(path, FileMode.Open, writable: true);
+            copy.Sync();
         }
     }
 

@@ -109,28 +109,18 @@ internal sealed class RecoverCommand : OfflineCommand
 
     private static JsonObject MakeSnapshot(Recovery recovery, SnapshotFile target, ResultWriter writer)
     {
-        try
+        using var read = target.SaveAsync(written =>
         {
-            using var written = target.CreateUnfinished();
-            var offset = 0L;
             foreach (var piece in FolderTools.SaveBest(recovery))
-            {
-                written.Write(piece.Span, offset);
-                offset += piece.Length;
-            }
-            written.Sync();
-            using var read = TransferProgress.ShowAsync("check", 1, moved => Task.FromResult(SnapshotFile.ReadWhole(written, moved))).GetAwaiter().GetResult();
-            target.Finish();
-            if (!writer.IsJson)
-            {
-                Console.Out.WriteLine($"Saved {target.Path}: revision {read.Header.Revision}, {Plural.Of(read.KeyCount, "key")}, {Plural.Of(read.LeaseCount, "lease")}.");
-                ErrorOutput.Hint("Restore each node of the new cluster from it with: lutra snapshot restore");
-            }
-            return SnapshotFile.Json(target.Path, read);
-        }
-        finally
+                written.Write(piece.Span, written.Length);
+            return Task.CompletedTask;
+        }).GetAwaiter().GetResult();
+        if (!writer.IsJson)
         {
-            target.DeleteUnfinished();
+            var contents = $"{Plural.Of(read.KeyCount, "key")}, {Plural.Of(read.LeaseCount, "lease")}";
+            Console.Out.WriteLine($"Saved {target.Path}: revision {read.Header.Revision}, {contents}.");
+            ErrorOutput.Hint("Restore each node of the new cluster from it with: lutra snapshot restore");
         }
+        return SnapshotFile.Json(target.Path, read);
     }
 }

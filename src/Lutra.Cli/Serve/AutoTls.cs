@@ -1,6 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
-using Lutra.Cli.Output;
+using Lutra.Storage.Files;
 using Lutra.Tls;
 
 namespace Lutra.Cli.Serve;
@@ -26,7 +26,7 @@ internal sealed record AutoTls(string File, string Address, int ValidityYears)
         var validity = TimeSpan.FromDays(365 * ValidityYears);
         using var authority = CertificateAuthority.Create(CertificateInUse.GeneratedCaName, now, validity);
         var (certificate, key) = authority.Issue("lutra", Hosts(), isServer: true, isClient: true, now, validity);
-        PrivateFile.Write(File, certificate + authority.CertificatePem + key);
+        FileReplacement.WriteText(File, certificate + authority.CertificatePem + key);
     }
 
     private bool IsStillValid(DateTimeOffset now)

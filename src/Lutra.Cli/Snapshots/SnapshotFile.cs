@@ -30,8 +30,6 @@ internal sealed class SnapshotFile
 
     public bool Exists => folder.Exists(name);
 
-    private string UnfinishedName => name + ".unfinished";
-
     public IFile Open()
     {
         if (!Exists)
@@ -39,24 +37,14 @@ internal sealed class SnapshotFile
         return folder.Open(name, writable: false);
     }
 
-    /// <summary>Creates the file under a temporary name. <see cref="Finish"/> renames it once it is complete.</summary>
-    public IFile CreateUnfinished()
+    /// <summary>Creates or replaces the file with what <paramref name="write"/> writes, once that has been verified.</summary>
+    public async Task<SnapshotReader> SaveAsync(Func<IFile, Task> write)
     {
-        DeleteUnfinished();
-        return folder.Create(UnfinishedName);
-    }
-
-    /// <summary>Renames the complete file durably.</summary>
-    public void Finish()
-    {
-        folder.Rename(UnfinishedName, name);
-        folder.SyncDirectory("");
-    }
-
-    public void DeleteUnfinished()
-    {
-        if (folder.Exists(UnfinishedName))
-            folder.Delete(UnfinishedName);
+        using var replacement = OutputFile.Begin(Path);
+        await write(replacement.File);
+        var read = await TransferProgress.ShowAsync("check", 1, moved => Task.FromResult(ReadWhole(replacement.File, moved)));
+        OutputFile.Commit(replacement, Path);
+        return read;
     }
 
     /// <summary>Reads a whole snapshot and verifies its checksums.</summary>

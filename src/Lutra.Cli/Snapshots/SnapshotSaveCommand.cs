@@ -27,12 +27,14 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         {
             var options = new ReadOptions(parsed.GetValue(local) ? Consistency.Local : Consistency.Linearizable);
             var path = parsed.GetRequiredValue(file);
+            var pieces = client.SnapshotAsync(options, cancellationToken);
             if (OutputFile.IsStream(path))
-                return await SaveToStreamAsync(client.SnapshotAsync(options, cancellationToken), path);
+                return await SaveToStreamAsync(pieces, path);
             var target = new SnapshotFile(path);
             if (target.Exists && !parsed.GetValue(force))
                 throw new LutraException(LutraError.InvalidArgument, $"{target.Path} already exists. Specify another file, or use --force to replace it.");
-            using var saved = await SaveAsync(client, options, target, cancellationToken);
+            using var saved = await target.SaveAsync(written =>
+                TransferProgress.ShowAsync("save", 1, moved => ReceiveAsync(pieces, written, moved)));
             if (writer.IsJson)
                 ResultWriter.Json(SnapshotFile.Json(target.Path, saved));
             else
@@ -40,7 +42,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
                     $"Saved {target.Path}: revision {saved.Header.Revision}, {Plural.Of(saved.KeyCount, "key")}, {Plural.Of(saved.LeaseCount, "lease")}, {SnapshotFile.Size(saved.LengthBytes)}.");
             return ExitCode.Ok;
         }
-        catch (DiskException fault)
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
             ErrorOutput.Write($"{fault.Message}. No snapshot was saved.");
             return ExitCode.Error;
@@ -69,23 +71,6 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         {
             ErrorOutput.Write($"{path} cannot be written: {fault.Message}");
             return ExitCode.Error;
-        }
-    }
-
-    private static async Task<SnapshotReader> SaveAsync(ILutraClient client, ReadOptions options, SnapshotFile target, CancellationToken cancellationToken)
-    {
-        try
-        {
-            using var written = target.CreateUnfinished();
-            await TransferProgress.ShowAsync("save", 1, moved => ReceiveAsync(client.SnapshotAsync(options, cancellationToken), written, moved));
-            written.Sync();
-            var read = await TransferProgress.ShowAsync("check", 1, moved => Task.FromResult(SnapshotFile.ReadWhole(written, moved)));
-            target.Finish();
-            return read;
-        }
-        finally
-        {
-            target.DeleteUnfinished();
         }
     }
 

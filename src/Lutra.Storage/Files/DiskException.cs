@@ -5,6 +5,9 @@ public class DiskException(string path, string operation, string reason, Excepti
     : IOException($"{operation} of {path} failed: {reason}", inner)
 {
     public string Path { get; } = path;
+
+    /// <summary>The file system does not permit or support the operation on this path. The disk has not failed.</summary>
+    internal bool IsRefusal { get; init; }
 }
 
 /// <summary>The disk is full: nothing or only a part was written.</summary>

@@ -11,7 +11,10 @@ internal static class OsErrors
             return new DiskFullException(path, operation);
         if (OperatingSystem.IsWindows() ? WindowsCalls.IsNoPermission(error) : UnixCalls.IsNoPermission(error))
             return NoPermission(path, operation, null);
-        return new DiskException(path, operation, $"{Marshal.GetPInvokeErrorMessage(error)} (error {error})");
+        return new DiskException(path, operation, $"{Marshal.GetPInvokeErrorMessage(error)} (error {error})")
+        {
+            IsRefusal = !OperatingSystem.IsWindows() && UnixCalls.IsUnsupported(error),
+        };
     }
 
     /// <summary>The low 16 bits of the HResult of an <see cref="IOException"/> are the error number.</summary>
@@ -32,6 +35,9 @@ internal static class OsErrors
     private static DiskException NoPermission(string path, string operation, Exception? inner) => new(
         path,
         operation,
-        $"permission denied for user '{Environment.UserName}', who needs read and write access to the data directory and its contents",
-        inner);
+        $"permission denied for user '{Environment.UserName}', who needs read and write access to the directory and its contents",
+        inner)
+    {
+        IsRefusal = true,
+    };
 }

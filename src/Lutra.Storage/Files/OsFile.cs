@@ -5,7 +5,7 @@ namespace Lutra.Storage.Files;
 /// <summary>An open file of the operating system. Thread-safe, because every read and write names its offset.</summary>
 internal sealed class OsFile : IFile
 {
-    // Unbuffered; it only holds the handle.
+    // Unbuffered.
     private readonly FileStream stream;
 
     // Asking the stream for it costs a system call.
@@ -35,6 +35,9 @@ internal sealed class OsFile : IFile
     }
 
     public string Path { get; }
+
+    /// <summary>For a single writer that needs a stream. It is closed with the file.</summary>
+    public Stream Stream => stream;
 
     public long Length
     {

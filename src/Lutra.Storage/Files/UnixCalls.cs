@@ -26,6 +26,9 @@ internal static partial class UnixCalls
 
     public static bool IsNoPermission(int error) => error is 1 or 13;
 
+    /// <summary>EBUSY, EXDEV, EINVAL or ENOTSUP.</summary>
+    public static bool IsUnsupported(int error) => error is 16 or 18 or 22 || error == (OperatingSystem.IsMacOS() ? MacNotSupported : 95);
+
     /// <summary>Syncs the bytes of a file and the metadata that is needed to read them.</summary>
     public static int SyncData(SafeFileHandle handle)
     {

@@ -1,8 +1,11 @@
 using Lutra.Node.Identity;
 using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
+using Lutra.Node.Repair;
 using Lutra.Node.Tests.Peers;
 using Lutra.Raft;
+using Lutra.Simulation.Disk;
+using Lutra.Simulation.Scheduling;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Node.Tests.Formation;
@@ -16,10 +19,14 @@ public sealed class EvidenceFormatTests
     [Fact]
     public void The_file_is_these_bytes()
     {
-        var bytes = EvidenceFile.Encode(new NodeId(0xA1), new StoredEvidence(new StartHistory(2, [new NodeStart(4, 9)]), Members, "no"));
+        var scheduler = new SimulatedScheduler(1);
+        var disk = new SimulatedDisk(scheduler, "disk");
+        var file = new EvidenceFile(disk.Mount(scheduler.StartProcess("node")), new NodeId(0xA1), new IdleScheduler(), Assert.Fail);
+        file.Save(new StoredEvidence(new StartHistory(2, [new NodeStart(4, 9)]), Members, "no"), Assert.True);
+        file.Step();
         Assert.Equal(
             "01" + "A100000000000000" + "02" + "01" + "04" + "0900000000000000" + MembersBytes + "026E6F" + "A6992597",
-            Convert.ToHexString(bytes));
+            Convert.ToHexString(disk.ReadAll(EvidenceFile.Path)));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lutra.Storage.Files;
 
 namespace Lutra.Node.Api;
 
@@ -7,6 +8,7 @@ internal sealed class BackupRecord
 {
     private const string FileName = "backup";
 
+    private readonly Lock writing = new();
     private readonly string? path;
     private long wholeUtcTicks;
     private long cutOffUtcTicks;
@@ -40,8 +42,11 @@ internal sealed class BackupRecord
         Volatile.Write(ref cutOffUtcTicks, 0);
         try
         {
-            if (path is not null)
-                File.WriteAllText(path, now.ToString("u", CultureInfo.InvariantCulture));
+            lock (writing)
+            {
+                if (path is not null)
+                    FileReplacement.WriteText(path, now.ToString("u", CultureInfo.InvariantCulture));
+            }
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {

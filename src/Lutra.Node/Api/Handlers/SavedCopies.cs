@@ -55,18 +55,12 @@ internal sealed class SavedCopies(Func<IFiles> open)
             }
 
             files.CreateDirectory(Folder);
-            DeleteUnfinished();
-            try
-            {
-                Write(files, view, progress);
-                files.Rename(Unfinished, $"{Folder}/{name}");
-            }
-            finally
-            {
-                DeleteUnfinished();
-            }
+            using var copy = new FileReplacement(files, $"{Folder}/{name}", Unfinished);
+            Write(files, copy, view, progress);
+            copy.Commit();
         }
 
+        // An earlier process may have died before it synced the name.
         files.SyncDirectory(Folder);
         files.SyncDirectory("");
         return Path.Combine(files.Location, Folder, name);
@@ -82,24 +76,18 @@ internal sealed class SavedCopies(Func<IFiles> open)
     private static IEnumerable<string> NamesIn(IFiles files) =>
         files.List(Folder).Where(name => name.EndsWith(Extension, StringComparison.Ordinal));
 
-    private static void Write(IFiles files, KeyspaceView view, Action<double> progress)
+    private static void Write(IFiles files, FileReplacement copy, KeyspaceView view, Action<double> progress)
     {
         using var writer = new EtcdSnapshotWriter(view, sortBytesMax: 32 * 1024 * 1024);
         while (writer.Measure())
             progress(0);
         DirectoryDestination.RequireRoom(files.Room, writer.ImageBytes, files.Location);
-        using var file = files.Create(Unfinished);
-        for (var (written, synced) = (0L, 0L); writer.Next(); progress(0.7 * written / writer.ImageBytes))
+        while (writer.Next())
         {
-            file.Write(writer.Piece.Span, written);
-            written += writer.Piece.Length;
-            if (written - synced < DiskRequest.UnsyncedBytesMax)
-                continue;
-            file.Sync();
-            synced = written;
+            copy.Append(writer.Piece.Span);
+            progress(0.7 * copy.File.Length / writer.ImageBytes);
         }
 
-        file.Sync();
-        EtcdSnapshotFile.Check(file, skipHashCheck: false, done => progress(0.7 + (0.3 * done)));
+        EtcdSnapshotFile.Check(copy.File, skipHashCheck: false, done => progress(0.7 + (0.3 * done)));
     }
 }

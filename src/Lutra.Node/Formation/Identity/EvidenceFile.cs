@@ -2,7 +2,6 @@ using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
-using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
 
@@ -21,10 +20,7 @@ internal sealed class EvidenceFile(IFiles files, NodeId node, IScheduler schedul
 {
     public const string Path = "evidence";
 
-    private const string NewPath = "evidence.new";
-    private const byte Version = 1;
-    private const int SizeBytesMax = 32 * 1024;
-
+    private readonly ChecksummedFile file = new(files, Path, version: 1, sizeBytesMax: 32 * 1024);
     private Write? pending;
     private bool hasFailed;
 
@@ -32,31 +28,12 @@ internal sealed class EvidenceFile(IFiles files, NodeId node, IScheduler schedul
 
     public StageKind Kind => StageKind.Background;
 
-    public static byte[] Encode(NodeId node, StoredEvidence evidence)
-    {
-        var writer = new ByteWriter();
-        writer.Byte(Version);
-        writer.UInt64(node.Value);
-        writer.Varint(evidence.Starts.CompleteFrom);
-        writer.Varint(evidence.Starts.Starts.Length);
-        foreach (var start in evidence.Starts.Starts)
-            EvidenceCodec.Write(writer, start);
-        EvidenceCodec.Write(writer, evidence.Members);
-        writer.Text(TextLimit.Shorten(evidence.Verdict ?? "", HelloCodec.RefusalBytesMax));
-        writer.UInt32(Crc32C.Compute(writer.Written));
-        return writer.Detach();
-    }
-
     /// <summary>Null if the file is missing or unreadable, or was left by an earlier node in this directory. Blocks.</summary>
     public StoredEvidence? Load()
     {
         try
         {
-            if (!files.Exists(Path))
-                return null;
-            using var file = files.Open(Path, writable: false);
-            var buffer = new byte[Math.Min(file.Length, SizeBytesMax)];
-            return Decode(buffer.AsMemory(0, file.Read(buffer, 0)));
+            return file.Read() is { } payload ? Decode(payload) : null;
         }
         catch (Exception failure) when (failure is DiskException or FormatException)
         {
@@ -69,7 +46,7 @@ internal sealed class EvidenceFile(IFiles files, NodeId node, IScheduler schedul
     /// <param name="ended">Called on another thread with whether the file is durable, unless a later save replaces this one.</param>
     public void Save(StoredEvidence evidence, Action<bool> ended)
     {
-        Volatile.Write(ref pending, new Write(Encode(node, evidence), ended));
+        Volatile.Write(ref pending, new Write(Encode(evidence), ended));
         scheduler.Ready(this);
     }
 
@@ -79,7 +56,7 @@ internal sealed class EvidenceFile(IFiles files, NodeId node, IScheduler schedul
             return false;
         try
         {
-            Replace(write.Bytes);
+            file.Write(write.Bytes);
             hasFailed = false;
         }
         catch (DiskException failure)
@@ -93,11 +70,22 @@ internal sealed class EvidenceFile(IFiles files, NodeId node, IScheduler schedul
         return false;
     }
 
+    private byte[] Encode(StoredEvidence evidence)
+    {
+        var writer = new ByteWriter();
+        writer.UInt64(node.Value);
+        writer.Varint(evidence.Starts.CompleteFrom);
+        writer.Varint(evidence.Starts.Starts.Length);
+        foreach (var start in evidence.Starts.Starts)
+            EvidenceCodec.Write(writer, start);
+        EvidenceCodec.Write(writer, evidence.Members);
+        writer.Text(TextLimit.Shorten(evidence.Verdict ?? "", HelloCodec.RefusalBytesMax));
+        return writer.Detach();
+    }
+
     private StoredEvidence? Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ByteReader(bytes);
-        if (reader.Byte() is var version && version != Version)
-            throw new FormatException($"It has format version {version}, and this build reads version {Version} only.");
         var owner = new NodeId(reader.UInt64());
         var completeFrom = reader.Varint();
         var starts = new NodeStart[reader.Count(itemBytesMin: 9, StartHistory.StartsMax)];
@@ -105,23 +93,9 @@ internal sealed class EvidenceFile(IFiles files, NodeId node, IScheduler schedul
             start = EvidenceCodec.ReadStart(ref reader);
         var members = EvidenceCodec.Read(ref reader);
         var verdict = reader.Text(HelloCodec.RefusalBytesMax);
-        if (reader.UInt32() != Crc32C.Compute(bytes.Span[..^sizeof(uint)]) || completeFrom == 0)
-            throw new FormatException("Checksum mismatch.");
+        if (completeFrom == 0)
+            throw new FormatException("Its first start has the number 0.");
         return owner == node ? new(new StartHistory(completeFrom, [.. starts]), members, verdict.Length == 0 ? null : verdict) : null;
-    }
-
-    private void Replace(byte[] bytes)
-    {
-        if (files.Exists(NewPath))
-            files.Delete(NewPath);
-        using (var file = files.Create(NewPath))
-        {
-            file.Write(bytes, 0);
-            file.Sync();
-        }
-
-        files.Rename(NewPath, Path);
-        files.SyncDirectory("");
     }
 
     private sealed record Write(byte[] Bytes, Action<bool> Ended);

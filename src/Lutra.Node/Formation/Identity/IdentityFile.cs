@@ -18,7 +18,6 @@ internal sealed class IdentityFile : IDisposable
     /// <summary>This file exists while a restore fills the directory. Until there is an identity, the other files are incomplete.</summary>
     public const string UnfinishedRestorePath = "unfinished-restore";
 
-    private const string NewPath = "identity.new";
     private const string RemovedPath = "removed";
     private const ulong FirstSequence = 1;
 
@@ -108,15 +107,11 @@ internal sealed class IdentityFile : IDisposable
     public static void Create(IFiles files, NodeIdentity identity)
     {
         var copy = IdentityFormat.Write(identity, FirstSequence);
-        using (var created = files.Create(NewPath))
-        {
-            created.SetLength(2 * IdentityFormat.SlotBytes);
-            created.Write(copy.Span, 0);
-            created.Write(copy.Span, IdentityFormat.SlotBytes);
-            created.Sync();
-        }
-        files.Rename(NewPath, Path);
-        files.SyncDirectory("");
+        using var created = new FileReplacement(files, Path);
+        created.File.SetLength(2 * IdentityFormat.SlotBytes);
+        created.File.Write(copy.Span, 0);
+        created.File.Write(copy.Span, IdentityFormat.SlotBytes);
+        created.Commit();
     }
 
     /// <summary>Reads the identity without starting the node. The caller holds the folder's lock.</summary>
@@ -167,8 +162,6 @@ internal sealed class IdentityFile : IDisposable
                     + $"move the file back if it was moved, or {ReplaceAdvice(label)}");
             }
         }
-        if (files.Exists(NewPath))
-            files.Delete(NewPath);
         Current = new NodeIdentity(NewNodeId(random), label, clusterName, Boots: 1, Fresh.Record);
         sequence = FirstSequence;
         Create(files, Current);

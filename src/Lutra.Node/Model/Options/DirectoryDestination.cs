@@ -31,20 +31,9 @@ public sealed class DirectoryDestination : IBackupDestination
         if (!hadMarker)
             CreateMarker(files);
         CreateDirectory(files, ParentOf(name));
-        var temporary = $"{name}.{Guid.NewGuid():N}{TemporarySuffix}";
-        try
-        {
-            using (var file = files.Create(temporary))
-                WriteDurably(file, content.Span);
-            files.Rename(temporary, name);
-        }
-        catch (DiskException) when (files.Exists(temporary))
-        {
-            files.Delete(temporary);
-            throw;
-        }
-
-        files.SyncDirectory(ParentOf(name));
+        using var replacement = new FileReplacement(files, name, $"{name}.{Guid.NewGuid():N}{TemporarySuffix}");
+        replacement.Append(content.Span);
+        replacement.Commit();
         return Task.CompletedTask;
     }
 
@@ -127,16 +116,6 @@ public sealed class DirectoryDestination : IBackupDestination
         File.Open(Path.Combine(Location, MarkerName), FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite).Dispose();
         files.SyncDirectory("");
         hadMarker = true;
-    }
-
-    // In steps, because a sync of a node's log on the same disk would wait for all that is unsynced.
-    private static void WriteDurably(IFile file, ReadOnlySpan<byte> content)
-    {
-        for (var at = 0; at < content.Length; at += DiskRequest.UnsyncedBytesMax)
-        {
-            file.Write(content.Slice(at, Math.Min(DiskRequest.UnsyncedBytesMax, content.Length - at)), at);
-            file.Sync();
-        }
     }
 
     private static void CreateDirectory(OsFiles files, string directory)

@@ -3,7 +3,6 @@ using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
-using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
 
 namespace Lutra.Node.Agreement;
@@ -14,10 +13,9 @@ namespace Lutra.Node.Agreement;
 /// </summary>
 internal sealed class BackupStateFile(NodeContext node, ClusterId cluster)
 {
-    private const string Name = "backup-state", NewName = "backup-state.new";
-    private const byte Version = 1;
-    private const int SizeBytesMax = 16 * 1024;
+    private const string Name = "backup-state";
 
+    private readonly ChecksummedFile file = new(node.Files, Name, version: 1, sizeBytesMax: 16 * 1024);
     private readonly Lock writing = new();
     private SavedBackupState? saved;
     private bool isFailing;
@@ -27,19 +25,14 @@ internal sealed class BackupStateFile(NodeContext node, ClusterId cluster)
     {
         try
         {
-            if (!node.Files.Exists(Name))
+            if (file.Read() is not { } payload)
                 return null;
-            using var file = node.Files.Open(Name, writable: false);
-            var buffer = new byte[SizeBytesMax];
-            var bytes = buffer.AsMemory(0, file.Read(buffer, 0));
-            var reader = new ByteReader(bytes);
-            if (reader.Byte() != Version || reader.UInt128() != cluster.Value)
+            var reader = new ByteReader(payload);
+            if (reader.UInt128() != cluster.Value)
                 return null;
             var place = reader.UInt64();
             var (state, acknowledged) = BackupCodec.ReadState(ref reader);
-            return reader.UInt32() == Crc32C.Compute(bytes.Span[..^sizeof(uint)])
-                ? saved = new SavedBackupState(place, state, acknowledged)
-                : throw new FormatException("Checksum mismatch.");
+            return saved = new SavedBackupState(place, state, acknowledged);
         }
         catch (Exception failure) when (failure is DiskException or FormatException)
         {
@@ -72,21 +65,10 @@ internal sealed class BackupStateFile(NodeContext node, ClusterId cluster)
     private void Write(SavedBackupState content)
     {
         var writer = new ByteWriter();
-        writer.Byte(Version);
         writer.UInt128(cluster.Value);
         writer.UInt64(content.Place);
         BackupCodec.WriteState(writer, content.State, content.Acknowledged);
-        writer.UInt32(Crc32C.Compute(writer.Written));
-        if (node.Files.Exists(NewName))
-            node.Files.Delete(NewName);
-        using (var file = node.Files.Create(NewName))
-        {
-            file.Write(writer.Written, 0);
-            file.Sync();
-        }
-
-        node.Files.Rename(NewName, Name);
-        node.Files.SyncDirectory("");
+        file.Write(writer.Written);
     }
 }
 

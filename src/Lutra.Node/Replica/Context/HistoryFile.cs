@@ -2,7 +2,6 @@ using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
-using Lutra.Storage.Checksums;
 using Lutra.Storage.Files;
 
 namespace Lutra.Node.Context;
@@ -14,28 +13,21 @@ namespace Lutra.Node.Context;
 /// <param name="inBackground">Runs an action on a thread that may block.</param>
 internal sealed class HistoryFile(IFiles files, Action<Action> inBackground, Action<string> warn)
 {
-    private const string Name = "history", NewName = "history.new";
-    private const byte Version = 1;
-    private const int SizeBytesMax = 64 * 1024;
+    private const string Name = "history";
 
+    private readonly ChecksummedFile file = new(files, Name, version: 1, sizeBytesMax: 64 * 1024);
     private readonly Lock writing = new();
     private byte[]? pending;
 
     /// <summary>Null if the file is missing, unreadable or from another cluster.</summary>
     public HistoryAgesFrame? Load(ClusterId cluster)
     {
-        if (!files.Exists(Name))
-            return null;
         try
         {
-            using var file = files.Open(Name, writable: false);
-            var buffer = new byte[SizeBytesMax];
-            var bytes = buffer.AsMemory(0, file.Read(buffer, 0));
-            var reader = new ByteReader(bytes);
-            if (reader.Byte() != Version || reader.UInt128() != cluster.Value)
+            if (file.Read() is not { } payload)
                 return null;
-            var ages = HistoryAgesCodec.Read(ref reader);
-            return reader.UInt32() == Crc32C.Compute(bytes.Span[..^sizeof(uint)]) ? ages : throw new FormatException("Checksum mismatch.");
+            var reader = new ByteReader(payload);
+            return reader.UInt128() == cluster.Value ? HistoryAgesCodec.Read(ref reader) : null;
         }
         catch (Exception failure) when (failure is DiskException or FormatException)
         {
@@ -48,10 +40,8 @@ internal sealed class HistoryFile(IFiles files, Action<Action> inBackground, Act
     public void Save(ClusterId cluster, HistoryAgesFrame ages)
     {
         var writer = new ByteWriter();
-        writer.Byte(Version);
         writer.UInt128(cluster.Value);
         HistoryAgesCodec.Write(writer, ages);
-        writer.UInt32(Crc32C.Compute(writer.Written));
         if (Interlocked.Exchange(ref pending, writer.Detach()) is null)
             inBackground(Flush);
     }
@@ -65,14 +55,7 @@ internal sealed class HistoryFile(IFiles files, Action<Action> inBackground, Act
                 return;
             try
             {
-                if (files.Exists(NewName))
-                    files.Delete(NewName);
-                using (var file = files.Create(NewName))
-                {
-                    file.Write(bytes, 0);
-                    file.Sync();
-                }
-                files.Rename(NewName, Name);
+                file.Write(bytes);
             }
             catch (DiskException failure)
             {

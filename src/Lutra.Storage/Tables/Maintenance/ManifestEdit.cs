@@ -3,8 +3,8 @@ using Lutra.Storage.Files;
 namespace Lutra.Storage.Tables;
 
 /// <summary>
-/// Replaces the manifest: writes a new file, syncs it, renames it over the old one and syncs the folder. A crash leaves either the old or
-/// the new manifest. The tables in it must be durable before.
+/// Replaces the manifest with the steps of <see cref="FileReplacement"/>, but submits the write and the sync, as a stage must. A crash
+/// leaves either the old or the new manifest. The tables in it must be durable before.
 /// </summary>
 internal sealed class ManifestEdit(IFiles files, Action wake, Manifest manifest)
 {

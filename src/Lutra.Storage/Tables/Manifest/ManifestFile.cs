@@ -9,7 +9,7 @@ internal static class ManifestFile
     public const string Path = Folder + "/manifest";
 
     /// <summary>The next manifest until it is durable and replaces the old one.</summary>
-    public const string NewPath = Folder + "/manifest.new";
+    public const string NewPath = Path + FileReplacement.TemporarySuffix;
 
     /// <summary>
     /// Reads the manifest. In a new folder it first writes an empty one, before any table: so tables without a manifest mean that the
@@ -50,16 +50,7 @@ internal static class ManifestFile
     }
 
     /// <summary>Writes the first manifest of a folder durably. The tables in it must already be durable.</summary>
-    public static void Create(IFiles files, Manifest first)
-    {
-        using (var file = files.Create(NewPath))
-        {
-            file.Write(first.ToBytes(), 0);
-            file.Sync();
-        }
-        files.Rename(NewPath, Path);
-        files.SyncDirectory(Folder);
-    }
+    public static void Create(IFiles files, Manifest first) => FileReplacement.Write(files, Path, first.ToBytes());
 
     /// <summary>A number above those of all tables in the folder, if the manifest is unreadable.</summary>
     public static ulong NextNumber(IFiles files) =>
