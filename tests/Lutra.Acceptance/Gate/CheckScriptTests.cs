@@ -93,6 +93,39 @@ public sealed partial class CheckScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task Steps_that_were_run_by_name_count_also_after_a_page_was_edited()
+    {
+        await checkout.RunAsync("./check", "full", "format", "build", "files");
+        checkout.Write("docs/page.md", "changed");
+        checkout.Write("README.md", "changed");
+
+        // A step before the build may have tested older binaries.
+        Assert.Equal(["build", "format", "tests-cluster"], await InterruptAsync("~Node.Tests.Cluster.)"));
+    }
+
+    [Fact]
+    public async Task The_durations_of_tests_are_recorded_and_the_slowest_is_printed_first()
+    {
+        checkout.Write("tmp/results.trx", """
+            <UnitTestResult executionId="1" testName="Quick" computerName="a" duration="00:00:09.5000000" outcome="Passed" />
+            <UnitTestResult executionId="2" testName="Slow(key: &quot;a b&quot;)" duration="00:01:02.0000000" outcome="Passed" />
+            """);
+        FakeDotnet("^test", "mkdir ${*: -1}; cp $TMPDIR/results.trx ${*: -1}");
+        const string Durations = "   62.0 s  Slow(key: a b)\n    9.5 s  Quick\n";
+        Assert.Contains(Durations, (await checkout.RunAsync("./check", "tests")).Output, StringComparison.Ordinal);
+        Assert.Equal(Durations, await File.ReadAllTextAsync(checkout.PathOf("artifacts/test-durations/tests")));
+    }
+
+    [Theory]
+    [InlineData(0, 2)]
+    [InlineData(600, 45)]
+    public async Task The_simulator_gets_more_seeds_only_while_the_search_has_time(int seconds, int batches)
+    {
+        Assert.Equal(0, (await checkout.RunAsync($"LUTRA_SEARCH_SECONDS={seconds}", "./check", "full", "simulation")).ExitCode);
+        Assert.Equal(batches, checkout.Calls.Distinct().Count());
+    }
+
+    [Fact]
     public async Task A_step_during_which_the_source_changed_is_repeated()
     {
         checkout.Fake("build/files", "echo >New.cs");

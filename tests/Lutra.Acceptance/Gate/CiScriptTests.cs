@@ -72,7 +72,7 @@ public sealed class CiScriptTests : IDisposable
     public void The_workflow_calls_the_script_and_passes_actionlint()
     {
         var workflows = Directory.GetFiles(Path.Combine(Repository.Root(), ".github", "workflows"));
-        Assert.Contains(workflows, workflow => File.ReadAllText(workflow).Contains("run: .ci/run", StringComparison.Ordinal));
+        Assert.Contains(workflows, workflow => File.ReadAllText(workflow).Contains("|| '.ci/run' }}", StringComparison.Ordinal));
         Tools.Require("actionlint");
         Assert.Equal((0, ""), Tool.Run("actionlint", workflows));
     }
