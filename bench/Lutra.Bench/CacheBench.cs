@@ -26,7 +26,7 @@ internal static class CacheBench
 
     private static async Task CompareWithRedisAsync(IDistributedCache[] lutra, string folder)
     {
-        var (syncedPort, memoryPort) = (ChildProcess.FreePort(), ChildProcess.FreePort());
+        var (syncedPort, memoryPort) = (LoopbackPorts.Next(), LoopbackPorts.Next());
         using var syncedServer = Redis(syncedPort, "--appendonly", "yes", "--appendfsync", "always", "--dir", folder);
         using var memoryServer = Redis(memoryPort);
         using RedisCache synced = Connect(syncedPort), memory = Connect(memoryPort);
@@ -51,8 +51,8 @@ internal static class CacheBench
         foreach (var (at, row) in rows.Index())
             Console.WriteLine($"{row.Name}: {Median(rates[at].Skip(1)):0} a second");
 
-        static ChildProcess Redis(int port, params string[] more) =>
-            new("redis-server", ["--bind", "127.0.0.1", "--port", $"{port}", "--save", "", .. more]);
+        static LutraProcess Redis(int port, params string[] more) =>
+            LutraProcess.Run(["redis-server", "--bind", "127.0.0.1", "--port", $"{port}", "--save", "", .. more]);
 
         static RedisCache Connect(int port) => new(new RedisCacheOptions { Configuration = $"127.0.0.1:{port},abortConnect=false" });
     }

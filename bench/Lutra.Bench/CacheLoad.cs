@@ -21,7 +21,7 @@ internal static class CacheLoad
     public static async Task WithReplicasAsync(Action<IServiceCollection> add, Func<ServiceProvider[], string, Task> measure)
     {
         var folder = Directory.CreateTempSubdirectory("lutra-caches-").FullName;
-        string[] peers = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{ChildProcess.FreePort()}")];
+        string[] peers = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{LoopbackPorts.Next()}")];
         ServiceProvider[] replicas = [.. peers.Select(Replica)];
         try
         {

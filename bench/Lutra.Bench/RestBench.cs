@@ -12,41 +12,28 @@ internal static class RestBench
 
     public static async Task<int> RunAsync(string lutra)
     {
-        var folder = Directory.CreateTempSubdirectory("lutra-bench-").FullName;
         var body = new byte[BodyBytes];
         Array.Fill(body, (byte)'v');
-        var ports = Enumerable.Range(0, 3).Select(_ => ChildProcess.FreePort()).ToArray();
-        var echoPort = ChildProcess.FreePort();
-        var peers = string.Join(',', ports.Select((port, at) => $"{at + 1}=localhost:{port}"));
-        var children = new List<ChildProcess> { new("dotnet", typeof(RestBench).Assembly.Location, "echo", $"{echoPort}") };
-        try
-        {
-            for (var at = 0; at < ports.Length; at++)
-                children.Add(ChildProcess.StartNode(lutra, at + 1, ports[at], folder, $"--peers={peers}"));
-            foreach (var port in ports)
-                await ChildProcess.WaitForAsync($"http://localhost:{port}/readyz", TimeSpan.FromSeconds(30));
+        var echoPort = LoopbackPorts.Next();
+        using var echoServer = LutraProcess.Run(["dotnet", typeof(RestBench).Assembly.Location, "echo", $"{echoPort}"]);
+        await using var cluster = await Stores.Lutra(lutra, folder: null, nodes: 3).StartedAsync();
+        int[] ports = [.. cluster.Urls.Select(url => url.Port)];
 
-            await HttpLoad.PutAsync([echoPort], Connections, body, TimeSpan.FromSeconds(3));
-            await HttpLoad.PutAsync(ports, Connections, body, TimeSpan.FromSeconds(5));
-            var ratios = new List<double>();
-            for (var round = 0; round < Rounds; round++)
-            {
-                var echo = await HttpLoad.PutAsync([echoPort], Connections, body, For);
-                var three = await HttpLoad.PutAsync(ports, Connections, body, For);
-                ratios.Add(three.PerSecond / echo.PerSecond);
-                Console.WriteLine(
-                    $"echo {echo.PerSecond,8:F0}/s median {echo.Latency.Median,6:F0} us   three nodes {three.PerSecond,8:F0}/s median {three.Latency.Median,6:F0} us"
-                    + $" p99 {three.Latency.P99,6:F0} us, {three.Failed} failed   ratio {ratios[^1]:F3}");
-            }
-
-            Console.WriteLine($"median ratio {ratios.Order().ElementAt(Rounds / 2):F3}   (limit 0.1, aim 0.15)");
-            return 0;
-        }
-        finally
+        await HttpLoad.PutAsync([echoPort], Connections, body, TimeSpan.FromSeconds(3));
+        await HttpLoad.PutAsync(ports, Connections, body, TimeSpan.FromSeconds(5));
+        var ratios = new List<double>();
+        for (var round = 0; round < Rounds; round++)
         {
-            foreach (var child in children)
-                child.Dispose();
-            Directory.Delete(folder, recursive: true);
+            var echo = await HttpLoad.PutAsync([echoPort], Connections, body, For);
+            var three = await HttpLoad.PutAsync(ports, Connections, body, For);
+            ratios.Add(three.PerSecond / echo.PerSecond);
+            Console.WriteLine(
+                $"echo {echo.PerSecond,8:F0}/s median {echo.Latency.Median,6:F0} us"
+                + $"   three nodes {three.PerSecond,8:F0}/s median {three.Latency.Median,6:F0} us"
+                + $" p99 {three.Latency.P99,6:F0} us, {three.Failed} failed   ratio {ratios[^1]:F3}");
         }
+
+        Console.WriteLine($"median ratio {ratios.Order().ElementAt(Rounds / 2):F3}   (limit 0.1, aim 0.15)");
+        return 0;
     }
 }

@@ -26,8 +26,7 @@ internal static class UsersBench
         try
         {
             await CheckTokensAsync(Path.Combine(folder, "embedded"));
-            var servers = await ServerProcess.StartAsync(lutra, Path.Combine(folder, "served"), nodes: 1);
-            using var server = servers[0];
+            await using var server = await Stores.Lutra(lutra, folder: null, nodes: 1).StartedAsync();
             await CompareAsync(lutra, server, rounds, seconds);
             return 0;
         }
@@ -74,7 +73,7 @@ internal static class UsersBench
         static JwtOptions Signed(string method, byte[] key) => new(method, null, key, TimeSpan.FromHours(1));
     }
 
-    private static async Task CompareAsync(string lutra, ServerProcess server, int rounds, int seconds)
+    private static async Task CompareAsync(string lutra, RealCluster server, int rounds, int seconds)
     {
         await RunCommandAsync("user", "add", $"root:{Password}");
         await RunCommandAsync("user", "add", "alice:pw");
@@ -111,14 +110,7 @@ internal static class UsersBench
             return new Figures(Figure("per_second"), Figure("p50_micros"), Figure("p99_micros"), (server.CpuTime - cpu).TotalMicroseconds / Math.Max(1, Figure("operations")));
         }
 
-        async Task<string> RunCommandAsync(params string[] words)
-        {
-            var (program, arguments) = ChildProcess.CommandLine(lutra, [.. words, "--endpoints", $"localhost:{server.Port}"]);
-            using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
-            var said = await process.StandardOutput.ReadToEndAsync();
-            await process.WaitForExitAsync();
-            return process.ExitCode == 0 ? said : throw new InvalidOperationException($"'lutra {string.Join(' ', words)}' ended with {process.ExitCode}: {said}");
-        }
+        Task<string> RunCommandAsync(params string[] words) => Programs.RunAsync(lutra, [.. words, "--endpoints", server.Endpoints]);
     }
 
     private static Figures Median(List<Figures> all) => new(

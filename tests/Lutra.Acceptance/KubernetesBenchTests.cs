@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Lutra.Acceptance.Etcd.Moving;
+using Lutra.Acceptance.Etcd;
 using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance;
@@ -10,8 +10,9 @@ public sealed class KubernetesBenchTests
     [Fact]
     public async Task The_busy_profile_runs_against_etcd_and_finds_no_fault()
     {
-        using var etcd = await RealEtcd.StartAsync();
-        var (exitCode, output) = await LutraProcess.RunAsync(Line(etcd.Address, "--nodes=100", "--pods=60", "--profile=busy", "--api-servers=1", "--round=1", "--seconds=2"));
+        await using var etcd = await RealEtcd.StartInstalledAsync();
+        var (exitCode, output) = await LutraProcess.RunAsync(
+            Line(etcd.Address(0), "--nodes=100", "--pods=60", "--profile=busy", "--api-servers=1", "--round=1", "--seconds=2"));
         var result = SoundResult(exitCode, output);
         Assert.All(["heartbeat", "node_status", "pod_write", "pod_get", "event", "compaction", "count"], kind => Assert.NotNull(result["requests"]![kind]));
         Assert.InRange((long)result["counts"]!["watch_events"]!, 1, long.MaxValue);

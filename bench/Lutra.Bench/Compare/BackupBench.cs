@@ -24,7 +24,7 @@ internal static class BackupBench
         List<Measurement> ratios = [];
         for (var round = 0; round < rounds; round++)
         {
-            var without = await puts.MeasureAsync(folder => ComparedCluster.LutraAsync(lutra, folder, Nodes));
+            var without = await puts.MeasureAsync(folder => Stores.Lutra(lutra, folder, Nodes).StartedAsync());
             var backedUp = await puts.MeasureAsync(folder => StartAsync(lutra, folder));
             ratios.Add(backedUp.DividedBy(without));
             Console.WriteLine(string.Create(
@@ -43,8 +43,8 @@ internal static class BackupBench
         return 0;
     }
 
-    private static Task<ComparedCluster> StartAsync(string lutra, string folder) =>
-        ComparedCluster.LutraAsync(lutra, folder, Nodes, null, $"--backup-to={Path.Combine(folder, "backup")}");
+    private static Task<RealCluster> StartAsync(string lutra, string folder) =>
+        Stores.Lutra(lutra, folder, Nodes, $"--backup-to={Path.Combine(folder, "backup")}").StartedAsync();
 
     /// <summary>The time from the acknowledgement of the first lost write until the kill.</summary>
     private static async Task<TimeSpan> DestroyAsync(string lutra, TimeSpan after)
@@ -53,24 +53,24 @@ internal static class BackupBench
         try
         {
             List<(long Revision, TimeSpan At)> acknowledged = [];
-            using (var cluster = await StartAsync(lutra, folder))
+            await using (var cluster = await StartAsync(lutra, folder))
             {
-                var (program, arguments) = ChildProcess.CommandLine(lutra, "bench", "put", "--endpoints", cluster.Endpoints, "--seconds", "60", "--keys", $"{Keys}");
-                using var load = new ChildProcess(program, arguments);
+                using var load = LutraProcess.Run(
+                    [.. cluster.Program, "bench", "put", "--endpoints", cluster.Endpoints, "--seconds", "60", "--keys", $"{Keys}"]);
                 using var http = new HttpClient();
                 for (var started = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(started) < after;)
                 {
-                    using var response = await http.PutAsync($"http://{cluster.Endpoints.Split(',')[0]}/key/probe", new StringContent("""{"value":""}""", new MediaTypeHeaderValue("application/json")));
+                    using var response = await http.PutAsync(
+                        $"{cluster.Url(0)}key/probe", new StringContent("""{"value":""}""", new MediaTypeHeaderValue("application/json")));
                     acknowledged.Add((RevisionIn(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(), "revision"), Stopwatch.GetElapsedTime(started)));
                 }
 
                 foreach (var node in cluster.Processes)
-                    node.Process.Kill();
+                    node.Usage.Kill();
             }
 
-            var (tool, words) = ChildProcess.CommandLine(lutra, "backup", "restore", Path.Combine(folder, "backup"), "--dir", Path.Combine(folder, "new"), "-o", "json");
-            using var restore = Process.Start(new ProcessStartInfo(tool, words) { RedirectStandardOutput = true })!;
-            var restored = RevisionIn(await restore.StandardOutput.ReadToEndAsync(), "snapshot_revision");
+            var report = await Programs.RunAsync(lutra, "backup", "restore", $"{folder}/backup", "--dir", $"{folder}/new", "-o", "json");
+            var restored = RevisionIn(report, "snapshot_revision");
             return acknowledged[^1].At - acknowledged.FirstOrDefault(write => write.Revision > restored, acknowledged[^1]).At;
         }
         finally

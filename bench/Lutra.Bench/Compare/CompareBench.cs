@@ -40,7 +40,7 @@ internal static class CompareBench
         var (ours, ratios) = (new List<Measurement>(), new List<Measurement>());
         for (var pair = 1; pair <= pairs; pair++)
         {
-            var etcd = await workload.MeasureAsync(deployment.StartEtcdAsync);
+            var etcd = await workload.MeasureAsync(folder => deployment.StartEtcdAsync(folder));
             ours.Add(await workload.MeasureAsync(directory => deployment.StartLutraAsync(lutra, directory)));
             ratios.Add(ours[^1].DividedBy(etcd));
             await Console.Error.WriteLineAsync(string.Create(

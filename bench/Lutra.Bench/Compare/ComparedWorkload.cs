@@ -33,10 +33,10 @@ internal sealed record ComparedWorkload(string Name, string Flags, int Operation
         new("put", $"-op=put -conns={Math.Min(clients, 10)} -clients={clients} -max-time={seconds}s");
 
     /// <summary>Starts a cluster in an empty directory, and measures this load on it.</summary>
-    public async Task<Measurement> MeasureAsync(Func<string, Task<ComparedCluster>> start)
+    public async Task<Measurement> MeasureAsync(Func<string, Task<RealCluster>> start)
     {
         using var directory = new DataDirectory();
-        using var cluster = await start(directory.Path);
+        await using var cluster = await start(directory.Path);
         if (Fill is not null)
             await LoadGenerator.RunAsync(cluster, Fill);
         var total = Operations == 0 ? int.MaxValue : Operations;
@@ -47,7 +47,7 @@ internal sealed record ComparedWorkload(string Name, string Flags, int Operation
         var result = await LoadGenerator.RunAsync(cluster, $"{Flags} -total={total} -warm={warmUp}", endpoints);
         var (used, now) = (cluster.CpuTime - cpu, MachineLoad.Now());
         if (result.Figure("errors") + result.Figure("events_missing") > 0)
-            await Console.Error.WriteLineAsync($"{Name}, {cluster.Processes[0].Process.ProcessName}: requests failed or events are missing: {result}");
+            await Console.Error.WriteLineAsync($"{Name}, {cluster.Program[0]}: requests failed or events are missing: {result}");
         var operations = Math.Max(1, result.Figure("ops") + warmUp);
         return new Measurement(
             result.Figure("ops_s"), result.Figure("p99_us"), used.TotalMicroseconds / operations, cluster.PeakBytes,

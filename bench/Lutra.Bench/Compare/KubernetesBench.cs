@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Lutra.Bench.Compare;
 
 /// <summary>Runs <c>lutra bench kubernetes</c> against one new node of either store, with mutual TLS.</summary>
@@ -11,17 +9,15 @@ internal static class KubernetesBench
     {
         using var directory = new DataDirectory();
         var (deployment, folder) = (new Deployment(Nodes: 1, RoundTripMillis: 0), directory.Path);
-        using var cluster = await (store == "etcd"
+        await using var cluster = await (store == "etcd"
             ? deployment.StartEtcdAsync(folder)
             : deployment.StartLutraAsync(lutra, folder, "--memory-limit=2GiB"));
-        var (program, arguments) = ChildProcess.CommandLine(lutra,
+        var exitCode = await Programs.ShowAsync(lutra,
         [
-            "bench", "kubernetes", $"--endpoints=https://{cluster.Endpoints}", $"--cacert={folder}/ca.crt", $"--cert={folder}/node.crt",
+            "bench", "kubernetes", $"--endpoints={cluster.Endpoints}", $"--cacert={folder}/ca.crt", $"--cert={folder}/node.crt",
             $"--key={folder}/node.key", .. options,
         ]);
-        using var bench = Process.Start(program, arguments);
-        await bench.WaitForExitAsync();
         Console.WriteLine($"Peak memory of {store}: {cluster.PeakBytes >> 20} MiB");
-        return bench.ExitCode;
+        return exitCode;
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 
 namespace Lutra.Bench.Compare;
@@ -11,23 +10,22 @@ internal static class LoadGenerator
 
     /// <param name="flags">Separated by spaces.</param>
     /// <param name="endpoints">Null for all nodes.</param>
-    public static async Task<JsonElement> RunAsync(ComparedCluster cluster, string flags, string? endpoints = null)
+    public static async Task<JsonElement> RunAsync(RealCluster cluster, string flags, string? endpoints = null)
     {
-        string[] arguments = [$"-endpoints={endpoints ?? cluster.Endpoints}", $"-tls={cluster.TlsFolder}", .. flags.Split(' ')];
-        using var load = Process.Start(new ProcessStartInfo(Program, arguments) { RedirectStandardOutput = true })!;
-        var output = await load.StandardOutput.ReadToEndAsync();
-        await load.WaitForExitAsync();
-        return load.ExitCode == 0 ? JsonElement.Parse(output) : throw new InvalidOperationException($"'load {flags}' exited with code {load.ExitCode}.");
+        endpoints ??= string.Join(',', cluster.Addresses);
+        string[] arguments = [$"-endpoints={endpoints}", $"-tls={(cluster.Tls is null ? "" : cluster.Folder)}", .. flags.Split(' ')];
+        return JsonElement.Parse(await Programs.RunAsync(Program, arguments));
     }
 
     /// <summary>Starts a run that the caller ends.</summary>
-    public static ChildProcess Start(string endpoints, string flags) => new(Program, [$"-endpoints={endpoints}", .. flags.Split(' ')]);
+    public static LutraProcess Start(string endpoints, string flags) =>
+        LutraProcess.Run([Program, $"-endpoints={endpoints}", .. flags.Split(' ')]);
 
     /// <summary>The position of the leader among the nodes, and the endpoints of the others.</summary>
-    public static async Task<(int Leader, string Followers)> FindLeaderAsync(ComparedCluster cluster)
+    public static async Task<(int Leader, string Followers)> FindLeaderAsync(RealCluster cluster)
     {
         var leader = (int)(await RunAsync(cluster, "-op=leader")).Figure("leader");
-        return (leader, string.Join(',', cluster.Endpoints.Split(',').Where((_, node) => node != leader)));
+        return (leader, string.Join(',', cluster.Addresses.Where((_, node) => node != leader)));
     }
 
     /// <summary>0 if the result has no such figure.</summary>

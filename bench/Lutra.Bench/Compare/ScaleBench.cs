@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Lutra.Bench.Load;
 
@@ -53,23 +52,21 @@ internal static class ScaleBench
         }
     }
 
-    private static Task<ComparedCluster> StartAsync(string lutra, DataDirectory directory) =>
-        ComparedCluster.LutraAsync(lutra, directory.Path, nodes: 1, environment: null, "--memory-limit=2GiB");
+    private static Task<RealCluster> StartAsync(string lutra, DataDirectory directory) =>
+        Stores.Lutra(lutra, directory.Path, nodes: 1, "--memory-limit=2GiB").StartedAsync();
 
     private static async Task FillAsync(string lutra, DataDirectory directory, int pods)
     {
-        using var node = await StartAsync(lutra, directory);
-        var (program, arguments) = ChildProcess.CommandLine(
+        await using var node = await StartAsync(lutra, directory);
+        var exitCode = await Programs.ShowAsync(
             lutra, "bench", "kubernetes", $"--endpoints={node.Endpoints}", $"--nodes={pods / PodsPerNode}", $"--pods={pods}", "--seconds=0");
-        using var fill = Process.Start(program, arguments);
-        await fill.WaitForExitAsync();
-        if (fill.ExitCode != 0)
-            throw new InvalidOperationException($"The fill exited with code {fill.ExitCode}.");
+        if (exitCode != 0)
+            throw new InvalidOperationException($"The fill exited with code {exitCode}.");
     }
 
     private static async Task<Figures> MeasureAsync(string lutra, DataDirectory directory, int seed)
     {
-        using var node = await StartAsync(lutra, directory);
+        await using var node = await StartAsync(lutra, directory);
         var puts = await LoadGenerator.RunAsync(node, $"{Puts} -seed={seed}");
         return new Figures(puts.Figure("p99_us") / 1000, await RecoveryBench.RestartAsync(node, "-op=wait"));
     }

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text.Json;
 using Lutra.Bench.Compare;
 using Lutra.Client;
-using Lutra.Tls;
 
 namespace Lutra.Bench.Following;
 
@@ -14,32 +13,38 @@ internal static class FollowSteps
     private static readonly TimeSpan StepTimeout = TimeSpan.FromHours(1);
 
     /// <summary>Stores about that much in values that do not compress.</summary>
-    public static Task FillAsync(ComparedCluster cluster, int megabytes) => LoadGenerator.RunAsync(
+    public static Task FillAsync(RealCluster cluster, int megabytes) => LoadGenerator.RunAsync(
         cluster,
         $"-op=preload -clients=8 -batch=4 -val-size={ValueBytes} -total={megabytes * 1_000_000L / ValueBytes} "
         + "-call-timeout=2m -max-time=1h");
 
     /// <summary>Starts nodes that follow a cluster of a <see cref="Deployment"/>.</summary>
-    public static ComparedCluster StartFollower(string lutra, ComparedCluster source, int nodes, params string[] more)
+    public static RealCluster StartFollower(string lutra, RealCluster source, int nodes, params string[] more)
     {
-        var folder = source.TlsFolder;
+        var folder = source.Folder;
         string[] options =
         [
-            $"--follow={string.Join(',', UrlsOf(source))}", $"--follow-cacert={folder}/ca.crt", $"--follow-cert={folder}/node.crt",
+            $"--follow={source.Endpoints}", $"--follow-cacert={folder}/ca.crt", $"--follow-cert={folder}/node.crt",
             $"--follow-key={folder}/node.key", .. more,
         ];
-        return ComparedCluster.StartLutra(lutra, $"{folder}/follower", nodes, environment: null, options);
+        var standby = Stores.Lutra(lutra, $"{folder}/follower", nodes, options);
+        standby.StartAll();
+        return standby;
     }
 
     /// <summary>Waits until the first node's report of following has a field, and prints the node's log meanwhile if asked to.</summary>
-    public static async Task UntilReportsAsync(ComparedCluster follower, string field, bool printsLog = false)
+    public static async Task UntilReportsAsync(RealCluster follower, string field, bool printsLog = false)
     {
-        using var http = new HttpClient { BaseAddress = new Uri(UrlsOf(follower)[0]), Timeout = StepTimeout };
+        using var http = new HttpClient { BaseAddress = follower.Url(0), Timeout = StepTimeout };
         var (node, started) = (follower.Processes[0], Stopwatch.GetTimestamp());
-        for (; !node.Process.HasExited && Stopwatch.GetElapsedTime(started) < StepTimeout; await Task.Delay(100))
+        for (var printed = node.Output.Length; !node.HasExited && Stopwatch.GetElapsedTime(started) < StepTimeout; await Task.Delay(100))
         {
-            while (printsLog && node.Errors.TryDequeue(out var line))
-                await Console.Error.WriteLineAsync(line);
+            if (printsLog && node.Output[printed..] is { Length: > 0 } lines)
+            {
+                printed += lines.Length;
+                await Console.Error.WriteLineAsync(lines.Trim());
+            }
+
             try
             {
                 if (JsonElement.Parse(await http.GetStringAsync("/follow")).TryGetProperty(field, out var value)
@@ -54,32 +59,10 @@ internal static class FollowSteps
             }
         }
 
-        throw new InvalidOperationException($"The follower does not report {field}.\n{string.Join('\n', node.Errors)}");
+        throw new InvalidOperationException($"The follower does not report {field}.\n{node.Output}");
     }
 
     /// <param name="node">Null for all nodes.</param>
-    public static LutraClient ClientOf(ComparedCluster cluster, int? node = null) => new(new LutraClientOptions
-    {
-        Endpoints = [.. UrlsOf(cluster).Where((_, at) => node is null || at == node).Select(url => new Uri(url))],
-        Tls = cluster.TlsFolder is { } folder
-            ? new ClientTlsOptions { Files = new TlsFiles($"{folder}/node.crt", $"{folder}/node.key", $"{folder}/ca.crt") }
-            : null,
-        Timeout = StepTimeout,
-    });
-
-    /// <summary>Runs a program to its end, and returns its output. Throws if it fails.</summary>
-    public static async Task<string> RunAsync(string program, params string[] arguments)
-    {
-        (program, arguments) = ChildProcess.CommandLine(program, arguments);
-        using var process = Process.Start(
-            new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync();
-        return process.ExitCode == 0
-            ? texts[0]
-            : throw new InvalidOperationException($"{program} exited with code {process.ExitCode}.\n{texts[0]}{texts[1]}");
-    }
-
-    private static string[] UrlsOf(ComparedCluster cluster) =>
-        [.. cluster.Endpoints.Split(',').Select(endpoint => $"{(cluster.TlsFolder is null ? "http" : "https")}://{endpoint}")];
+    public static LutraClient ClientOf(RealCluster cluster, int? node = null) =>
+        cluster.Connect(node is { } one ? [cluster.Url(one)] : cluster.Urls, StepTimeout);
 }

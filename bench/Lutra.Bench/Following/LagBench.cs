@@ -43,8 +43,8 @@ internal static class LagBench
     private static async Task<Figures> MeasureAsync(string lutra, int nodes, int seconds)
     {
         using var directory = new DataDirectory();
-        using var etcd = await new Deployment(Nodes: 3, RoundTripMillis: 0).StartEtcdAsync(directory.Path);
-        using var follower = nodes == 0 ? null : FollowSteps.StartFollower(lutra, etcd, nodes);
+        await using var etcd = await new Deployment(Nodes: 3, RoundTripMillis: 0).StartEtcdAsync(directory.Path);
+        await using var follower = nodes == 0 ? null : FollowSteps.StartFollower(lutra, etcd, nodes);
         if (follower is not null)
             await FollowSteps.UntilReportsAsync(follower, "last_equal");
 

@@ -14,9 +14,9 @@ internal static class LagProbe
 
     /// <summary>Writes until a task has ended, and returns the greatest lag.</summary>
     /// <param name="follower">Null gives the source the same writes, and returns zero.</param>
-    public static async Task<TimeSpan> MeasureAsync(ComparedCluster source, ComparedCluster? follower, Task load)
+    public static async Task<TimeSpan> MeasureAsync(RealCluster source, RealCluster? follower, Task load)
     {
-        await using var client = FollowSteps.ClientOf(source);
+        var client = FollowSteps.ClientOf(source);
         using var timeout = new CancellationTokenSource();
         var first = (await client.PutAsync(new PutOperation(Key, "first"u8.ToArray()))).Revision;
         var watches = (follower?.Processes ?? []).Select((_, node) => ArrivalsAsync(follower!, node, first, timeout.Token)).ToArray();
@@ -32,9 +32,9 @@ internal static class LagProbe
 
     /// <summary>When each revision of the key arrived, until its deletion.</summary>
     private static async Task<Dictionary<Revision, long>> ArrivalsAsync(
-        ComparedCluster follower, int node, Revision first, CancellationToken stop)
+        RealCluster follower, int node, Revision first, CancellationToken stop)
     {
-        await using var client = FollowSteps.ClientOf(follower, node);
+        var client = FollowSteps.ClientOf(follower, node);
         var arrivals = new Dictionary<Revision, long>();
         await foreach (var batch in client.WatchAsync(new WatchOperation(KeyRange.Single(Key), first), cancellationToken: stop))
         {

@@ -24,13 +24,12 @@ internal static class LargeSourceBench
         }
 
         // By default etcd keeps 100,000 entries in memory and in its log, which would be all of the data.
-        using var etcd = await new Deployment(Nodes: 1, RoundTripMillis: 0) { EtcdFlags = ["--snapshot-count=2000"] }
-            .StartEtcdAsync(directory.Path);
+        await using var etcd = await new Deployment(Nodes: 1, RoundTripMillis: 0).StartEtcdAsync(directory.Path, "--snapshot-count=2000");
         await FollowSteps.FillAsync(etcd, megabytes);
-        Print($"etcd's database has {new FileInfo($"{directory.Path}/n0/member/snap/db").Length / 1e9:0.00} GB.");
+        Print($"etcd's database has {new FileInfo($"{etcd.DataDirectory(0)}/member/snap/db").Length / 1e9:0.00} GB.");
 
         var clock = Stopwatch.StartNew();
-        using var follower = FollowSteps.StartFollower(lutra, etcd, nodes: 1, $"--memory-limit={limit}MiB");
+        await using var follower = FollowSteps.StartFollower(lutra, etcd, nodes: 1, $"--memory-limit={limit}MiB");
         using var ended = new CancellationTokenSource();
         var writing = MovingWriter.RunAsync(etcd, follower, ended.Token);
         try
@@ -39,7 +38,7 @@ internal static class LargeSourceBench
             Print($"Caught up after {clock.Elapsed.TotalSeconds:0} s, with {follower.CpuTime.TotalSeconds:0} s of CPU.");
             await FollowSteps.UntilReportsAsync(follower, "last_comparison", printsLog: true);
             Print($"Compared the hashes after {clock.Elapsed.TotalSeconds:0} s.");
-            Console.Write(await FollowSteps.RunAsync(lutra, "follow", "takeover", "--yes", $"--endpoints={follower.Endpoints}"));
+            Console.Write(await Programs.RunAsync(lutra, "follow", "takeover", "--yes", $"--endpoints={follower.Endpoints}"));
             var (stall, pause) = await writing;
             Print($"From etcd's last write to Lutra's first: {pause.TotalSeconds:0.00} s.");
             Print($"The longest wait for a write to etcd before that: {stall.TotalSeconds:0.0} s.");

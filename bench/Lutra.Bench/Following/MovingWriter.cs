@@ -11,7 +11,7 @@ internal static class MovingWriter
 
     /// <returns>The longest time between two writes to the source, and the time from the last to the follower's first.</returns>
     public static async Task<(TimeSpan Stall, TimeSpan Pause)> RunAsync(
-        ComparedCluster source, ComparedCluster follower, CancellationToken stop)
+        RealCluster source, RealCluster follower, CancellationToken stop)
     {
         await using LutraClient before = FollowSteps.ClientOf(source), after = FollowSteps.ClientOf(follower);
         var (stall, last) = (TimeSpan.Zero, Stopwatch.GetTimestamp());

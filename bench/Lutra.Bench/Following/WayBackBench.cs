@@ -15,17 +15,17 @@ internal static class WayBackBench
         var megabytes = Math.Max(1, options.Number("megabytes", 1000));
         options.RefuseUnknown();
         using var directory = new DataDirectory();
-        using var node = await ComparedCluster.LutraAsync(lutra, $"{directory.Path}/lutra", nodes: 1);
+        await using var node = await Stores.Lutra(lutra, $"{directory.Path}/lutra", nodes: 1).StartedAsync();
         await FollowSteps.FillAsync(node, megabytes);
 
         // etcdctl restores with the code of etcdutl, which Debian does not have.
         var (file, pause) = ($"{directory.Path}/store.db", Stopwatch.StartNew());
-        await FollowSteps.RunAsync("etcdctl", $"--endpoints={node.Endpoints}", "snapshot", "save", file);
+        await Programs.RunAsync("etcdctl", $"--endpoints={node.Endpoints}", "snapshot", "save", file);
         var saved = pause.Elapsed;
-        await FollowSteps.RunAsync("etcdctl", "snapshot", "restore", file, $"--data-dir={directory.Path}/n0");
+        await Programs.RunAsync("etcdctl", "snapshot", "restore", file, $"--data-dir={directory.Path}/1");
         var restored = pause.Elapsed;
-        using var etcd = await ComparedCluster.EtcdAsync(directory.Path, nodes: 1);
-        await using var client = FollowSteps.ClientOf(etcd);
+        await using var etcd = await Stores.Etcd(directory.Path, nodes: 1).StartedAsync();
+        var client = FollowSteps.ClientOf(etcd);
         var last = (await client.PutAsync("back", "")).Revision.Value - 1;
         pause.Stop();
 
@@ -38,9 +38,9 @@ internal static class WayBackBench
         return ours == theirs ? 0 : 1;
     }
 
-    private static async Task<long> HashAsync(ComparedCluster cluster, long revision)
+    private static async Task<long> HashAsync(RealCluster cluster, long revision)
     {
-        var json = await FollowSteps.RunAsync(
+        var json = await Programs.RunAsync(
             "etcdctl", $"--endpoints={cluster.Endpoints}", "--command-timeout=30m", "endpoint", "hashkv", $"--rev={revision}", "-wjson");
         return JsonElement.Parse(json)[0].GetProperty("HashKV").GetProperty("hash").GetInt64();
     }

@@ -7,35 +7,27 @@ namespace Lutra.Bench.Load;
 /// Lets 100,000 leases, each with a key, expire at the same moment on three nodes, and measures what that does to other writes. A change of
 /// leader makes them expire together, because a new leader gives every lease its full time again.
 /// </summary>
-internal sealed class LeasesLoad(ServerProcess[] servers, int leases, int ttlSeconds, int perSecond)
+internal sealed class LeasesLoad(RealCluster cluster, int leases, int ttlSeconds, int perSecond)
 {
     private const int Connections = 64;
     private const int Writers = 16;
 
-    private readonly int[] ports = [.. servers.Select(server => server.Port)];
+    private readonly int[] ports = [.. cluster.Urls.Select(url => url.Port)];
 
     public static async Task<int> RunAsync(string lutra, LoadOptions options)
     {
         var (leases, ttl, perSecond) = (options.Number("leases", 100_000), options.Number("ttl", 120), options.Number("writes-per-second", 200));
         options.RefuseUnknown();
-        var folder = Directory.CreateTempSubdirectory("lutra-bench-").FullName;
-        ServerProcess[] servers = [];
         try
         {
-            servers = await ServerProcess.StartAsync(lutra, folder, nodes: 3);
-            await new LeasesLoad(servers, leases, ttl, perSecond).RunAsync();
+            await using var cluster = await Stores.Lutra(lutra, folder: null, nodes: 3).StartedAsync();
+            await new LeasesLoad(cluster, leases, ttl, perSecond).RunAsync();
             return 0;
         }
         catch (InvalidOperationException wrong)
         {
             Console.Error.WriteLine(wrong.Message);
             return 1;
-        }
-        finally
-        {
-            foreach (var one in servers)
-                one.Dispose();
-            Directory.Delete(folder, recursive: true);
         }
     }
 
@@ -106,14 +98,14 @@ internal sealed class LeasesLoad(ServerProcess[] servers, int leases, int ttlSec
 
     private async Task CheckCountAsync(int wanted, string otherwise)
     {
-        if ((await servers[0].MetricsAsync())["lutra_leases"] is var left && left != wanted)
+        if ((await cluster.MetricsAsync())["lutra_leases"] is var left && left != wanted)
             throw new InvalidOperationException($"There are {left} leases, not {wanted}. {otherwise}");
     }
 
     private async Task UntilAsync(Predicate<double> holds, TimeSpan patience)
     {
         var began = Stopwatch.GetTimestamp();
-        while (!holds((await servers[0].MetricsAsync())["lutra_leases"]))
+        while (!holds((await cluster.MetricsAsync())["lutra_leases"]))
         {
             if (Stopwatch.GetElapsedTime(began) > patience)
                 throw new InvalidOperationException($"The number of leases did not change as expected within {patience}.");

@@ -17,7 +17,7 @@ internal sealed class WatchersLoad : IDisposable
 
     private readonly ConcurrentDictionary<string, ConcurrentBag<long>> written = new();
     private readonly List<Watcher> watchers = [];
-    private readonly ServerProcess server;
+    private readonly RealCluster server;
     private readonly IWatchClient client;
     private readonly int keys;
     private readonly int bigWrites;
@@ -26,7 +26,7 @@ internal sealed class WatchersLoad : IDisposable
     private readonly TimeSpan settle;
     private readonly LatencyHistogram lags;
 
-    private WatchersLoad(ServerProcess server, IWatchClient client, LatencyHistogram lags, int keys, int bigWrites, TimeSpan settle)
+    private WatchersLoad(RealCluster server, IWatchClient client, LatencyHistogram lags, int keys, int bigWrites, TimeSpan settle)
     {
         (this.server, this.client, this.lags) = (server, client, lags);
         (this.keys, this.bigWrites, this.settle) = (keys, bigWrites, settle);
@@ -43,13 +43,11 @@ internal sealed class WatchersLoad : IDisposable
         options.RefuseUnknown();
         if (calls == 0)
             count = OpenFiles.AsManyAsAllowed(count);
-        var folder = Directory.CreateTempSubdirectory("lutra-bench-").FullName;
-        ServerProcess[] servers = [];
         try
         {
-            servers = await ServerProcess.StartAsync(lutra, folder, nodes: 1);
+            await using var server = await Stores.Lutra(lutra, folder: null, nodes: 1).StartedAsync();
             var lags = new LatencyHistogram();
-            using var load = new WatchersLoad(servers[0], ClientOf(servers[0].Port, lags), lags, keys, big, settle);
+            using var load = new WatchersLoad(server, ClientOf(server.Url(0).Port, lags), lags, keys, big, settle);
             var alone = await load.WriteAloneAsync(perSecond, seconds / 2.0);
             await load.OpenAsync(count);
             await load.WriteAsync(perSecond, seconds, alone);
@@ -60,12 +58,6 @@ internal sealed class WatchersLoad : IDisposable
         {
             Console.Error.WriteLine(wrong.Message);
             return 1;
-        }
-        finally
-        {
-            foreach (var one in servers)
-                one.Dispose();
-            Directory.Delete(folder, recursive: true);
         }
 
         // With a single key, that key is watched and not a prefix.
@@ -188,14 +180,15 @@ internal sealed class WatchersLoad : IDisposable
         return now;
     }
 
-    private PacedPuts SmallPuts(int perSecond) => new([server.Port], 1, TimeSpan.FromSeconds(1.0 / perSecond), (_, at) => ($"/key/load%2F{at % keys}", PacedPuts.Now()))
+    private PacedPuts SmallPuts(int perSecond) => new(
+        [server.Url(0).Port], 1, TimeSpan.FromSeconds(1.0 / perSecond), (_, at) => ($"/key/load%2F{at % keys}", PacedPuts.Now()))
     {
         Done = (_, revision) => written[Small].Add(revision),
     };
 
     private async Task WriteBigAsync()
     {
-        using var connection = await HttpConnection.OpenAsync(server.Port);
+        using var connection = await HttpConnection.OpenAsync(server.Url(0).Port);
         for (var at = 0; at < bigWrites; at++)
         {
             var answer = await connection.SendExpectingOkAsync("PUT", $"/key/big%2F{at % 10}", PacedPuts.Now(BigValueBytes));

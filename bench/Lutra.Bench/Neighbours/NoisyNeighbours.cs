@@ -1,5 +1,3 @@
-using Lutra.Bench.Compare;
-
 namespace Lutra.Bench.Neighbours;
 
 /// <summary>
@@ -16,42 +14,34 @@ internal static class NoisyNeighbours
     public static async Task<int> RunAsync(string lutra, NoiseOptions options)
     {
         Console.WriteLine($"{options.Neighbours.Count()} neighbours, seed {options.Seed}.");
-        var environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"{HeapLimitBytes:x}" };
-        var ours = await MeasureAsync(
-            "Lutra", path => ComparedCluster.LutraAsync(lutra, path, NoiseOptions.Nodes, environment, $"--memory-limit={MemoryLimitBytes >> 20}MiB"), options, MemoryLimitBytes * 11 / 10);
+        var nodes = Stores.Lutra(lutra, folder: null, NoiseOptions.Nodes, $"--memory-limit={MemoryLimitBytes >> 20}MiB");
+        nodes.Program = ["env", $"DOTNET_GCHeapHardLimit={HeapLimitBytes:x}", .. nodes.Program];
+        var ours = await MeasureAsync("Lutra", nodes, options, MemoryLimitBytes * 11 / 10);
         if (options.Compares)
         {
-            var etcd = await MeasureAsync("etcd", path => ComparedCluster.EtcdAsync(path, NoiseOptions.Nodes), options, residentBytesMax: long.MaxValue);
+            var etcd = await MeasureAsync("etcd", Stores.Etcd(folder: null, NoiseOptions.Nodes), options, residentBytesMax: long.MaxValue);
             Console.WriteLine($"Lutra's p99 as a share of etcd's: put {Millis(ours.Puts, 0.99) / Millis(etcd.Puts, 0.99):0.00}, get {Millis(ours.Gets, 0.99) / Millis(etcd.Gets, 0.99):0.00}.");
         }
 
         return ours.Failures == 0 ? 0 : 1;
     }
 
-    private static async Task<NoisyRun> MeasureAsync(string name, Func<string, Task<ComparedCluster>> start, NoiseOptions options, long residentBytesMax)
+    private static async Task<NoisyRun> MeasureAsync(string name, RealCluster nodes, NoiseOptions options, long residentBytesMax)
     {
-        var directory = Directory.CreateTempSubdirectory("lutra-noisy-");
-        try
+        await using var cluster = await nodes.StartedAsync();
+        var run = new NoisyRun(cluster, options, residentBytesMax);
+        await run.RunAsync();
+        run.ReportFailures();
+        if (!options.Compares && (run.Failures > 0 || options.IsVerbose))
         {
-            using var cluster = await start(directory.FullName);
-            var run = new NoisyRun(cluster, directory, options, residentBytesMax);
-            await run.RunAsync();
-            run.ReportFailures();
-            if (!options.Compares && (run.Failures > 0 || options.IsVerbose))
-            {
-                foreach (var (at, node) in cluster.Processes.Index())
-                    Console.WriteLine($"Log of node {at + 1}:\n{string.Join('\n', node.Errors.TakeLast(20))}");
-            }
+            foreach (var (at, node) in cluster.Processes.Index())
+                Console.WriteLine($"Log of node {at + 1}:\n{node.Tail(20)}");
+        }
 
-            Console.WriteLine(
-                $"{name}: {run.Failures} failures in {run.Elapsed.TotalSeconds:0} s, peak memory {run.PeakBytes >> 20} MiB, disk {run.PeakDiskBytes >> 20} MiB; " +
-                $"{Latencies("puts", run.Puts)}; {Latencies("gets", run.Gets)}.");
-            return run;
-        }
-        finally
-        {
-            directory.Delete(recursive: true);
-        }
+        Console.WriteLine(
+            $"{name}: {run.Failures} failures in {run.Elapsed.TotalSeconds:0} s, peak memory {run.PeakBytes >> 20} MiB, " +
+            $"disk {run.PeakDiskBytes >> 20} MiB; {Latencies("puts", run.Puts)}; {Latencies("gets", run.Gets)}.");
+        return run;
     }
 
     private static string Latencies(string name, TimeSpan[] sorted) =>

@@ -1,13 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Lutra.Bench.Compare;
 using Lutra.Protocol.Etcd;
 
 namespace Lutra.Bench.Neighbours;
 
 /// <summary>Runs the generator against one cluster, with a quiet client on each node, and records what goes wrong.</summary>
 /// <param name="residentBytesMax">A node must not use more memory.</param>
-internal sealed class NoisyRun(ComparedCluster cluster, DirectoryInfo directory, NoiseOptions options, long residentBytesMax)
+internal sealed class NoisyRun(RealCluster cluster, NoiseOptions options, long residentBytesMax)
 {
     private const long DiskBytesMax = 16L << 30;
     private const int FailuresPerEpisodeMax = 5;
@@ -16,7 +15,8 @@ internal sealed class NoisyRun(ComparedCluster cluster, DirectoryInfo directory,
     // A neighbour's requests can outlast it, and a failure can take a timeout to show.
     private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(10);
 
-    private readonly string[] endpoints = cluster.Endpoints.Split(',');
+    private readonly string[] endpoints = [.. cluster.Addresses];
+    private readonly DirectoryInfo directory = new(cluster.Folder);
     private readonly ConcurrentQueue<(TimeSpan At, string What)> failures = [];
     private readonly Stopwatch clock = new();
 
@@ -43,16 +43,16 @@ internal sealed class NoisyRun(ComparedCluster cluster, DirectoryInfo directory,
         var running = Task.WhenAll(quiet.Select(client => client.RunAsync(ended.Token)).Append(WatchTermAsync(ended.Token)));
 
         // When latency is measured, the generator gets the processor last, as if it ran on another machine.
-        using (var generator = new ChildProcess(
-            "nice", ["-n", options.Compares ? "10" : "0", "dotnet", typeof(Generator).Assembly.Location, "noise", cluster.Endpoints, .. options.Words]))
+        string[] noise = ["dotnet", typeof(Generator).Assembly.Location, "noise", string.Join(',', endpoints), .. options.Words];
+        using (var generator = LutraProcess.Run(["nice", "-n", options.Compares ? "10" : "0", .. noise]))
         {
             clock.Start();
-            while (!generator.Process.HasExited && CheckResources())
+            while (!generator.HasExited && CheckResources())
                 await Task.Delay(TimeSpan.FromSeconds(0.5));
-            if (generator.Process is { HasExited: true, ExitCode: not 0 })
-                Fail($"the generator failed:\n{string.Join('\n', generator.Errors.TakeLast(30))}");
+            if (generator is { HasExited: true, ExitCode: not 0 })
+                Fail($"the generator failed:\n{generator.Tail(30)}");
             if (options.IsVerbose)
-                Console.WriteLine(string.Join('\n', generator.Errors));
+                Console.WriteLine(generator.Output);
         }
 
         clock.Stop();
@@ -60,7 +60,8 @@ internal sealed class NoisyRun(ComparedCluster cluster, DirectoryInfo directory,
         await running;
         if (failures.IsEmpty)
             CheckResources();
-        foreach (var line in cluster.Processes.SelectMany(node => node.Errors.Where(line => line.Contains("Exception", StringComparison.Ordinal)).Take(1)))
+        var logs = cluster.Processes.Select(node => node.Output.Split('\n'));
+        foreach (var line in logs.SelectMany(log => log.Where(line => line.Contains("Exception", StringComparison.Ordinal)).Take(1)))
             Fail($"a node has logged an exception: {line}");
         (Puts, Gets) = ([.. quiet.SelectMany(client => client.Puts).Order()], [.. quiet.SelectMany(client => client.Gets).Order()]);
         Array.ForEach(quiet, client => client.Dispose());
@@ -90,9 +91,8 @@ internal sealed class NoisyRun(ComparedCluster cluster, DirectoryInfo directory,
     {
         List<string> exceeded = [];
         List<long> resident = [];
-        foreach (var (at, process) in cluster.Processes.Select(node => node.Process).Index())
+        foreach (var (at, process) in cluster.Processes.Select(node => node.Usage).Index())
         {
-            process.Refresh();
             if (process.HasExited)
             {
                 exceeded.Add($"node {at + 1} exited with code {process.ExitCode}");

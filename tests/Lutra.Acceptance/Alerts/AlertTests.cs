@@ -1,3 +1,4 @@
+using Lutra.Acceptance.Etcd;
 using Lutra.Acceptance.Etcd.Following;
 using Lutra.Acceptance.Processes;
 using Lutra.Client;
@@ -179,7 +180,7 @@ public sealed class AlertTests
     [Fact]
     public async Task A_follower_that_loses_its_source_and_gets_another_with_other_keys()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         var empty = await etcd.SaveAsync();
         await etcd.Client.PutAsync("name", "otter");

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
+using Lutra.Acceptance.Etcd;
 using Lutra.Acceptance.Etcd.Following;
 using Lutra.Acceptance.Processes;
 using static Microsoft.Playwright.Assertions;
@@ -75,7 +76,7 @@ public sealed class ConsoleTests
     public async Task A_follower_shows_its_lag_its_last_equal_hash_and_the_obstacles_to_a_takeover()
     {
         Tools.Require("chromium");
-        await using var etcd = await SourceEtcd.StartAsync(options: ["--max-txn-ops=5000"]);
+        await using var etcd = await RealEtcd.StartAsync(options: ["--max-txn-ops=5000"]);
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await etcd.Client.PutAsync("name", "otter");
         await lutra.FollowAsync();

@@ -9,21 +9,19 @@ namespace Lutra.Acceptance.Doctor;
 /// <summary>A finding as <c>lutra doctor</c> gets it.</summary>
 internal sealed record Finding(string Level, string Text, string Advice, string? Command);
 
-/// <summary>Real nodes, numbered from 1, that a test breaks and then cures as the doctor advises.</summary>
+/// <summary>A cluster as its operator sees it, with nodes numbered from 1. A test breaks it, and cures it as doctor advises.</summary>
 internal sealed partial class DoctorCluster : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     private readonly ProcessFolder folder = new();
-    private readonly Dictionary<int, LutraProcess> processes = [];
-    private readonly Dictionary<int, LutraClient> clients = [];
-    private readonly (int Client, int Peer)[] ports;
+    private readonly RealCluster cluster;
     private HttpClient? http;
 
     public DoctorCluster(int nodes = 3)
     {
         Nodes = [.. Enumerable.Range(1, nodes)];
-        ports = [.. Nodes.Select(_ => (LoopbackPorts.Next(), LoopbackPorts.Next()))];
+        cluster = new RealCluster(new ClusterOptions(nodes) { Folder = folder.Path, Host = "127.0.0.1", CallTimeout = Timeout });
         CommandOf = node => ["serve", $"--id={node}", $"--addr={Address(node)}", $"--dir={DirectoryOf(node)}", Peers(Address)];
     }
 
@@ -33,9 +31,9 @@ internal sealed partial class DoctorCluster : IAsyncDisposable
     public Func<int, string[]> CommandOf { get; set; }
 
     /// <summary>How clients connect; null: in cleartext.</summary>
-    public ClientTlsOptions? Tls { get; set; }
+    public ClientTlsOptions? Tls { get => cluster.Tls; set => cluster.Tls = value; }
 
-    public LutraProcess this[int node] => processes[node];
+    public LutraProcess this[int node] => cluster.Process(node - 1);
 
     /// <summary>Starts a healthy cluster that node 1 leads.</summary>
     public static async Task<DoctorCluster> StartAsync(int nodes = 3, params string[] options)
@@ -58,10 +56,10 @@ internal sealed partial class DoctorCluster : IAsyncDisposable
 
     public string DirectoryOf(int node) => PathOf($"data{node}");
 
-    public string Address(int node) => $"127.0.0.1:{ports[node - 1].Client}";
+    public string Address(int node) => cluster.Address(node - 1);
 
     /// <summary>For layouts in which peers have a port of their own.</summary>
-    public string PeerAddress(int node) => $"127.0.0.1:{ports[node - 1].Peer}";
+    public string PeerAddress(int node) => cluster.SecondAddress(node - 1);
 
     public void SeparatePeerPorts() => CommandOf = node =>
     [
@@ -75,23 +73,18 @@ internal sealed partial class DoctorCluster : IAsyncDisposable
         CommandOf = node => [.. command(node), .. options(node)];
     }
 
-    public Uri Url(int node) => new($"{(Tls is null ? "http" : "https")}://{Address(node)}");
+    public Uri Url(int node) => cluster.Url(node - 1);
 
-    public LutraClient Client(int node) => clients.TryGetValue(node, out var client)
-        ? client
-        : clients[node] = new LutraClient(new LutraClientOptions { Endpoints = [Url(node)], Tls = Tls, Timeout = Timeout });
+    public LutraClient Client(int node) => cluster.ClientOf(node - 1);
 
     public LutraProcess Start(int node, params string[] options) => StartUnder([], node, options);
 
     /// <summary>Kills the node's previous process, if there is one.</summary>
-    public LutraProcess StartUnder(string[] wrapper, int node, params string[] options)
-    {
-        processes.GetValueOrDefault(node)?.Kill();
-        return processes[node] = Run(wrapper, [.. CommandOf(node), .. options]);
-    }
+    public LutraProcess StartUnder(string[] wrapper, int node, params string[] options) =>
+        cluster.StartCommand(node - 1, [.. wrapper, .. LutraProcess.Program, .. CommandOf(node), .. options]);
 
     /// <summary>Starts a node with another program, such as an earlier release.</summary>
-    public void StartWith(string[] program, int node) => processes[node] = folder.Add(LutraProcess.Run([.. program, .. CommandOf(node)]));
+    public void StartWith(string[] program, int node) => cluster.StartCommand(node - 1, [.. program, .. CommandOf(node)]);
 
     /// <summary>Starts a process that is not one of the nodes.</summary>
     public LutraProcess Run(string[] wrapper, string[] arguments) => folder.Add(LutraProcess.Under(wrapper, arguments));
@@ -138,7 +131,7 @@ internal sealed partial class DoctorCluster : IAsyncDisposable
     public Task RunAsPrintedAsync(string? command) => LutraProcess.SucceedAsync(InShell(command));
 
     /// <summary>The same for a command that starts a node.</summary>
-    public void StartAsPrinted(int node, string? command) => processes[node] = folder.Add(LutraProcess.Run(InShell(command)));
+    public void StartAsPrinted(int node, string? command) => cluster.StartCommand(node - 1, InShell(command));
 
     public HttpClient Http() =>
         http ??= new HttpClient(new SocketsHttpHandler { SslOptions = (Tls ?? new()).Load(), UseProxy = false }) { Timeout = Timeout };
@@ -146,8 +139,7 @@ internal sealed partial class DoctorCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         http?.Dispose();
-        foreach (var client in clients.Values)
-            await client.DisposeAsync();
+        await cluster.DisposeAsync();
         folder.Dispose();
     }
 
@@ -181,7 +173,7 @@ internal sealed partial class DoctorCluster : IAsyncDisposable
 
             Assert.False(
                 limit.IsCancellationRequested || this[at].HasExited,
-                $"Wanted {wanted} at node {at}, but got:\n{seen}\n{folder.Story}");
+                $"Wanted {wanted} at node {at}, but got:\n{seen}\n{cluster.Output}\n{folder.Story}");
             await Task.Delay(100);
         }
     }

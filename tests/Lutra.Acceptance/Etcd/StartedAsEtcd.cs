@@ -4,18 +4,21 @@ using Lutra.Acceptance.Processes;
 namespace Lutra.Acceptance.Etcd;
 
 /// <summary>Lutra nodes behind a link named etcd, started with the options of etcd's unit file.</summary>
-public sealed class ThreeLutrasAsEtcd() : RealEtcdTarget(3)
+public sealed class ThreeLutrasAsEtcd() : EtcdTarget(ClusterOptions.Etcd(3))
 {
-    protected override bool Exists => true;
-
-    protected override string Program(string folder)
+    public static string CreateLink(string folder)
     {
         var link = Path.Combine(folder, "etcd");
         File.CreateSymbolicLink(link, LutraProcess.Program is [var installed] ? installed : Path.Combine(AppContext.BaseDirectory, "lutra"));
         return link;
     }
 
-    public override void Require() => Tools.Require("etcdctl");
+    private protected override RealCluster Create(ClusterOptions chosen)
+    {
+        var cluster = new RealCluster(chosen);
+        cluster.Program = [CreateLink(cluster.Folder)];
+        return cluster;
+    }
 }
 
 public sealed class StartedAsEtcd(ThreeLutrasAsEtcd cluster) : IClassFixture<ThreeLutrasAsEtcd>
@@ -43,8 +46,7 @@ public sealed class StartedAsEtcd(ThreeLutrasAsEtcd cluster) : IClassFixture<Thr
         var folder = Directory.CreateTempSubdirectory("lutra-as-etcd-").FullName;
         try
         {
-            var etcd = Path.Combine(folder, "etcd");
-            File.CreateSymbolicLink(etcd, LutraProcess.Program is [var installed] ? installed : Path.Combine(AppContext.BaseDirectory, "lutra"));
+            var etcd = ThreeLutrasAsEtcd.CreateLink(folder);
             var (code, said) = Tool.Run(etcd, "--version");
             Assert.Equal(0, code);
             Assert.StartsWith("etcd Version: 3.6.", said, StringComparison.Ordinal);

@@ -19,21 +19,23 @@ public sealed class CrossingTests : IDisposable
     {
         await using var one = await LinkedCluster.StartAsync(3);
         await using var other = await LinkedCluster.StartAsync(3);
-        await one.Any.PutAsync("mine", "one");
-        await other.Any.PutAsync("mine", "other");
+        await one.Client.PutAsync("mine", "one");
+        await other.Client.PutAsync("mine", "other");
 
         // The third node of this cluster starts at the address of the other cluster's third node, with its folder.
         one.Kill(2);
         other.Kill(2);
-        var lost = Start("3", one.FolderOf(2), other.PeerAddress(2), Enumerable.Range(0, 3).Select(node => $"{node + 1}={other.PeerAddress(node)}"), other.ClientAddress(2));
-        await one.UntilAsync(() => Task.FromResult((lost.Output + other.Story()).Contains("Separate clusters cannot be merged", StringComparison.Ordinal)));
+        var lost = Start("3", one.FolderOf(2), other.PeerAddress(2),
+            Enumerable.Range(0, 3).Select(node => $"{node + 1}={other.PeerAddress(node)}"), other.Address(2));
+        await one.UntilAsync(
+            () => Task.FromResult((lost.Output + other.Output).Contains("Separate clusters cannot be merged", StringComparison.Ordinal)));
         for (var node = 0; node < 2; node++)
         {
             Assert.Equal("one", await TextAsync(one.Clients[node]));
             Assert.Equal("other", await TextAsync(other.Clients[node]));
         }
 
-        Assert.Equal(3, (await other.Any.MembersAsync()).Members.Length);
+        Assert.Equal(3, (await other.Client.MembersAsync()).Members.Length);
         lost.Kill();
         one.Start(2);
         other.Start(2);

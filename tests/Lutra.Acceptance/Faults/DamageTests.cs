@@ -13,7 +13,7 @@ public sealed class DamageTests
     public async Task RP7_damage_is_found_and_named_or_makes_no_difference_and_hurts_no_other_node()
     {
         var perFile = Amount.Of("LUTRA_DAMAGES", Tier.Pick(1, full: 100));
-        await using var cluster = await LinkedCluster.StartAsync(3, new LinkedClusterOptions { More = small });
+        await using var cluster = await LinkedCluster.StartAsync(3, small);
         await FurnishAsync(cluster);
         var random = new Random(Amount.Seed);
         var (refused, harmless) = (0, 0);
@@ -21,7 +21,7 @@ public sealed class DamageTests
         var names = FilesOf(cluster, 2).Select(path => Path.GetRelativePath(cluster.FolderOf(2), path)).ToArray();
         foreach (var name in names)
         {
-            for (var at = 0; at < perFile; at++)
+            foreach (var at in Search.Rounds(perFile, share: 1.0 / names.Length))
             {
                 // A node that ran since then may have deleted a file.
                 var path = Path.Combine(cluster.FolderOf(2), name);
@@ -45,18 +45,18 @@ public sealed class DamageTests
                     refused++;
                 }
 
-                Assert.False(cluster.Process(0).HasExited || cluster.Process(1).HasExited, cluster.Story());
+                Assert.False(cluster.Process(0).HasExited || cluster.Process(1).HasExited, cluster.Output);
             }
         }
 
-        await cluster.Any.PutAsync("after", "all");
+        await cluster.Client.PutAsync("after", "all");
         new Figures("RP7").Tell($"{refused + harmless} damages in {names.Length} files: {refused} found and named, {harmless} without a difference.");
     }
 
     [Fact]
     public async Task RP7_damage_on_a_majority_stops_writes_and_invents_nothing()
     {
-        await using var cluster = await LinkedCluster.StartAsync(3, new LinkedClusterOptions { More = small });
+        await using var cluster = await LinkedCluster.StartAsync(3, small);
         await FurnishAsync(cluster);
         var before = await TextsAsync(cluster.Clients[0], Consistency.Linearizable);
         var saved = new Dictionary<string, byte[]>();
@@ -88,7 +88,7 @@ public sealed class DamageTests
     [Fact]
     public async Task RP7_folders_that_two_nodes_swapped_are_refused()
     {
-        await using var cluster = await LinkedCluster.StartAsync(3, new LinkedClusterOptions { More = small });
+        await using var cluster = await LinkedCluster.StartAsync(3, small);
         await FurnishAsync(cluster);
         cluster.Kill(1);
         cluster.Kill(2);
@@ -122,7 +122,8 @@ public sealed class DamageTests
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         await work.ProgressAsync(200);
         await work.JudgeAsync();
-        await Task.WhenAll(Enumerable.Range(0, 120).Select(async key => await cluster.Any.PutAsync($"k{key}", $"{key} {Incompressible.Text(1000)}")));
+        await Task.WhenAll(Enumerable.Range(0, 120)
+            .Select(async key => await cluster.Client.PutAsync($"k{key}", $"{key} {Incompressible.Text(1000)}")));
     }
 
     // False if the node stops instead, because it found the damage.

@@ -20,7 +20,8 @@ public sealed class FullDiskTests
         {
             for (var node = 0; node < 3; node++)
                 disks.Add(ImageDisk.Mount(megabytes: 64));
-            await using var cluster = await LinkedCluster.StartAsync(3, new LinkedClusterOptions { FolderOf = node => Path.Combine(disks[node].Path, "data"), More = small });
+            await using var cluster = await LinkedCluster.StartAsync(
+                new ClusterOptions(3) { FolderOf = node => Path.Combine(disks[node].Path, "data"), More = small });
             await using var work = await Work.BeginAsync(cluster, Amount.Seed);
             await work.ProgressAsync(50);
 
@@ -41,7 +42,7 @@ public sealed class FullDiskTests
             }
 
             // A node that was full before the others cannot apply later writes. It serves what it has, and the others serve the rest.
-            await cluster.UntilAsync(async () => (await cluster.Any.RangeAsync(everything)).Count > 0);
+            await cluster.UntilAsync(async () => (await cluster.Client.RangeAsync(everything)).Count > 0);
 
             // There is room again. No restart or repair is needed.
             foreach (var disk in disks)
@@ -97,7 +98,9 @@ public sealed class FullDiskTests
         for (var number = 0; !await until(); number++)
         {
             Assert.True(
-                number < OftenMax, $"The disks are full, and nobody noticed: {string.Join(", ", outcomes.Select(each => $"{each.Value} × {each.Key}"))}\n{cluster.Story()}");
+                number < OftenMax,
+                "The disks are full, and nobody noticed: "
+                + $"{string.Join(", ", outcomes.Select(each => $"{each.Value} × {each.Key}"))}\n{cluster.Output}");
             foreach (var outcome in await Task.WhenAll(Enumerable.Range(0, 3).Select(node => FillAsync(cluster.Clients[node], $"filler/{number % 50}/{node}"))))
                 outcomes[outcome] = outcomes.GetValueOrDefault(outcome) + 1;
         }

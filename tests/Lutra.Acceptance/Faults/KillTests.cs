@@ -11,13 +11,13 @@ public sealed class KillTests
     [InlineData(5, 0.3)]
     public async Task RP1_killed_again_and_again_nothing_acknowledged_is_lost(int nodes, double share)
     {
-        var wanted = (int)Math.Ceiling(Amount.Of("LUTRA_KILLS", Tier.Pick(5, full: 500)) * share);
+        var search = new Search((int)Math.Ceiling(Amount.Of("LUTRA_KILLS", Tier.Pick(5, full: 1000)) * share));
         var figures = new Figures($"RP1, {nodes} nodes");
         await using var cluster = await LinkedCluster.StartAsync(nodes);
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var random = new Random(Amount.Seed);
         var kills = 0;
-        while (kills < wanted)
+        while (search.ContinuesAfter(kills))
         {
             await work.ProgressAsync(random.Next(5, 60));
             var victims = await DrawAsync(cluster, random);

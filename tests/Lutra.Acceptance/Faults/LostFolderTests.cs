@@ -25,7 +25,7 @@ public sealed partial class LostFolderTests
         await cluster.WritableAsync();
         await work.ProgressAsync(50);
 
-        await cluster.Any.ChangeMembersAsync(new ReplaceMember($"{wiped + 1}"));
+        await cluster.Client.ChangeMembersAsync(new ReplaceMember($"{wiped + 1}"));
         cluster.Start(wiped);
         await cluster.UntilAsync(async () => (await cluster.Clients[wiped].MembersAsync()).Members is { Length: 3 } members && members.All(member => !member.IsLearner && member.HasStarted));
         new Figures("RP10, wiped").Tell(await work.JudgeAsync());
@@ -48,7 +48,7 @@ public sealed partial class LostFolderTests
         Directory.Move(folder, newest);
         Directory.Move(copy, folder);
         cluster.Start(node);
-        await cluster.UntilAsync(() => Task.FromResult(cluster.Story().Contains(
+        await cluster.UntilAsync(() => Task.FromResult(cluster.Output.Contains(
             "was rolled back to an older copy", StringComparison.Ordinal)));
         await work.ProgressAsync(50);
         Assert.True(cluster.Process(node).HasExited || !await AnswersAsync(cluster.Clients[node]), "A node with an older copy of its folder serves.");
@@ -66,7 +66,7 @@ public sealed partial class LostFolderTests
         await using var old = await LinkedCluster.StartAsync(3);
         await using var work = await Work.BeginAsync(old, Amount.Seed);
         await work.ProgressAsync(100);
-        await old.Any.PutAsync("before", "the snapshot");
+        await old.Client.PutAsync("before", "the snapshot");
         var file = Path.Combine(old.FolderOf(0), "backup");
         var (code, said) = await LutraProcess.RunAsync("snapshot", "save", file, "--server", old.Url(1).ToString());
         Assert.True(code == 0, said);
@@ -79,12 +79,12 @@ public sealed partial class LostFolderTests
         {
             for (var node = 0; node < 3; node++)
                 Assert.Equal(0, (await LutraProcess.RunAsync("snapshot", "restore", file, $"--id={node + 1}", $"--dir={fresh}")).ExitCode);
-            await using var restored = await LinkedCluster.StartAsync(3, new LinkedClusterOptions { FolderOf = _ => fresh });
+            await using var restored = await LinkedCluster.StartAsync(new ClusterOptions(3) { FolderOf = _ => fresh });
             var expected = await TextsAsync(old.Clients[0], new Revision(revision));
             Assert.Contains(expected, pair => pair.StartsWith("before = ", StringComparison.Ordinal));
             for (var node = 0; node < 3; node++)
                 Assert.Equal(expected, await TextsAsync(restored.Clients[node], Revision.None));
-            await restored.Any.PutAsync("after", "the restore");
+            await restored.Client.PutAsync("after", "the restore");
         }
         finally
         {

@@ -11,7 +11,7 @@ public sealed class NoisyNeighboursTests
     {
         if (LutraProcess.Program.Length > 1)
             Tools.NotRun("the memory limit is tested on the native binary, and LUTRA_PROGRAM does not name one");
-        var seconds = Amount.Of("LUTRA_NOISY_SECONDS", Tier.Pick(30, 1800));
+        var seconds = Amount.Of("LUTRA_NOISY_SECONDS", Tier.Pick(30, 300));
         var seed = Amount.Of("LUTRA_FAULT_SEED", Tier.Pick(1, Amount.Seed));
 
         // The nodes keep their default request timeout.

@@ -9,14 +9,14 @@ public sealed class PartitionTests
     [Fact]
     public async Task RP3_partitions_of_every_shape_lose_nothing_and_stop_no_majority()
     {
-        var wanted = Amount.Of("LUTRA_PARTITIONS", Tier.Pick(3, full: 60));
+        var search = new Search(Amount.Of("LUTRA_PARTITIONS", Tier.Pick(3, full: 60)));
         var during = new Figures("RP3, while cut");
         var after = new Figures("RP3, healed");
         await using var cluster = await LinkedCluster.StartAsync(5);
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var random = new Random(Amount.Seed);
         var first = random.Next(PartitionShapes.Names.Length);
-        for (var at = 0; at < wanted; at++)
+        for (var at = 0; search.ContinuesAfter(at); at++)
         {
             var shape = PartitionShapes.Names[(first + at) % PartitionShapes.Names.Length];
             cluster.Weather.Partition(PartitionShapes.Of(shape, cluster.Nodes, await cluster.LeaderAsync(), random));
@@ -27,18 +27,18 @@ public sealed class PartitionTests
         }
 
         var done = await work.JudgeAsync();
-        during.Tell($"{wanted} partitions. {done}");
-        after.Tell($"{wanted} partitions.");
+        during.Tell($"{search.Done} partitions. {done}");
+        after.Tell($"{search.Done} partitions.");
     }
 
     [Fact]
     public async Task RP3_rough_links_cost_time_and_nothing_else()
     {
-        var wanted = Amount.Of("LUTRA_PARTITIONS", Tier.Pick(2, full: 60));
-        await using var cluster = await LinkedCluster.StartAsync(3, new LinkedClusterOptions { ClientsThroughProxies = true });
+        var search = new Search(Amount.Of("LUTRA_PARTITIONS", Tier.Pick(2, full: 60)));
+        await using var cluster = await new LinkedCluster(new(3)) { ClientsThroughProxies = true }.StartedAsync();
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var random = new Random(Amount.Seed);
-        for (var at = 0; at < wanted; at++)
+        for (var at = 0; search.ContinuesAfter(at); at++)
         {
             cluster.Weather.Set((_, _) => new LinkState
             {
@@ -58,19 +58,19 @@ public sealed class PartitionTests
         cluster.Weather.Clear();
         for (var node = 0; node < cluster.Nodes; node++)
             cluster.Weather[cluster.Weather.Clients, node] = LinkState.Clear;
-        new Figures("RP3, rough links").Tell($"{wanted} times. {await work.JudgeAsync()}");
+        new Figures("RP3, rough links").Tell($"{search.Done} times. {await work.JudgeAsync()}");
     }
 
     [Fact]
     public async Task RP3_packets_that_the_kernel_drops_both_ways_and_one_way_lose_nothing()
     {
-        var wanted = Amount.Of("LUTRA_PARTITIONS", Tier.Pick(2, full: 60));
+        var search = new Search(Amount.Of("LUTRA_PARTITIONS", Tier.Pick(2, full: 60)));
         using var network = NamespaceNetwork.Create(3);
         var during = new Figures("RP3, namespaces, while cut");
-        await using var cluster = await LinkedCluster.StartAsync(3, new LinkedClusterOptions { Network = network });
+        await using var cluster = await new LinkedCluster(new(3)) { Network = network }.StartedAsync();
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var random = new Random(Amount.Seed);
-        for (var at = 0; at < wanted; at++)
+        for (var at = 0; search.ContinuesAfter(at); at++)
         {
             var victim = random.Next(3) == 0 ? random.Next(3) : await cluster.LeaderAsync();
             int[] others = [.. Enumerable.Range(0, 3).Where(node => node != victim)];
@@ -88,6 +88,6 @@ public sealed class PartitionTests
             await cluster.ReadyAsync();
         }
 
-        during.Tell($"{wanted} partitions. {await work.JudgeAsync()}");
+        during.Tell($"{search.Done} partitions. {await work.JudgeAsync()}");
     }
 }

@@ -11,13 +11,13 @@ public sealed class PauseTests
     [Fact]
     public async Task RP2_who_stood_still_serves_nothing_old_and_no_lease_ends_early()
     {
-        var wanted = Amount.Of("LUTRA_PAUSES", Tier.Pick(3, full: 40));
+        var search = new Search(Amount.Of("LUTRA_PAUSES", Tier.Pick(3, full: 40)));
         var secondsMax = Amount.Of("LUTRA_PAUSE_SECONDS", Tier.Pick(3, full: 30));
         var figures = new Figures("RP2");
         await using var cluster = await LinkedCluster.StartAsync(3);
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var random = new Random(Amount.Seed);
-        for (var pause = 0; pause < wanted; pause++)
+        for (var pause = 0; search.ContinuesAfter(pause); pause++)
         {
             await work.ProgressAsync(random.Next(5, 60));
             var leader = await cluster.LeaderAsync();
@@ -41,6 +41,6 @@ public sealed class PauseTests
                 figures.Waited(await cluster.WritableAsync());
         }
 
-        figures.Tell($"{wanted} pauses of up to {secondsMax} s. {await work.JudgeAsync()}");
+        figures.Tell($"{search.Done} pauses of up to {secondsMax} s. {await work.JudgeAsync()}");
     }
 }

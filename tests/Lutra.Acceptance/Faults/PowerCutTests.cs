@@ -16,19 +16,22 @@ public sealed class PowerCutTests
     [Fact]
     public async Task RP4_after_power_cuts_everything_acknowledged_is_there()
     {
-        var wanted = Amount.Of("LUTRA_POWER_CUTS", Tier.Pick(3, full: 200));
+        var search = new Search(Amount.Of("LUTRA_POWER_CUTS", Tier.Pick(3, full: 200)));
         var figures = new Figures("RP4");
         var disks = new List<ImageDisk>();
         try
         {
             for (var node = 0; node < Nodes; node++)
                 disks.Add(ImageDisk.Mount(megabytes: 128));
-            await using var cluster = await LinkedCluster.StartAsync(
-                Nodes, new LinkedClusterOptions { FolderOf = node => Path.Combine(disks[node].Path, "data"), More = ["--memtable-size=262144", "--segment-size=4194304"] });
+            await using var cluster = await LinkedCluster.StartAsync(new ClusterOptions(Nodes)
+            {
+                FolderOf = node => Path.Combine(disks[node].Path, "data"),
+                More = ["--memtable-size=262144", "--segment-size=4194304"],
+            });
             await using var work = await Work.BeginAsync(cluster, Amount.Seed);
             var random = new Random(Amount.Seed);
             var (cuts, dropped) = (0, 0);
-            while (cuts < wanted)
+            while (search.ContinuesAfter(cuts))
             {
                 await work.ProgressAsync(random.Next(5, 80));
                 int[] struck = random.Next(3) switch

@@ -20,19 +20,19 @@ public sealed class SyncErrorTests
     public async Task RP5_a_sync_or_write_that_fails_ends_the_node_and_loses_nothing()
     {
         Tools.Require("strace");
-        var wanted = Amount.Of("LUTRA_SYNC_ERRORS", Tier.Pick(2, full: 160));
+        var search = new Search(Amount.Of("LUTRA_SYNC_ERRORS", Tier.Pick(2, full: 160)));
         var figures = new Figures("RP5");
-        await using var cluster = await LinkedCluster.StartAsync(3, new LinkedClusterOptions { More = ["--memtable-size=262144", "--segment-size=4194304"] });
+        await using var cluster = await LinkedCluster.StartAsync(3, "--memtable-size=262144", "--segment-size=4194304");
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var random = new Random(Amount.Seed);
         var (struckTables, struckLeaders) = (0, 0);
-        for (var point = 0; point < wanted; point++)
+        for (var point = 0; search.ContinuesAfter(point); point++)
         {
             var leader = await cluster.LeaderAsync();
             var node = point % 2 == 0 ? leader : (leader + random.Next(1, 3)) % 3;
             struckLeaders += node == leader ? 1 : 0;
             var (calls, error) = kinds[point % kinds.Length];
-            var nth = wanted >= NthMax ? 1 + (point / kinds.Length % NthMax) : random.Next(1, NthMax);
+            var nth = Tier.Pick(random.Next(1, NthMax), full: 1 + (point / kinds.Length % NthMax));
             if (await StrikeAsync(cluster, node, calls, $"error={error}:when={nth}") is { } path)
             {
                 struckTables += path.EndsWith(".table", StringComparison.Ordinal) ? 1 : 0;
@@ -44,7 +44,8 @@ public sealed class SyncErrorTests
             await cluster.ReadyAsync();
         }
 
-        figures.Tell($"{wanted} failed syncs and writes, {struckLeaders} of a leader, {struckTables} of a table. {await work.JudgeAsync()}");
+        figures.Tell(
+            $"{search.Done} failed syncs and writes, {struckLeaders} of a leader, {struckTables} of a table. {await work.JudgeAsync()}");
     }
 
     // Returns the file with the injected error.
@@ -75,11 +76,11 @@ public sealed class SyncErrorTests
     public async Task RP5_a_sync_that_fails_while_a_node_starts_ends_it_and_the_next_start_goes_well()
     {
         Tools.Require("strace");
-        var wanted = Amount.Of("LUTRA_SYNC_ERRORS", Tier.Pick(4, full: 160)) / 4;
+        var search = new Search(Amount.Of("LUTRA_SYNC_ERRORS", Tier.Pick(4, full: 160)) / 4);
         await using var cluster = await LinkedCluster.StartAsync(3);
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var ended = 0;
-        for (var point = 0; point < wanted; point++)
+        for (var point = 0; search.ContinuesAfter(point); point++)
         {
             await work.ProgressAsync(10);
             cluster.Kill(0);

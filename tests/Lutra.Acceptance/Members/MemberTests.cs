@@ -15,13 +15,13 @@ public sealed class MemberTests
     {
         await using var cluster = await RealCluster.StartAsync(3);
         await cluster.Client.PutAsync("name", "otter");
-        await using var fourth = new ExtraNode(cluster, "4");
+        await using var fourth = ExtraNode(cluster, "4");
         for (var start = 0; start < 2; start++)
         {
-            fourth.Start("--join", cluster.Peers);
-            await fourth.VotesAsync();
+            fourth.Start(0, "--join", cluster.Peers);
+            await VotesAsync(fourth.Client, "4", fourth.Address(0));
             Assert.Equal("otter", await TextAsync(fourth.Client, "name"));
-            fourth.Kill();
+            fourth.Kill(0);
         }
 
         Assert.Equal(4, (await cluster.Client.MembersAsync()).Members.Length);
@@ -34,18 +34,20 @@ public sealed class MemberTests
         using var stop = new CancellationTokenSource();
         OnceWriter[] writers = [.. Enumerable.Range(0, 4).Select(number => new OnceWriter(number, cluster.Urls))];
         var writing = writers.Select(writer => Task.Run(() => writer.RunAsync(stop.Token))).ToArray();
-        await using var fourth = new ExtraNode(cluster, "4");
-        Assert.StartsWith("Invalid node ID: 0", await LutraProcess.ShellAsync(cluster.Address(0), $"add 0 {fourth.Address}"), StringComparison.Ordinal);
-        Assert.StartsWith("Node added successfully\n", await LutraProcess.ShellAsync(cluster.Address(0), $"add 4 {fourth.Address}"), StringComparison.Ordinal);
+        await using var fourth = ExtraNode(cluster, "4");
+        Assert.StartsWith("Invalid node ID: 0",
+            await LutraProcess.ShellAsync(cluster.Address(0), $"add 0 {fourth.Address(0)}"), StringComparison.Ordinal);
+        Assert.StartsWith("Node added successfully\n",
+            await LutraProcess.ShellAsync(cluster.Address(0), $"add 4 {fourth.Address(0)}"), StringComparison.Ordinal);
         Assert.Contains("learner, to be a voter, never started", await LutraProcess.LineAsync("member", "list", "--server", cluster.Address(1)), StringComparison.Ordinal);
-        fourth.Start("--join", cluster.Peers);
-        await fourth.VotesAsync();
+        fourth.Start(0, "--join", cluster.Peers);
+        await VotesAsync(fourth.Client, "4", fourth.Address(0));
 
         var leader = await cluster.LeaderAsync();
         Assert.Equal("Node removed successfully", await LutraProcess.ShellAsync(cluster.Address((leader + 1) % 3), $"remove {leader + 1}"));
         await cluster.Process(leader).ExitedAsync(Soon);
         Assert.Contains("was removed from the cluster", cluster.Process(leader).Output, StringComparison.Ordinal);
-        var (code, said) = await LutraProcess.RunAsync("member", "remove", "9", "--server", fourth.Address);
+        var (code, said) = await LutraProcess.RunAsync("member", "remove", "9", "--server", fourth.Address(0));
         Assert.NotEqual(0, code);
         Assert.Contains("Member '9' does not exist", said, StringComparison.Ordinal);
 
@@ -62,10 +64,10 @@ public sealed class MemberTests
     public async Task Row_3_2_a_node_that_was_started_alone_is_taken_in_by_a_post_and_row_3_3_leaves_by_another()
     {
         await using var cluster = await RealCluster.StartAsync(1);
-        await using var second = new ExtraNode(cluster, "node2");
-        second.Start();
+        await using var second = ExtraNode(cluster, "node2");
+        second.Start(0);
         await second.ReadyAsync();
-        var join = $$"""{"node_id":"node2","raft_address":"{{second.Address}}"}""";
+        var join = $$"""{"node_id":"node2","raft_address":"{{second.Address(0)}}"}""";
         for (var time = 0; time < 2; time++)
         {
             var answer = await cluster.PostAsync("/join", join);
@@ -73,13 +75,13 @@ public sealed class MemberTests
             Assert.Contains("\"member_id\":", answer, StringComparison.Ordinal);
         }
 
-        await VotesAsync(cluster.Client, "node2", second.Address);
+        await VotesAsync(cluster.Client, "node2", second.Address(0));
         await cluster.Client.PutAsync("mykey", "myvalue");
         Assert.Equal("myvalue", await TextAsync(second.Client, "mykey"));
         Assert.Contains("belongs to", await cluster.PostAsync("/join", $$"""{"node_id":"node2","raft_address":"localhost:{{LoopbackPorts.Next()}}"}"""), StringComparison.Ordinal);
 
         Assert.Contains("\"status\":\"ok\"", await cluster.PostAsync("/leave", """{"node_id":"node2"}"""), StringComparison.Ordinal);
-        await second.ExitedAsync();
+        await second.Process(0).ExitedAsync(Soon);
         Assert.Equal("myvalue", await TextAsync(cluster.Client, "mykey"));
         Assert.Contains("last voter", await LutraProcess.LineAsync("member", "remove", "1", "--server", cluster.Address(0)), StringComparison.Ordinal);
     }
@@ -110,9 +112,9 @@ public sealed class MemberTests
         Assert.Equal("otter", await TextAsync(cluster.ClientOf(2), "name"));
 
         cluster.Process(1).Kill();
-        await using var moved = new ExtraNode(cluster, "2");
-        moved.Start(cluster.Peers);
-        await VotesAsync(cluster.Client, "2", moved.Address);
+        await using var moved = ExtraNode(cluster, "2");
+        moved.Start(0, cluster.Peers);
+        await VotesAsync(cluster.Client, "2", moved.Address(0));
         Assert.Equal("otter", await TextAsync(moved.Client, "name"));
     }
 
@@ -162,4 +164,7 @@ public sealed class MemberTests
     private static async Task<string?> TextAsync(ILutraClient client, string key) =>
         await client.GetAsync(key) is { } found ? Encoding.UTF8.GetString(found.Value.Span) : null;
 
+
+    /// <summary>A node in addition to the initial ones. Its data directory is beside theirs.</summary>
+    private static RealCluster ExtraNode(RealCluster cluster, string name) => new(new(1) { Folder = cluster.Folder, NameOf = _ => name });
 }

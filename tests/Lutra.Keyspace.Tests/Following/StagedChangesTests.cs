@@ -13,7 +13,7 @@ public sealed class StagedChangesTests
     public void Snapshots_and_a_forced_takeover_have_nothing_of_an_interrupted_copy()
     {
         var interrupted = 0;
-        for (var seed = 0; seed < Tier.Pick(40, 100, 2000); seed++)
+        foreach (var seed in Search.Rounds(Tier.Pick(40, 100, 2000)))
         {
             var random = new Random(seed);
             using var source = new KeyspaceFixture();

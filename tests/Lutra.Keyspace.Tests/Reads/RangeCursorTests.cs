@@ -7,7 +7,7 @@ public sealed class RangeCursorTests
     {
         var random = new Random(1);
         using var fixture = new KeyspaceFixture(KeyspaceFixture.MergesAlways);
-        for (var round = 0; round < Tier.Pick(150, 3000); round++)
+        foreach (var round in Search.Rounds(Tier.Pick(150, 3000)))
         {
             for (var change = 0; change < 10; change++)
                 Change();

@@ -58,7 +58,7 @@ public sealed class CreationTests
     [InlineData(5)]
     public void Nodes_that_come_and_go_make_one_cluster(int size)
     {
-        for (var seed = 0; seed < Tier.Pick(100, full: 1000); seed++)
+        foreach (var seed in Search.Rounds(Tier.Pick(100, full: 1000)))
         {
             var world = World(seed, size);
             var random = new Random(seed);
@@ -86,7 +86,7 @@ public sealed class CreationTests
     [InlineData(5, 2)]
     public void Wiped_minorities_make_no_second_cluster(int size, int wipes)
     {
-        for (var seed = 0; seed < Tier.Pick(100, full: 1000); seed++)
+        foreach (var seed in Search.Rounds(Tier.Pick(100, full: 1000)))
         {
             var world = World(seed, size);
             var random = new Random(seed);

@@ -32,10 +32,10 @@ public sealed class DifferentialTests : IAsyncLifetime
         if (!Tool.Run("etcd", "--version").Output.Contains("etcd Version: 3.4.", StringComparison.Ordinal))
             Tools.NotRun("the etcd on the PATH is not 3.4, and VersionDifferences knows no other");
         using var pair = new StorePair(etcd.Endpoints[0], lutra.Endpoints[0]);
-        var requests = Amount.Of("LUTRA_DIFFERENTIAL_REQUESTS", Tier.Pick(5000, full: 100_000));
+        var search = new Search(Amount.Of("LUTRA_DIFFERENTIAL_REQUESTS", Tier.Pick(5000, full: 100_000)));
         var seed = Amount.Of("LUTRA_DIFFERENTIAL_SEED", 1);
         var reports = new List<string>();
-        for (; pair.Asked < requests && reports.Count < ReportsMax; seed++)
+        for (; search.ContinuesAfter(pair.Asked) && reports.Count < ReportsMax; seed++)
         {
             var sequence = new StepDraw(seed).Sequence(StepsOfSequence);
             if (await pair.RunAsync(sequence) is { } found)

@@ -13,7 +13,7 @@ public sealed class ChangedSourceTests
     [FullTier]
     public async Task Three_nodes_save_what_a_restored_source_has_lost_and_copy_it_again()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         var backup = Directory.CreateDirectory(Path.Combine(etcd.Folder, "backup")).FullName;
         await using var lutra = new LutraStore(3, $"--follow={proxy.Address}", $"--backup-to={backup}");
@@ -64,7 +64,7 @@ public sealed class ChangedSourceTests
     [FullTier]
     public async Task A_source_that_is_emptied_again_and_again_is_copied_only_while_the_old_data_can_be_saved()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await lutra.FollowAsync();
         for (var round = 0; round < 4; round++)
@@ -94,7 +94,7 @@ public sealed class ChangedSourceTests
     [FullTier]
     public async Task A_restored_source_that_has_lost_nothing_is_continued()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await etcd.Client.PutAsync("a", "1");
         await lutra.FollowAsync();
@@ -111,12 +111,12 @@ public sealed class ChangedSourceTests
     [FullTier]
     public async Task An_endpoint_of_another_cluster_is_not_copied_while_the_source_answers()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
-        await using var stray = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
+        await using var stray = await RealEtcd.StartAsync();
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await etcd.Client.PutAsync("a", "1");
         await lutra.FollowAsync();
-        lutra.Options = [$"--follow={stray.Endpoints},{etcd.Endpoints}"];
+        lutra.More = [$"--follow={stray.Endpoints},{etcd.Endpoints}"];
         await lutra.FollowAsync();
         await lutra.UntilEqualAsync(etcd);
         Assert.Contains("belong to different clusters", lutra.Output, StringComparison.Ordinal);
@@ -127,7 +127,7 @@ public sealed class ChangedSourceTests
     [FullTier]
     public async Task A_source_that_is_lost_during_a_second_copy_is_replaced_at_the_old_revision()
     {
-        await using var etcd = await SourceEtcd.StartAsync(options: "--max-request-bytes=4000000");
+        await using var etcd = await RealEtcd.StartAsync(options: "--max-request-bytes=4000000");
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
         await etcd.Client.PutAsync("kept", "old");
@@ -162,7 +162,7 @@ public sealed class ChangedSourceTests
     [FullTier]
     public async Task The_files_of_a_copy_are_for_the_owner_only()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
         var downloading = proxy.CutAt("Snapshot", call: 1, delivers: false);
@@ -179,7 +179,7 @@ public sealed class ChangedSourceTests
     [FullTier]
     public async Task A_lease_that_was_granted_again_gets_its_new_time_to_live(string step)
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
         await GrantAsync(ttlSeconds: 3600);

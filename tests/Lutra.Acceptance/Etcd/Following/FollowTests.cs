@@ -12,7 +12,7 @@ public sealed class FollowTests
     [Fact]
     public async Task A_follower_has_the_revisions_of_its_source_and_refuses_to_change_them()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         var writes = new RandomWrites(etcd.Client, seed: 1);
         await writes.RunAsync(100);
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
@@ -63,8 +63,9 @@ public sealed class FollowTests
     [FullTier]
     public async Task No_lease_expires_in_a_follower_and_a_lost_source_is_reported()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
-        await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}") { RunsAsEtcd = true };
+        await using var etcd = await RealEtcd.StartAsync();
+        await using var lutra = new LutraStore(
+            ClusterOptions.Etcd(1, [.. LutraProcess.Program, "etcd"]) with { More = [$"--follow={etcd.Endpoints}"] });
         await lutra.FollowAsync();
         await lutra.UntilAsync(async () =>
         {
@@ -91,7 +92,7 @@ public sealed class FollowTests
     [FullTier]
     public async Task Users_roles_and_passwords_follow_over_TLS()
     {
-        await using var etcd = await SourceEtcd.StartAsync(hasTls: true);
+        await using var etcd = await RealEtcd.StartAsync(hasTls: true);
         await etcd.Client.PutAsync("app/a", "1");
         await etcd.EnableAuthAsync();
         await using var lutra = new LutraStore(
@@ -136,7 +137,7 @@ public sealed class FollowTests
     [FullTier]
     public async Task Nobody_is_root_before_the_users_of_the_source_are_copied()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await etcd.EnableAuthAsync();
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}", "--follow-user=root:wrong");
         lutra.StartAll();
@@ -149,7 +150,7 @@ public sealed class FollowTests
     [FullTier]
     public async Task After_a_gap_the_source_is_copied_again_and_watches_do_not_skip_it()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
         var writes = new RandomWrites(etcd.Client, seed: 2);
@@ -174,7 +175,7 @@ public sealed class FollowTests
     [FullTier]
     public async Task A_difference_names_the_first_key_and_refuses_a_takeover()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         for (var key = 10; key < 50; key++)
             await etcd.Client.PutAsync($"key/{key}", "same");
@@ -203,7 +204,7 @@ public sealed class FollowTests
     [FullTier]
     public async Task Large_revisions_follow_and_lower_limits_are_reported()
     {
-        await using var etcd = await SourceEtcd.StartAsync(options: ["--max-txn-ops=5000", "--max-request-bytes=4000000"]);
+        await using var etcd = await RealEtcd.StartAsync(options: ["--max-txn-ops=5000", "--max-request-bytes=4000000"]);
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await lutra.FollowAsync();
         await lutra.UntilAsync("/doctor", "The source accepts longer transactions than --max-txn-ops");
@@ -219,7 +220,7 @@ public sealed class FollowTests
 
         await etcd.Client.PutAsync(new PutOperation("large"u8.ToArray(), new byte[3_000_000]));
         await lutra.UntilAsync("/doctor", "Raise --max-request-bytes on all nodes");
-        lutra.Options = [.. lutra.Options, "--max-request-bytes=4000000", "--max-txn-ops=5000"];
+        lutra.More = [.. lutra.More, "--max-request-bytes=4000000", "--max-txn-ops=5000"];
         await lutra.FollowAsync();
         await lutra.UntilEqualAsync(etcd);
         Assert.DoesNotContain("source", Line(await lutra.RunAsync("doctor")), StringComparison.Ordinal);
@@ -229,7 +230,7 @@ public sealed class FollowTests
     [FullTier]
     public async Task Following_resumes_when_the_advice_for_a_long_key_is_taken()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await lutra.FollowAsync();
         var key = ByteString.CopyFromUtf8(new string('k', 70_000));
@@ -245,7 +246,7 @@ public sealed class FollowTests
     [FullTier]
     public async Task Two_changes_of_a_key_in_one_revision_differ_only_until_they_are_compacted()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await etcd.Client.PutAsync("a", "0");
         await lutra.FollowAsync();
@@ -267,7 +268,7 @@ public sealed class FollowTests
     [FullTier]
     public async Task A_follower_gives_its_source_a_backup_and_a_history()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         var backup = Directory.CreateDirectory(Path.Combine(etcd.Folder, "backup")).FullName;
         await etcd.Client.PutAsync("app/old", "copied");
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}", $"--backup-to={backup}");
@@ -306,12 +307,12 @@ public sealed class FollowTests
     [FullTier]
     public async Task A_cluster_with_data_of_its_own_does_not_follow()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await etcd.Client.PutAsync("theirs", "1");
         await using var lutra = new LutraStore(1);
         await lutra.FollowAsync();
         await lutra.Client.PutAsync("mine", "1");
-        lutra.Options = [$"--follow={etcd.Endpoints}"];
+        lutra.More = [$"--follow={etcd.Endpoints}"];
         await lutra.FollowAsync();
         Assert.Matches("^1 .*because it has data of its own", Line(await lutra.RunAsync("doctor")));
         Assert.NotNull(await lutra.Client.GetAsync("mine"));
@@ -325,7 +326,7 @@ public sealed class FollowTests
         var seed = Tier.Pick(1, full: Random.Shared.Next(1000));
         TestContext.Current.TestOutputHelper?.WriteLine($"Seed {seed}");
         var random = new Random(seed);
-        await using var etcd = await SourceEtcd.StartAsync(members: 3);
+        await using var etcd = await RealEtcd.StartAsync(members: 3);
         await using var lutra = new LutraStore(3, $"--follow={etcd.Endpoints}", "--follow-compare-interval=2s");
         RandomWrites[] writers =
             [.. Enumerable.Range(1, 3).Select(at => new RandomWrites(etcd.ClientOf(null, "", null, 3), (seed * 3) + at))];

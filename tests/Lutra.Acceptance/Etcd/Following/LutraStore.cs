@@ -6,16 +6,15 @@ using Lutra.Acceptance.Processes;
 namespace Lutra.Acceptance.Etcd.Following;
 
 /// <summary>Real nodes of Lutra: a follower, or the source of one.</summary>
-internal sealed class LutraStore(int nodes, params string[] options) : Store(nodes)
+internal sealed class LutraStore(ClusterOptions options) : Store(options)
 {
-    /// <summary>The options of the nodes that start next.</summary>
-    public string[] Options { get; set; } = options;
+    public LutraStore(int nodes, params string[] more)
+        : this(new ClusterOptions(nodes) { More = more })
+    {
+    }
 
     /// <summary>The store whose addresses the nodes bind after a takeover, one each.</summary>
     public Store? Replaces { get; init; }
-
-    /// <summary>Whether the only node runs <c>lutra etcd</c>.</summary>
-    public bool RunsAsEtcd { get; init; }
 
     /// <summary>Starts the nodes, and waits until they have copied the source.</summary>
     public async Task FollowAsync()
@@ -28,7 +27,7 @@ internal sealed class LutraStore(int nodes, params string[] options) : Store(nod
     public Task<(int ExitCode, string Output)> RunAsync(params string[] arguments) => LutraProcess.RunAsync(With(arguments));
 
     /// <summary>Repeats a command until its exit code and output match, because a busy machine makes the source seem unavailable.</summary>
-    public Task UntilPrintsAsync(string pattern, params string[] arguments) => UntilAsync(async () =>
+    public Task UntilPrintsAsync(string pattern, params string[] arguments) => this.UntilAsync(async () =>
         FollowTests.Line(await RunAsync(arguments)) is var line && Regex.IsMatch(line, pattern)
             ? true
             : throw new LutraException(LutraError.Unavailable, $"Expected {pattern}, but got: {line}"));
@@ -50,7 +49,7 @@ internal sealed class LutraStore(int nodes, params string[] options) : Store(nod
     }
 
     public Task UntilAsync(string path, string text) =>
-        UntilAsync(async () => (await RequestAsync(HttpMethod.Get, path)).Contains(text, StringComparison.Ordinal));
+        this.UntilAsync(async () => (await RequestAsync(HttpMethod.Get, path)).Contains(text, StringComparison.Ordinal));
 
     public Task UntilPhaseAsync(string phase) => UntilAsync("/follow", $"\"phase\":\"{phase}\"");
 
@@ -59,7 +58,7 @@ internal sealed class LutraStore(int nodes, params string[] options) : Store(nod
     {
         for (var node = 0; node < Addresses.Count; node++)
         {
-            await UntilAsync(async () =>
+            await this.UntilAsync(async () =>
             {
                 var (theirs, ours) = (await source.PortraitAsync(0, withHash), await PortraitAsync(node, withHash));
                 return theirs == ours ? true : throw new LutraException(LutraError.Unavailable, $"Source:\n{theirs}\nFollower:\n{ours}");
@@ -67,21 +66,9 @@ internal sealed class LutraStore(int nodes, params string[] options) : Store(nod
         }
     }
 
-    protected override string[] CommandOf(int member) => RunsAsEtcd
-        ?
-        [
-            .. LutraProcess.Program, "etcd", $"--data-dir={Folder}", $"--listen-client-urls={Endpoints}",
-            $"--advertise-client-urls={Endpoints}",
-            $"--listen-peer-urls={PeerUrl}", $"--initial-advertise-peer-urls={PeerUrl}", $"--initial-cluster=default={PeerUrl}", .. Options,
-        ]
-        :
-        [
-            .. LutraProcess.Program, "serve", $"--id={member + 1}", $"--addr={Addresses[member]}", $"--dir={Folder}",
-            Addresses.Count == 1
-                ? "--create-cluster"
-                : $"--peers={string.Join(',', Addresses.Select((address, at) => $"{at + 1}={address}"))}",
-            .. Replaces is null ? Array.Empty<string>() : [$"--takeover-listen={Replaces.Addresses[member]}"], .. Options,
-        ];
-
-    private string PeerUrl => field ??= $"http://127.0.0.1:{LoopbackPorts.Next()}";
+    protected override string[] CommandOf(int node) =>
+    [
+        .. base.CommandOf(node), .. Options is { Nodes: 1, HasEtcdFlags: false } ? ["--create-cluster"] : Array.Empty<string>(),
+        .. Replaces is null ? Array.Empty<string>() : [$"--takeover-listen={Replaces.Address(node)}"],
+    ];
 }

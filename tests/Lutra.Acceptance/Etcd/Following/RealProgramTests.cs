@@ -18,7 +18,7 @@ public sealed partial class RealProgramTests
     public async Task The_API_server_of_Kubernetes_loses_no_write_and_does_not_list_again()
     {
         Tools.Require(KubernetesServer.Program);
-        await using var etcd = await SourceEtcd.StartAsync(members: 3);
+        await using var etcd = await RealEtcd.StartAsync(members: 3);
         await using var lutra = new LutraStore(3, $"--follow={etcd.Endpoints}") { Replaces = etcd };
         using var server = KubernetesServer.Start(etcd.Folder, etcd.Urls);
         await server.ReadyAsync();
@@ -52,7 +52,7 @@ public sealed partial class RealProgramTests
         Tools.Require("psql");
         if (PatroniNode.Programs is null)
             Tools.Missing("PostgreSQL is not in /usr/lib/postgresql", "psql");
-        await using var etcd = await SourceEtcd.StartAsync(members: 3);
+        await using var etcd = await RealEtcd.StartAsync(members: 3);
         await using var lutra = new LutraStore(3, $"--follow={etcd.Endpoints}") { Replaces = etcd };
         await lutra.FollowAsync();
         var folder = Directory.CreateTempSubdirectory("lutra-patroni-").FullName;
@@ -81,7 +81,7 @@ public sealed partial class RealProgramTests
         }
     }
 
-    private static async Task MoveAsync(SourceEtcd etcd, LutraStore lutra)
+    private static async Task MoveAsync(RealEtcd etcd, LutraStore lutra)
     {
         Assert.Matches("^0 .*accepts writes", Line(await lutra.RunAsync("follow", "takeover", "--yes")));
         etcd.KillAll();

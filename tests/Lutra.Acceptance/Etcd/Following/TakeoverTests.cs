@@ -15,7 +15,7 @@ public sealed class TakeoverTests
     public async Task A_takeover_under_load_loses_no_write_and_watches_resume()
     {
         var members = Tier.Pick(1, full: 3);
-        await using var etcd = await SourceEtcd.StartAsync(members, hasTls: true);
+        await using var etcd = await RealEtcd.StartAsync(members, hasTls: true);
         await etcd.EnableAuthAsync();
         var lease = (await etcd.Client.GrantLeaseAsync(7200)).Lease;
         await using var lutra = new LutraStore(
@@ -62,7 +62,7 @@ public sealed class TakeoverTests
     [InlineData(2, true, true)]
     public async Task After_a_crash_of_everything_a_takeover_is_finished_or_aborted(int call, bool isDelivered, bool aborts)
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(3, $"--follow={proxy.Address}");
         await new RandomWrites(etcd.Client, seed: 3).RunAsync(50);
@@ -97,7 +97,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task After_a_crash_before_the_final_comparison_the_source_stays_frozen_and_leases_expire()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
         await lutra.FollowAsync();
@@ -129,7 +129,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task A_forced_takeover_jumps_the_revision_and_freezes_the_source_when_it_returns()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
         var kept = (await etcd.Client.PutAsync("kept", "1")).Revision;
@@ -154,7 +154,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task A_source_that_an_alarm_NOSPACE_has_thawed_is_frozen_again()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await lutra.FollowAsync();
         Assert.StartsWith("0 ", Line(await lutra.RunAsync("follow", "takeover", "--yes")), StringComparison.Ordinal);
@@ -171,7 +171,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task A_former_source_that_refuses_the_login_is_a_problem()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}", "--follow-user=root:wrong");
         await lutra.FollowAsync();
@@ -188,11 +188,11 @@ public sealed class TakeoverTests
     [InlineData("--follow-cert", "--follow-key")]
     public async Task A_former_source_whose_TLS_handshake_fails_is_a_problem(params string[] omitted)
     {
-        await using var etcd = await SourceEtcd.StartAsync(hasTls: true);
+        await using var etcd = await RealEtcd.StartAsync(hasTls: true);
         await using var lutra = new LutraStore(1, [$"--follow={etcd.Endpoints}", .. etcd.FollowOptions]);
         await lutra.FollowAsync();
         await lutra.UntilPrintsAsync("^0 ", "follow", "takeover", "--yes");
-        lutra.Options = [.. lutra.Options.Where(option => !omitted.Contains(option.Split('=')[0]))];
+        lutra.More = [.. lutra.More.Where(option => !omitted.Contains(option.Split('=')[0]))];
         await lutra.FollowAsync();
         await lutra.UntilPrintsAsync("^1 .*is not frozen, and may accept writes.*nor frozen: .*certificate", "doctor");
         etcd.KillAll();
@@ -203,7 +203,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task Another_cluster_at_the_addresses_of_the_former_source_is_reported_unless_it_is_this_one()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}") { Replaces = etcd };
         var saved = await etcd.SaveAsync();
         await lutra.FollowAsync();
@@ -229,7 +229,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task A_takeover_is_given_up_if_users_change_in_the_frozen_source()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
         await lutra.FollowAsync();
@@ -259,7 +259,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task The_source_is_not_frozen_while_a_hash_stalls_it()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
         await lutra.FollowAsync();
@@ -282,7 +282,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task Of_two_followers_only_one_takes_over()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await using var one = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await using var other = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await Task.WhenAll(one.FollowAsync(), other.FollowAsync());
@@ -302,7 +302,7 @@ public sealed class TakeoverTests
     [Fact]
     public async Task A_takeover_from_a_follower_is_given_up()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await using var first = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await first.FollowAsync();
         await using var second = new LutraStore(1, $"--follow={first.Endpoints}");
@@ -332,7 +332,7 @@ public sealed class TakeoverTests
 
         old.KillAll();
         Directory.Delete(Path.Combine(old.Folder, "1"), recursive: true);
-        old.Options = [$"--follow={standby.Endpoints}"];
+        old.More = [$"--follow={standby.Endpoints}"];
         await old.FollowAsync();
         await new RandomWrites(standby.Client, seed: 5).RunAsync(100);
         await old.UntilEqualAsync(standby);
@@ -342,7 +342,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task The_way_back_to_etcd_keeps_the_revisions()
     {
-        await using var etcd = await SourceEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync();
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await etcd.Client.PutAsync("before", "1");
         await lutra.FollowAsync();
@@ -366,7 +366,7 @@ public sealed class TakeoverTests
     }
 
     /// <summary>Kills both sides, and starts them again without a connection between them.</summary>
-    private static async Task CrashAsync(SourceEtcd etcd, SourceProxy proxy, LutraStore lutra, string phase)
+    private static async Task CrashAsync(RealEtcd etcd, SourceProxy proxy, LutraStore lutra, string phase)
     {
         lutra.KillAll();
         proxy.Cut();

@@ -16,13 +16,14 @@ public sealed class ImportTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        etcd = await RealEtcd.StartAsync();
+        etcd = await RealEtcd.StartInstalledAsync();
         cluster = await RealCluster.StartAsync(1);
     }
 
     public async ValueTask DisposeAsync()
     {
-        etcd?.Dispose();
+        if (etcd is not null)
+            await etcd.DisposeAsync();
         if (cluster is not null)
             await cluster.DisposeAsync();
     }
@@ -100,7 +101,7 @@ public sealed class ImportTests : IAsyncLifetime
     public async Task A_copy_that_was_killed_is_done_again_and_ends_the_same_though_etcd_goes_on()
     {
         var keys = Amount.Of("LUTRA_MOVED_KEYS", 20_000);
-        await using var writer = new Lutra.Client.LutraClient(new Lutra.Client.LutraClientOptions { Endpoints = [new Uri($"http://{etcd!.Address}")] });
+        var writer = etcd!.Client;
         for (var at = 0; at < keys; at += 100)
         {
             var batch = Enumerable.Range(at, 100).Select(number => (Operation)new PutOperation(System.Text.Encoding.UTF8.GetBytes($"many/{number:d9}"), Incompressible.Bytes(1000)));
@@ -132,7 +133,8 @@ public sealed class ImportTests : IAsyncLifetime
         }
     }
 
-    private string[] Arguments(params string[] more) => ["import", $"--from-etcd={etcd!.Address}", $"--endpoints={cluster!.Address(0)}", .. more];
+    private string[] Arguments(params string[] more) =>
+        ["import", $"--from-etcd={etcd!.Address(0)}", $"--endpoints={cluster!.Address(0)}", .. more];
 
     private async Task<string> ImportAsync(int exitCode, params string[] more)
     {

@@ -27,14 +27,14 @@ public sealed class SnapshotFileTests : IDisposable
         Assert.Equal(await ours.RevisionAsync(), status.GetProperty("revision").GetInt64());
         Assert.Equal(new FileInfo(FilePath).Length - 32, status.GetProperty("totalSize").GetInt64());
 
-        using var etcd = await RealEtcd.StartAsync(FilePath);
+        await using var etcd = await RealEtcd.StartInstalledAsync(FilePath);
         await AssertSameAsync(ours, etcd.Etcdctl);
     }
 
     [Fact]
     public async Task Lutra_goes_on_from_a_snapshot_of_etcds()
     {
-        using var etcd = await RealEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartInstalledAsync();
         await FurnishAsync(etcd.Etcdctl);
         await etcd.Etcdctl.PrintAsync("snapshot", "save", FilePath);
         await RestoreAsync("--revision-jump=0");
@@ -44,11 +44,12 @@ public sealed class SnapshotFileTests : IDisposable
     [Fact]
     public async Task A_members_database_is_taken_once_etcd_is_stopped()
     {
-        using var etcd = await RealEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartInstalledAsync();
         await FurnishAsync(etcd.Etcdctl);
         var portrait = await Portrait.OfAsync(etcd.Etcdctl);
-        etcd.Stop();
-        File.Copy(etcd.DatabasePath, FilePath);
+        etcd.Process(0).Terminate();
+        await etcd.Process(0).ExitedAsync(etcd.Options.WaitTimeout);
+        File.Copy(Path.Combine(etcd.DataDirectory(0), "member", "snap", "db"), FilePath);
         var (code, said) = await LutraProcess.RunAsync("snapshot", "restore", FilePath, $"--dir={folder.Path}");
         Assert.True(code == 2 && said.Contains("--skip-hash-check", StringComparison.Ordinal), said);
         await RestoreAsync("--revision-jump=0", "--skip-hash-check");
@@ -58,7 +59,7 @@ public sealed class SnapshotFileTests : IDisposable
     [Fact]
     public async Task S10_by_itself_a_restored_store_jumps_ahead()
     {
-        using var etcd = await RealEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartInstalledAsync();
         await FurnishAsync(etcd.Etcdctl);
         await etcd.Etcdctl.PrintAsync("snapshot", "save", FilePath);
         var before = await etcd.Etcdctl.RevisionAsync();
@@ -73,7 +74,7 @@ public sealed class SnapshotFileTests : IDisposable
     [Fact]
     public async Task Users_and_roles_go_to_etcd_by_way_of_Lutra_and_their_passwords_hold()
     {
-        using var etcd = await RealEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartInstalledAsync();
         await etcd.Etcdctl.PrintAsync("put", "anna/a", "1");
         foreach (var command in (string[])["role add root", "role add reader", "role grant-permission reader read anna/ --prefix=true", "role grant-permission reader readwrite one"])
             await etcd.Etcdctl.PrintAsync(command.Split(' '));
@@ -91,7 +92,7 @@ public sealed class SnapshotFileTests : IDisposable
         var again = FilePath + ".again";
         await ours.PrintAsync("snapshot", "save", again);
 
-        using var second = await RealEtcd.StartAsync(again);
+        await using var second = await RealEtcd.StartInstalledAsync(again);
         Assert.Equal(await Portrait.OfAsync(etcd.Etcdctl, withUsers: true), await Portrait.OfAsync(second.Etcdctl, withUsers: true));
         await second.Etcdctl.PrintAsync("auth", "enable");
         Assert.Equal("anna/a\n1", await second.Etcdctl.PrintAsync("--user=anna:otter", "get", "anna/a"));
@@ -119,7 +120,7 @@ public sealed class SnapshotFileTests : IDisposable
         var grownBytes = PeakBytes(cluster.Process(0).Id) - before;
         Assert.True(grownBytes < 96_000_000, $"A snapshot of {new FileInfo(FilePath).Length} bytes took {grownBytes} bytes of memory.");
 
-        using var etcd = await RealEtcd.StartAsync(FilePath);
+        await using var etcd = await RealEtcd.StartInstalledAsync(FilePath);
         Assert.Equal($"{keys}", (await etcd.Etcdctl.JsonAsync("get", "many/", "--prefix", "--limit=1")).GetProperty("count").GetRawText());
         Assert.Equal(await Portrait.HashesAsync(ours, 0, 0), await Portrait.HashesAsync(etcd.Etcdctl, 0, 0));
 

@@ -36,7 +36,7 @@ internal sealed class Work : IAsyncDisposable
         bankCallers = Many(2, at => new BankCaller(cluster.Clients, at, seed));
         listCallers = Many(2, at => new ListCaller(cluster.Clients, at, seed, lists));
         lockCallers = Many(2, at => new LockCaller(cluster.Clients, at, seed, locks));
-        watchers = Many(2, at => new WatchFollower(cluster.Any, at, watched));
+        watchers = Many(2, at => new WatchFollower(cluster.Client, at, watched));
         compactCallers = Many(1, at => new CompactCaller(cluster.Clients, at, seed, () => watchers.Min(watcher => watcher.UpTo)));
         writers = Many(3, at => new OnceWriter(at, [.. Enumerable.Range(0, cluster.Nodes).Select(node => cluster.Url((node + at) % cluster.Nodes))]));
     }
@@ -49,7 +49,7 @@ internal sealed class Work : IAsyncDisposable
     public static async Task<Work> BeginAsync(LinkedCluster cluster, int seed)
     {
         var work = new Work(cluster, seed);
-        await BankCaller.OpenAsync(cluster.Any);
+        await BankCaller.OpenAsync(cluster.Client);
         work.calling =
         [
             .. work.Callers.Select(caller => Task.Run(() => caller.RunAsync(work.stopCalling.Token))),

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Lutra.Acceptance.Processes;
+namespace Lutra.Testing;
 
 /// <summary>The output of a process on both streams.</summary>
 internal sealed class ProcessOutput

@@ -1,14 +1,14 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 
-namespace Lutra.Acceptance.Processes;
+namespace Lutra.Testing;
 
-/// <summary>One run of the real program, with its output. Ends with the test at the latest.</summary>
+/// <summary>One run of Lutra or of another program, with its output. Disposing of it kills the process.</summary>
 internal sealed partial class LutraProcess : IDisposable
 {
     /// <summary>The command of the program: the build beside the tests, or the program that LUTRA_PROGRAM names.</summary>
     public static string[] Program { get; } = Environment.GetEnvironmentVariable("LUTRA_PROGRAM") is { Length: > 0 } program
-        ? [program]
+        ? CommandOf(program)
         : ["dotnet", Path.Combine(AppContext.BaseDirectory, "lutra.dll")];
 
     private readonly Process process;
@@ -20,6 +20,19 @@ internal sealed partial class LutraProcess : IDisposable
         output = new ProcessOutput(process);
     }
 
+    /// <summary>Environment variables for every process.</summary>
+    public static Dictionary<string, string> Variables { get; } = new() { ["LUTRA_ENDPOINTS"] = "" };
+
+    /// <summary>The process, with current figures for its memory and CPU time.</summary>
+    public Process Usage
+    {
+        get
+        {
+            process.Refresh();
+            return process;
+        }
+    }
+
     public bool HasExited => process.HasExited;
 
     public int ExitCode => process.ExitCode;
@@ -28,6 +41,9 @@ internal sealed partial class LutraProcess : IDisposable
 
     /// <summary>All output so far, of both streams.</summary>
     public string Output => output.Text();
+
+    /// <summary>The command that runs an assembly or a native binary.</summary>
+    public static string[] CommandOf(string program) => Path.GetExtension(program) == ".dll" ? ["dotnet", program] : [program];
 
     public static LutraProcess Start(params string[] arguments) => Under([], arguments);
 
@@ -40,11 +56,8 @@ internal sealed partial class LutraProcess : IDisposable
         var start = new ProcessStartInfo(line[0]) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
         foreach (var word in line[1..])
             start.ArgumentList.Add(word);
-        start.Environment["LUTRA_ENDPOINTS"] = "";
-
-        // Long timeouts, because a busy machine may stand still for seconds.
-        start.Environment["LUTRA_TIMEOUT"] = "60";
-        start.Environment["LUTRA_REQUEST_TIMEOUT"] = "60000";
+        foreach (var (name, value) in Variables)
+            start.Environment[name] = value;
         return new LutraProcess(start);
     }
 
@@ -66,8 +79,9 @@ internal sealed partial class LutraProcess : IDisposable
         using var run = Run(line);
         run.EndInput();
         await run.ExitedAsync(TimeSpan.FromMinutes(45));
-        Assert.True(run.ExitCode == 0, $"{string.Join(' ', line)} ended with {run.ExitCode}:\n{run.Output}");
-        return run.Output.Trim();
+        return run.ExitCode == 0
+            ? run.Output.Trim()
+            : throw new InvalidOperationException($"{string.Join(' ', line)} ended with {run.ExitCode}:\n{run.Output}");
     }
 
     /// <summary>Sends lines to <c>lutra shell</c> through a pipe and returns its output.</summary>
@@ -86,10 +100,14 @@ internal sealed partial class LutraProcess : IDisposable
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(180));
         while (!holds())
         {
-            Assert.False(limit.IsCancellationRequested || HasExited, Output);
+            if (limit.IsCancellationRequested || HasExited)
+                throw new InvalidOperationException($"The condition did not hold:\n{Output}");
             await Task.Delay(20);
         }
     }
+
+    /// <summary>The last lines of its output.</summary>
+    public string Tail(int lines) => output.Text(lines);
 
     /// <summary>Writes to its standard input.</summary>
     public async Task WriteAsync(string text)
@@ -109,13 +127,13 @@ internal sealed partial class LutraProcess : IDisposable
     }
 
     /// <summary>Sends SIGTERM.</summary>
-    public void Terminate() => Assert.Equal(0, SendSignal(process.Id, 15));
+    public void Terminate() => Signal(15);
 
     /// <summary>Sends SIGSTOP. The process pauses until <see cref="Continue"/>.</summary>
-    public void Pause() => Assert.Equal(0, SendSignal(process.Id, 19));
+    public void Pause() => Signal(19);
 
     /// <summary>Sends SIGCONT.</summary>
-    public void Continue() => Assert.Equal(0, SendSignal(process.Id, 18));
+    public void Continue() => Signal(18);
 
     public async Task ExitedAsync(TimeSpan atMost)
     {
@@ -127,7 +145,7 @@ internal sealed partial class LutraProcess : IDisposable
         }
         catch (OperationCanceledException)
         {
-            Assert.Fail($"Still running after {atMost}:\n{Output}");
+            throw new TimeoutException($"Still running after {atMost}:\n{Output}");
         }
     }
 
@@ -135,6 +153,12 @@ internal sealed partial class LutraProcess : IDisposable
     {
         Kill();
         process.Dispose();
+    }
+
+    private void Signal(int signal)
+    {
+        if (SendSignal(process.Id, signal) != 0)
+            throw new InvalidOperationException($"Signal {signal} was not sent: {Marshal.GetLastPInvokeErrorMessage()}\n{Output}");
     }
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]

@@ -1,0 +1,32 @@
+using System.Diagnostics;
+using System.Globalization;
+
+namespace Lutra.Testing;
+
+/// <summary>A random search that ends after its rounds, or when the time in LUTRA_SEARCH_SECONDS is spent. The full tier sets that.</summary>
+/// <param name="share">The part of the time that it may take, if a test has several searches.</param>
+internal sealed class Search(int roundsMax, double share = 1)
+{
+    private readonly Stopwatch clock = new();
+
+    /// <summary>How many rounds have ended.</summary>
+    public int Done { get; private set; }
+
+    /// <summary>The numbers of the rounds, from 0.</summary>
+    public static IEnumerable<int> Rounds(int roundsMax, double share = 1)
+    {
+        var search = new Search(roundsMax, share);
+        for (var round = 0; search.ContinuesAfter(round); round++)
+            yield return round;
+    }
+
+    /// <summary>The time counts from the first call.</summary>
+    public bool ContinuesAfter(int rounds)
+    {
+        clock.Start();
+        Done = rounds;
+        var isSpent = Environment.GetEnvironmentVariable("LUTRA_SEARCH_SECONDS") is { Length: > 0 } seconds
+            && clock.Elapsed.TotalSeconds > int.Parse(seconds, CultureInfo.InvariantCulture) * share;
+        return rounds < roundsMax && (rounds == 0 || !isSpent);
+    }
+}
