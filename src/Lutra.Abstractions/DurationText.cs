@@ -15,6 +15,18 @@ internal static class DurationText
 
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");
 
+    /// <summary>Rounds up, as for the time to live of a lease.</summary>
+    public static long WholeSeconds(TimeSpan duration) => (long)Math.Ceiling(duration.TotalSeconds);
+
+    /// <summary>Also takes a whole number of seconds without a unit. The caller checks its upper bound.</summary>
+    public static bool TryParseSeconds(string text, out TimeSpan duration)
+    {
+        if (!long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var seconds) || seconds < 0)
+            return TryParse(text, out duration);
+        duration = TimeSpan.FromTicks(Math.Min(seconds, long.MaxValue / TimeSpan.TicksPerSecond) * TimeSpan.TicksPerSecond);
+        return true;
+    }
+
     public static bool TryParse(string text, out TimeSpan duration)
     {
         duration = TimeSpan.Zero;

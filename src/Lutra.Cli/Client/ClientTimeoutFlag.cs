@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Globalization;
+using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Client;
 
@@ -8,10 +8,10 @@ internal sealed class ClientTimeoutFlag
 {
     private const int SecondsMax = 24 * 60 * 60;
 
-    private readonly Option<int?> option = new("--timeout")
+    private readonly Option<string?> option = new("--timeout")
     {
-        Description = "The request timeout in seconds [LUTRA_TIMEOUT; default: 10]",
-        HelpName = "SECONDS",
+        Description = "The request timeout, such as 30s or 10m [LUTRA_TIMEOUT; default: 10s]",
+        HelpName = "DURATION",
     };
 
     public void AddTo(Command command) => command.Add(option);
@@ -26,16 +26,16 @@ internal sealed class ClientTimeoutFlag
 
     public TimeSpan Of(ParseResult parsed) => Of(parsed.GetValue(option), Environment.GetEnvironmentVariable("LUTRA_TIMEOUT"));
 
-    internal static TimeSpan Of(int? given, string? environment)
+    internal static TimeSpan Of(string? given, string? environment)
     {
-        if (given is { } seconds)
-            return Checked("--timeout", $"{seconds}", seconds);
-        if (environment is not { Length: > 0 })
-            return TimeSpan.FromSeconds(10);
-        return Checked("LUTRA_TIMEOUT", $"'{environment}'", int.TryParse(environment, NumberStyles.None, CultureInfo.InvariantCulture, out var set) ? set : 0);
+        if (given is not null)
+            return Parse("--timeout", given);
+        return environment is { Length: > 0 } ? Parse("LUTRA_TIMEOUT", environment) : TimeSpan.FromSeconds(10);
     }
 
-    private static TimeSpan Checked(string name, string said, int seconds) => seconds is > 0 and <= SecondsMax
-        ? TimeSpan.FromSeconds(seconds)
-        : throw new LutraException(LutraError.InvalidArgument, $"{name} is {said}, but must be from 1 to {SecondsMax} seconds.");
+    private static TimeSpan Parse(string name, string text) =>
+        DurationText.TryParseSeconds(text, out var timeout) && timeout.TotalSeconds is >= 0.001 and <= SecondsMax
+            ? timeout
+            : throw new LutraException(
+                LutraError.InvalidArgument, $"{name} is '{ResultWriter.Text(text)}', but must be from 1ms to 24h, such as 30s or 10m.");
 }
