@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Documents;
 using Microsoft.Extensions.Configuration;
 
 namespace Lutra.Extensions.Hosting;
@@ -124,7 +125,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     // After the prefix "shop", the first separator of "shop/Mail/Port" is not part of the name.
     private string SettingOf(string path)
     {
-        var name = path.Replace('/', ':');
+        var name = SettingNames.Configuration(path);
         return source.Prefix is [.., not ('/' or ':')] && name is [':', .. var rest] ? rest : name;
     }
 
