@@ -1,5 +1,6 @@
 using System.Net;
 using Lutra.Client.Rest;
+using Lutra.Protocol;
 
 namespace Lutra.Client.Grpc;
 
@@ -7,11 +8,6 @@ namespace Lutra.Client.Grpc;
 internal static class HttpErrorResponse
 {
     private const int BodyBytesMax = 64 * 1024;
-    private const int PermissionDenied = 7;
-    private const int Unimplemented = 12;
-    private const int Internal = 13;
-    private const int Unknown = 2;
-    private const int Unauthenticated = 16;
 
     /// <summary>Throws <see cref="GrpcException"/> and disposes the response if it is not gRPC.</summary>
     public static async ValueTask RefuseAsync(HttpResponseMessage response, CancellationToken cancellationToken)
@@ -23,7 +19,8 @@ internal static class HttpErrorResponse
         using (response)
         {
             var problem = ProblemReader.Read(await ReadAsync(response.Content, cancellationToken).ConfigureAwait(false));
-            throw new GrpcException(StatusOf(response.StatusCode), problem?.Detail ?? problem?.Error ?? $"HTTP {(int)response.StatusCode}, not a gRPC response")
+            var message = problem?.Detail ?? problem?.Error ?? $"HTTP {(int)response.StatusCode}, not a gRPC response";
+            throw new GrpcException((int)StatusOf(response.StatusCode), message)
             {
                 IsAnswer = true,
                 Code = problem?.Code,
@@ -41,13 +38,13 @@ internal static class HttpErrorResponse
     }
 
     // The mapping from gRPC's specification (http-grpc-status-mapping.md).
-    private static int StatusOf(HttpStatusCode status) => (int)status switch
+    private static GrpcStatusCode StatusOf(HttpStatusCode status) => (int)status switch
     {
-        400 => Internal,
-        401 => Unauthenticated,
-        403 => PermissionDenied,
-        404 => Unimplemented,
-        429 or 502 or 503 or 504 => GrpcException.Unavailable,
-        _ => Unknown,
+        400 => GrpcStatusCode.Internal,
+        401 => GrpcStatusCode.Unauthenticated,
+        403 => GrpcStatusCode.PermissionDenied,
+        404 => GrpcStatusCode.Unimplemented,
+        429 or 502 or 503 or 504 => GrpcStatusCode.Unavailable,
+        _ => GrpcStatusCode.Unknown,
     };
 }

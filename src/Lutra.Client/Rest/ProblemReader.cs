@@ -8,6 +8,10 @@ namespace Lutra.Client.Rest;
 /// <summary>Converts REST error responses to <see cref="LutraException"/>s.</summary>
 internal static class ProblemReader
 {
+    // The code of an error is its name.
+    private static readonly Dictionary<string, LutraError> errors =
+        Enum.GetValues<LutraError>().ToDictionary(error => JsonNamingPolicy.SnakeCaseLower.ConvertName(error.ToString()));
+
     /// <summary>The error description in a response body; null if the body is something else.</summary>
     public static ProblemBody? Read(byte[] body)
     {
@@ -26,7 +30,7 @@ internal static class ProblemReader
     /// </param>
     public static LutraException ToException(HttpStatusCode status, ProblemBody? problem, bool isWrite, string endpoint)
     {
-        var error = problem is null ? null : ErrorOf(problem.Code);
+        var error = ErrorOf(problem?.Code);
         if (error is { } known)
             return new LutraException(known, problem!.Detail ?? problem.Error) { Leader = LeaderOf(problem) };
 
@@ -46,42 +50,5 @@ internal static class ProblemReader
         problem.LeaderId is { } leader ? new LeaderHint(leader, ReplyReader.AddressOf(problem.Leader?.ClientUrl)) : null;
 
     /// <summary>The error for a code; null if the code is unknown.</summary>
-    public static LutraError? ErrorOf(string code) => code switch
-    {
-        ProblemCodes.InvalidArgument => LutraError.InvalidArgument,
-        ProblemCodes.TooLarge => LutraError.TooLarge,
-        ProblemCodes.KeyNotFound => LutraError.KeyNotFound,
-        ProblemCodes.Compacted => LutraError.Compacted,
-        ProblemCodes.FutureRevision => LutraError.FutureRevision,
-        ProblemCodes.LeaseNotFound => LutraError.LeaseNotFound,
-        ProblemCodes.LeaseExists => LutraError.LeaseExists,
-        ProblemCodes.MemberNotFound => LutraError.MemberNotFound,
-        ProblemCodes.MemberExists => LutraError.MemberExists,
-        ProblemCodes.ChangeRefused => LutraError.ChangeRefused,
-        ProblemCodes.IdempotencyKeyReused => LutraError.IdempotencyKeyReused,
-        ProblemCodes.SessionExpired => LutraError.SessionExpired,
-        ProblemCodes.Unavailable => LutraError.Unavailable,
-        ProblemCodes.Overloaded => LutraError.Overloaded,
-        ProblemCodes.NoSpace => LutraError.NoSpace,
-        ProblemCodes.Corrupt => LutraError.Corrupt,
-        ProblemCodes.ReadOnly => LutraError.ReadOnly,
-        ProblemCodes.OutcomeUnknown => LutraError.OutcomeUnknown,
-        ProblemCodes.Stopped => LutraError.Stopped,
-        ProblemCodes.Denied => LutraError.Denied,
-        ProblemCodes.UserRequired => LutraError.UserRequired,
-        ProblemCodes.InvalidToken => LutraError.InvalidToken,
-        ProblemCodes.LoginFailed => LutraError.LoginFailed,
-        ProblemCodes.AuthRevisionOld => LutraError.AuthRevisionOld,
-        ProblemCodes.AuthNotEnabled => LutraError.AuthNotEnabled,
-        ProblemCodes.UserNotFound => LutraError.UserNotFound,
-        ProblemCodes.UserExists => LutraError.UserExists,
-        ProblemCodes.RoleNotFound => LutraError.RoleNotFound,
-        ProblemCodes.RoleExists => LutraError.RoleExists,
-        ProblemCodes.RoleNotGranted => LutraError.RoleNotGranted,
-        ProblemCodes.PermissionNotGranted => LutraError.PermissionNotGranted,
-        ProblemCodes.RootUserMissing => LutraError.RootUserMissing,
-        ProblemCodes.RootRoleMissing => LutraError.RootRoleMissing,
-        ProblemCodes.AuthChangeRefused => LutraError.AuthChangeRefused,
-        _ => null,
-    };
+    public static LutraError? ErrorOf(string? code) => code is not null && errors.TryGetValue(code, out var error) ? error : null;
 }

@@ -33,7 +33,8 @@ internal sealed class EtcdApi
         Options = options;
         Stopping = stopping;
         Methods = AllMethods().ToFrozenDictionary(method => method.Path, StringComparer.Ordinal);
-        Counters = new GrpcCounters(Methods.Values.Select(method => (method.Path, method is StreamingMethod)), options.Time);
+        Counters = new GrpcCounters(
+            Methods.Values.Select(method => (method.Path, method is StreamingMethod, method.IsShort)), options.Time);
         Services = Counters.InOrder.Select(method => method.Service).ToFrozenSet(StringComparer.Ordinal);
     }
 
@@ -56,7 +57,7 @@ internal sealed class EtcdApi
 
     public FrozenDictionary<string, EtcdMethod> Methods { get; }
 
-    /// <summary>Counts the gRPC calls of each method.</summary>
+    /// <summary>Counts the calls of each method.</summary>
     public GrpcCounters Counters { get; }
 
     /// <summary>The full names of the services in <see cref="Methods"/>.</summary>

@@ -3,8 +3,6 @@ using Lutra.Keyspace.Auth;
 using Lutra.Node.Admission;
 using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Calls.Errors;
-using Lutra.Server.Etcd.Errors;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
 
@@ -57,7 +55,7 @@ internal sealed class EtcdCall(
     /// <summary>Holds the idempotency key of Lutra's client; etcd has none.</summary>
     public WriteOptions WriteOptions => metadata(IdempotencyKeyMetadata) is { } key ? new WriteOptions(Checked(key)) : default;
 
-    public NodeStanding Standing => Node.Standing ?? throw EtcdErrors.NoLeader;
+    public NodeStanding Standing => Node.Standing ?? throw new GrpcException(EtcdErrors.NoLeader);
 
     public ReplyHeader HeaderAt(Revision revision) => EtcdIds.Header(Standing, revision);
 
@@ -108,8 +106,8 @@ internal sealed class EtcdCall(
     }
 
     // Lutra's client also gets the leader, to retry there.
-    private GrpcException WithLeaderHint(GrpcException refusal, string detail) =>
-        new(refusal.Code, refusal.Message) { Refusal = new LutraException(LutraError.Unavailable, detail) { Leader = node.LeaderElsewhere } };
+    private GrpcException WithLeaderHint(EtcdError refusal, string detail) =>
+        new(refusal) { Refusal = new LutraException(LutraError.Unavailable, detail) { Leader = node.LeaderElsewhere } };
 
     private void CheckAccess(EtcdMethod method, CallerNode caller)
     {

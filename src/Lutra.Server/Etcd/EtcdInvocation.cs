@@ -1,6 +1,8 @@
 using Lutra.Node.Admission;
-using Lutra.Server.Etcd.Errors;
+using Lutra.Protocol;
 using Lutra.Server.Etcd.Grpc;
+using Lutra.Server.Logging;
+using Microsoft.Extensions.Logging;
 
 namespace Lutra.Server.Etcd;
 
@@ -23,7 +25,7 @@ internal sealed class EtcdInvocation(
         var began = api.SlowRequests?.Begin() ?? 0;
         try
         {
-            var node = api.Node ?? throw EtcdErrors.NoLeader;
+            var node = api.Node ?? throw new GrpcException(EtcdErrors.NoLeader);
             call = new EtcdCall(api, node, client, metadata, certificate, reply, linked?.Token ?? aborted)
             {
                 MethodPath = method.Path,
@@ -49,11 +51,11 @@ internal sealed class EtcdInvocation(
         }
         catch (LutraException refused)
         {
-            throw EtcdErrorMap.Of(refused, method.Writes);
+            throw GrpcException.Of(refused, method.Writes);
         }
         catch (OperationCanceledException) when (deadline is { IsCancellationRequested: true })
         {
-            throw EtcdErrors.DeadlineExceeded;
+            throw new GrpcException(EtcdErrors.DeadlineExceeded);
         }
         catch (OperationCanceledException) when (call is not null && leaderless is { Token.IsCancellationRequested: true })
         {
@@ -63,6 +65,26 @@ internal sealed class EtcdInvocation(
         {
             if (method.IsShort && call?.Load is { } load)
                 api.SlowRequests?.End(began, client, load);
+        }
+    }
+
+    /// <summary>The status with which a failed call ends and is counted; null if the client has disconnected or cancelled it.</summary>
+    public static GrpcException? ErrorOf(
+        Exception failure, string path, ILogger logger, CancellationTokenSource? deadline, CancellationToken aborted)
+    {
+        switch (failure)
+        {
+            case GrpcException error:
+                return error;
+            case LutraException refused:
+                return GrpcException.Of(refused, writes: false);
+            case OperationCanceledException when deadline is { IsCancellationRequested: true }:
+                return new GrpcException(EtcdErrors.DeadlineExceeded);
+            case var _ when aborted.IsCancellationRequested:
+                return null;
+            default:
+                logger.EtcdCallFailed(path, failure);
+                return new GrpcException(GrpcStatusCode.Internal, "internal error: see the node's log");
         }
     }
 

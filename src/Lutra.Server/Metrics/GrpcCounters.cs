@@ -1,12 +1,12 @@
 using System.Collections.Frozen;
 using Google.Protobuf.Reflection;
-using Lutra.Server.Calls.Errors;
+using Lutra.Protocol;
 using Lutra.Storage.Measures;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Metrics;
 
-/// <summary>Counts gRPC calls since the start. Methods that were never called are included with zeros.</summary>
+/// <summary>Counts the calls of etcd's API, over gRPC and the gateway. Methods that were never called have zeros.</summary>
 internal sealed class GrpcCounters
 {
     private static readonly FrozenDictionary<string, MethodDescriptor> Descriptors =
@@ -16,10 +16,10 @@ internal sealed class GrpcCounters
 
     private readonly FrozenDictionary<string, GrpcMethodCounters> byPath;
 
-    public GrpcCounters(IEnumerable<(string Path, bool IsStreaming)> methods, TimeProvider time)
+    public GrpcCounters(IEnumerable<(string Path, bool IsStreaming, bool IsShort)> methods, TimeProvider time)
     {
         byPath = methods
-            .Select(method => (method.Path, Counters: new GrpcMethodCounters(method.Path, TypeOf(method), this, time)))
+            .Select(method => (method.Path, Counters: new GrpcMethodCounters(method.Path, TypeOf(method), method.IsShort, this, time)))
             .ToFrozenDictionary(method => method.Path, method => method.Counters, StringComparer.Ordinal);
         InOrder = [.. byPath.OrderBy(one => one.Key, StringComparer.Ordinal).Select(one => one.Value)];
     }
@@ -33,7 +33,7 @@ internal sealed class GrpcCounters
     /// <returns>Null for an unknown method.</returns>
     public GrpcMethodCounters? Of(string path) => byPath.GetValueOrDefault(path);
 
-    private static string TypeOf((string Path, bool IsStreaming) method) => Descriptors.GetValueOrDefault(method.Path) switch
+    private static string TypeOf((string Path, bool IsStreaming, bool IsShort) method) => Descriptors.GetValueOrDefault(method.Path) switch
     {
         { IsClientStreaming: true, IsServerStreaming: true } => "bidi_stream",
         { IsServerStreaming: true } => "server_stream",
@@ -45,7 +45,7 @@ internal sealed class GrpcCounters
 
 /// <summary>The counters of one method.</summary>
 /// <param name="type">The name that Prometheus' gRPC libraries use, such as "unary".</param>
-internal sealed class GrpcMethodCounters(string path, string type, GrpcCounters all, TimeProvider time)
+internal sealed class GrpcMethodCounters(string path, string type, bool isShort, GrpcCounters all, TimeProvider time)
 {
     private readonly Counter[] handled = [.. Enum.GetValues<GrpcStatusCode>().Select(_ => new Counter())];
 
@@ -61,7 +61,8 @@ internal sealed class GrpcMethodCounters(string path, string type, GrpcCounters 
 
     public Counter MessagesSent { get; } = new();
 
-    public DurationHistogram Duration { get; } = new(time);
+    /// <summary>Null for a unary method that waits for other clients, such as Lock: alerts take any long unary call for slowness.</summary>
+    public DurationHistogram? Duration { get; } = isShort || type != "unary" ? new(time) : null;
 
     public long Handled(GrpcStatusCode code) => handled[(int)code].Value;
 
@@ -69,13 +70,13 @@ internal sealed class GrpcMethodCounters(string path, string type, GrpcCounters 
     public long Begin()
     {
         Started.Add();
-        return Duration.Start();
+        return Duration?.Start() ?? 0;
     }
 
     public void End(long began, GrpcStatusCode code)
     {
         handled[(int)code].Add();
-        Duration.Stop(began);
+        Duration?.Stop(began);
     }
 
     public void Received(int sizeBytes)

@@ -1,4 +1,4 @@
-using Lutra.Server.Calls.Errors;
+using Lutra.Protocol;
 
 namespace Lutra.Server.Metrics;
 
@@ -31,8 +31,8 @@ internal static class GrpcMetrics
         foreach (var method in counters.InOrder)
             text.Sample(method.MessagesSent.Value, "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
         text.Family("grpc_server_handling_seconds", MetricKind.Histogram, "RPC duration, for methods that have been called.");
-        foreach (var method in counters.InOrder.Where(method => method.Started.Value > 0))
-            text.Sample(method.Duration.Read(), "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
+        foreach (var method in counters.InOrder.Where(method => method is { Started.Value: > 0, Duration: not null }))
+            text.Sample(method.Duration!.Read(), "grpc_method", method.Method, "grpc_service", method.Service, "grpc_type", method.Type);
         text.One("etcd_network_client_grpc_received_bytes_total", MetricKind.Counter, "Bytes received from gRPC clients.", counters.ReceivedBytes.Value);
         text.One("etcd_network_client_grpc_sent_bytes_total", MetricKind.Counter, "Bytes sent to gRPC clients.", counters.SentBytes.Value);
         text.One(

@@ -1,5 +1,7 @@
+using System.Text;
 using Google.Protobuf;
 using Lutra.Server.Tests.Etcd;
+using Lutra.Server.Tests.Support;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Tests.Metrics;
@@ -29,6 +31,27 @@ public sealed class EtcdMetricsTests(EtcdNode node) : IClassFixture<EtcdNode>
         Assert.True(Since("etcd_network_client_grpc_received_bytes_total") > 0);
 
         double Since(string name) => lines[name] - before[name];
+    }
+
+    [Fact]
+    public async Task Gateway_calls_are_counted_and_locks_are_not_timed()
+    {
+        const string put = "grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
+        const string locking = "grpc_method=\"Lock\",grpc_service=\"v3lockpb.Lock\",grpc_type=\"unary\"}";
+        var before = await ScrapeAsync();
+        var lease = (await node.Node.GrantLeaseAsync(3600)).Lease;
+        await PostAsync("kv/put", """{"key":"eg=="}""");
+        await PostAsync("kv/put", "{}");
+        await PostAsync("lock/lock", $$"""{"name":"eg==","lease":"{{lease}}"}""");
+        var lines = await ScrapeAsync();
+        Assert.Equal((2, 2, 1), (Since("started_total{" + put), Since("msg_received_total{" + put), Since("msg_sent_total{" + put)));
+        Assert.Equal((1, 1, 1), (Handled("OK", put), Handled("InvalidArgument", put), Handled("OK", locking)));
+        Assert.Equal((2, 0), (Since("handling_seconds_count{" + put), Since("handling_seconds_count{" + locking)));
+
+        Task PostAsync(string path, string json) =>
+            RawHttp.SendAsync(node.Served.Address.Port, "POST", $"/v3/{path}", body: Encoding.UTF8.GetBytes(json));
+        double Handled(string code, string method) => Since($"handled_total{{grpc_code=\"{code}\",{method}");
+        double Since(string name) => lines.GetValueOrDefault($"grpc_server_{name}") - before.GetValueOrDefault($"grpc_server_{name}");
     }
 
     [Fact]

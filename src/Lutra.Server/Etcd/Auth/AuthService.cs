@@ -2,9 +2,8 @@ using System.Text;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Lutra.Keyspace.Auth;
+using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Calls.Errors;
-using Lutra.Server.Etcd.Errors;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
 using Pb = Lutra.Protocol.Etcd;
@@ -53,7 +52,7 @@ internal static class AuthService
     {
         var node = call.Api.Node!;
         if (node.Auth is { IsEnabled: true } auth && auth.Users.TryGetValue(request.Name, out var user) && user.NoPassword)
-            throw EtcdErrors.NoPasswordUser;
+            throw new GrpcException(EtcdErrors.NoPasswordUser);
         var token = await call.Api.Authenticator.LoginAsync(node, call.Client, request.Name, request.Password, call.Cancellation);
         return new Pb.AuthenticateResponse { Header = call.Header().ToMessage(), Token = token };
     }
@@ -120,7 +119,7 @@ internal static class AuthService
     private static ValueTask<IMessage> GrantPermissionAsync(EtcdCall call, Pb.AuthRoleGrantPermissionRequest request)
     {
         var role = Known(request.Name, EtcdErrors.RoleNotFound);
-        var given = request.Perm ?? throw EtcdErrors.PermissionNotGiven;
+        var given = request.Perm ?? throw new GrpcException(EtcdErrors.PermissionNotGiven);
         var range = KeyRangeProto.Of(given.Key.Memory, given.RangeEnd.Memory);
         return ChangeAsync(
             call, new GrantPermission(role, new Permission((PermissionKind)given.PermType, range)), header => new Pb.AuthRoleGrantPermissionResponse { Header = header });
@@ -144,14 +143,14 @@ internal static class AuthService
     }
 
     // etcd reports a missing user before an empty role name.
-    private static async ValueTask<string> OfUserAsync(EtcdCall call, string user, string role, GrpcException unnamed)
+    private static async ValueTask<string> OfUserAsync(EtcdCall call, string user, string role, EtcdError unnamed)
     {
         if (role.Length == 0)
             await call.Node.Users.UserAsync(user, call.Cancellation);
         return Known(role, unnamed);
     }
 
-    private static string Known(string name, GrpcException unnamed) => name.Length > 0 ? name : throw unnamed;
+    private static string Known(string name, EtcdError unnamed) => name.Length > 0 ? name : throw new GrpcException(unnamed);
 
     private static string HashOf(string base64)
     {

@@ -4,9 +4,8 @@ using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Lutra.Node;
 using Lutra.Node.Peers;
+using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Calls.Errors;
-using Lutra.Server.Etcd.Errors;
 using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;
 
@@ -41,9 +40,9 @@ internal static class ClusterService
         var urls = PeerUrls.Parse(request.PeerURLs);
         var members = (await call.Node.MembersAsync(call.Cancellation)).Members;
         if (members.Any(member => HasOneOf(call, member, urls)))
-            throw EtcdErrors.PeerUrlExists;
+            throw new GrpcException(EtcdErrors.PeerUrlExists);
         if (request.IsLearner && members.Count(IsShownAsLearner) >= call.Api.Options.LearnersMax)
-            throw EtcdErrors.TooManyLearners;
+            throw new GrpcException(EtcdErrors.TooManyLearners);
 
         // Every member starts as a learner, so that one that never starts does not count for quorum. A requested voter is promoted once it
         // has caught up.
@@ -75,7 +74,7 @@ internal static class ClusterService
         var member = Find(members, request.ID);
         var urls = PeerUrls.Parse(request.PeerURLs);
         if (members.Any(other => other.Id != member.Id && HasOneOf(call, other, urls)))
-            throw EtcdErrors.PeerUrlExists;
+            throw new GrpcException(EtcdErrors.PeerUrlExists);
         await MoveAsync(call, member, urls);
         var reply = new Pb.MemberUpdateResponse { Header = Header(call) };
         Fill(call, reply.Members, await call.Node.MembersAsync(call.Cancellation));
@@ -86,9 +85,9 @@ internal static class ClusterService
     {
         var member = await FindAsync(call, request.ID);
         if (!member.IsLearner)
-            throw EtcdErrors.MemberNotLearner;
+            throw new GrpcException(EtcdErrors.MemberNotLearner);
         if (!member.HasStarted)
-            throw EtcdErrors.LearnerNotReady;
+            throw new GrpcException(EtcdErrors.LearnerNotReady);
         var promoted = await ChangeAsync(call, new PromoteMember(FormatId(request.ID)), EtcdErrors.LearnerNotReady);
         var reply = new Pb.MemberPromoteResponse { Header = Header(call) };
         Fill(call, reply.Members, promoted.Members);
@@ -110,7 +109,7 @@ internal static class ClusterService
     }
 
     /// <param name="refused">The error if the cluster refuses the change; null: unhealthy cluster.</param>
-    private static async ValueTask<MemberChangeResult> ChangeAsync(EtcdCall call, MemberChange change, GrpcException? refused = null)
+    private static async ValueTask<MemberChangeResult> ChangeAsync(EtcdCall call, MemberChange change, EtcdError? refused = null)
     {
         try
         {
@@ -118,18 +117,18 @@ internal static class ClusterService
         }
         catch (LutraException refusal) when (refusal.Error == LutraError.ChangeRefused)
         {
-            throw refused ?? EtcdErrors.Unhealthy;
+            throw new GrpcException(refused ?? EtcdErrors.Unhealthy);
         }
         catch (LutraException refusal) when (refusal.Error == LutraError.InvalidArgument)
         {
-            throw EtcdErrors.BadMemberUrls;
+            throw new GrpcException(EtcdErrors.BadMemberUrls);
         }
     }
 
     private static async ValueTask<ClusterMember> FindAsync(EtcdCall call, ulong id) => Find((await call.Node.MembersAsync(call.Cancellation)).Members, id);
 
     private static ClusterMember Find(ImmutableArray<ClusterMember> members, ulong id) =>
-        members.FirstOrDefault(member => ParseId(member.Id) == id) ?? throw EtcdErrors.MemberNotFound;
+        members.FirstOrDefault(member => ParseId(member.Id) == id) ?? throw new GrpcException(EtcdErrors.MemberNotFound);
 
     // etcd leaves the revision out of these headers.
     private static Pb.ResponseHeader Header(EtcdCall call) => call.HeaderAt(Revision.None).ToMessage();

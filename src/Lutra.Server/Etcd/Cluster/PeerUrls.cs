@@ -1,5 +1,6 @@
 using Lutra.Node;
-using Lutra.Server.Etcd.Errors;
+using Lutra.Protocol;
+using Lutra.Server.Etcd.Grpc;
 
 namespace Lutra.Server.Etcd.Cluster;
 
@@ -10,7 +11,7 @@ internal static class PeerUrls
     public static MemberUrls Parse(IReadOnlyList<string> urls)
     {
         var parsed = MemberUrls.OfPeer([.. urls.Distinct().Select(Parse)]);
-        return parsed is { Peer.Count: > 0, Fits: true } ? parsed : throw EtcdErrors.BadMemberUrls;
+        return parsed is { Peer.Count: > 0, Fits: true } ? parsed : throw new GrpcException(EtcdErrors.BadMemberUrls);
     }
 
     /// <summary>The URLs that the cluster has recorded. A member without any is taken to use TLS where this node does.</summary>
@@ -29,5 +30,5 @@ internal static class PeerUrls
     private static HttpUrl Parse(string text) =>
         HttpUrl.TryParse(text.Trim()) is { Address: not [':', ..] } url && PeerAddress.TryParse(url.Address, out _) is not null
             ? url
-            : throw EtcdErrors.BadMemberUrls;
+            : throw new GrpcException(EtcdErrors.BadMemberUrls);
 }

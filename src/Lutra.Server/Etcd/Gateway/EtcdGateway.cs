@@ -4,9 +4,8 @@ using Lutra.Protocol;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
-using Lutra.Server.Etcd.Errors;
 using Lutra.Server.Etcd.Grpc;
-using Lutra.Server.Logging;
+using Lutra.Server.Metrics;
 using Lutra.Server.Transport.Port;
 using Lutra.Server.Transport.Tls;
 using Microsoft.AspNetCore.Connections;
@@ -46,45 +45,44 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
             return;
         }
 
+        var counters = api.Counters.Of(route.MethodPath);
+        var began = counters?.Begin() ?? 0;
+        var ended = GrpcStatusCode.Ok;
         try
         {
             CrossSite.Refuse(http.Request);
             RefuseCertificate(http);
-            await CallAsync(http, route);
-        }
-        catch (RefusedException refused)
-        {
-            Refuse(http.Response, refused.Problem.Status, GrpcStatusCode.PermissionDenied, refused.Problem.Detail ?? refused.Problem.Error, isStream: false);
-        }
-        catch (GrpcException ended)
-        {
-            Refuse(http.Response, StatusOf(ended.Code), ended.Code, ended.Message, route.IsStream);
-        }
-        catch (LutraException refused)
-        {
-            var ended = EtcdErrorMap.Of(refused, writes: false);
-            Refuse(http.Response, StatusOf(ended.Code), ended.Code, ended.Message, route.IsStream);
-        }
-        catch (Exception) when (http.RequestAborted.IsCancellationRequested)
-        {
-            http.Abort();
-        }
-        catch (BadHttpRequestException refused)
-        {
-            Refuse(http.Response, refused.StatusCode, GrpcStatusCode.InvalidArgument, refused.Message, route.IsStream);
-        }
-        catch (Exception broken) when (broken is ConnectionResetException or OperationCanceledException)
-        {
-            http.Abort();
+            await CallAsync(http, route, counters);
         }
         catch (Exception failure)
         {
-            logger.EtcdCallFailed(route.MethodPath, failure);
-            Refuse(http.Response, StatusCodes.Status500InternalServerError, GrpcStatusCode.Internal, "internal error: see the node's log", route.IsStream);
+            ended = Fail(http, route, failure);
+        }
+
+        counters?.End(began, ended);
+    }
+
+    private GrpcStatusCode Fail(HttpContext http, GatewayRoute route, Exception failure)
+    {
+        switch (failure)
+        {
+            case RefusedException { Problem: var problem }:
+                Refuse(http.Response, problem.Status, GrpcStatusCode.PermissionDenied, problem.Detail ?? problem.Error, isStream: false);
+                return GrpcStatusCode.PermissionDenied;
+            case BadHttpRequestException refused when !http.RequestAborted.IsCancellationRequested:
+                Refuse(http.Response, refused.StatusCode, GrpcStatusCode.InvalidArgument, refused.Message, route.IsStream);
+                return GrpcStatusCode.InvalidArgument;
+            case not (ConnectionResetException or OperationCanceledException)
+                when EtcdInvocation.ErrorOf(failure, route.MethodPath, logger, deadline: null, http.RequestAborted) is { } error:
+                Refuse(http.Response, StatusOf(error.Code), error.Code, error.Message, route.IsStream);
+                return error.Code;
+            default:
+                http.Abort();
+                return GrpcStatusCode.Cancelled;
         }
     }
 
-    private async Task CallAsync(HttpContext http, GatewayRoute route)
+    private async Task CallAsync(HttpContext http, GatewayRoute route, GrpcMethodCounters? counters)
     {
         if (!api.Methods.TryGetValue(route.MethodPath, out var method))
             throw new GrpcException(GrpcStatusCode.Unimplemented, $"unknown method {route.Method.Name} for service {route.Method.Service.FullName}");
@@ -95,12 +93,12 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
         var client = api.Accounts.Of(http);
         client.LatestRequest = method.Path;
         var body = new ClientBodyReader(http, client, sizeBytesMax);
-        var requests = new GatewayMessageReader(body, route.Method.InputType, sizeBytesMax);
+        var requests = new GatewayMessageReader(body, route.Method.InputType, sizeBytesMax, counters);
         if (method is SingleRequestMethod)
             await requests.ReadOnlyMessageAsync(http.RequestAborted);
         http.Response.ContentType = "application/json";
         http.Response.Headers["Grpc-Metadata-Content-Type"] = "application/grpc";
-        using var reply = new GatewayMessageWriter(http.Response, route.Method.OutputType, route.IsStream);
+        using var reply = new GatewayMessageWriter(http.Response, route.Method.OutputType, route.IsStream, counters);
         try
         {
             await new EtcdInvocation(api, client, name => Metadata(http.Request, name), certificate: null, reply, deadline, http.RequestAborted)

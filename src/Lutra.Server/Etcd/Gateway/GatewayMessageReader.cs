@@ -2,15 +2,17 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using Google.Protobuf.Reflection;
-using Lutra.Server.Calls.Errors;
+using Lutra.Protocol;
 using Lutra.Server.Etcd.Grpc;
+using Lutra.Server.Metrics;
 using Lutra.Server.Transport.Port;
 
 namespace Lutra.Server.Etcd.Gateway;
 
 /// <summary>Reads consecutive JSON objects from a request's body.</summary>
 /// <param name="sizeBytesMax">The size limit of one object, checked while it is read.</param>
-internal sealed class GatewayMessageReader(ClientBodyReader body, MessageDescriptor shape, int sizeBytesMax) : MessageReader
+internal sealed class GatewayMessageReader(
+    ClientBodyReader body, MessageDescriptor shape, int sizeBytesMax, GrpcMethodCounters? counters = null) : MessageReader
 {
     // The position up to which the next object was parsed, so that one in many pieces is not parsed from the start for each of them.
     private JsonReaderState seen;
@@ -109,6 +111,7 @@ internal sealed class GatewayMessageReader(ClientBodyReader body, MessageDescrip
         try
         {
             Message = GatewayJson.Parse(shape, json);
+            counters?.Received(Message.Length);
         }
         finally
         {

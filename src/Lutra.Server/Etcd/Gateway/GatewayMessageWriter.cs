@@ -1,12 +1,14 @@
 using System.Buffers;
 using Google.Protobuf.Reflection;
 using Lutra.Server.Etcd.Grpc;
+using Lutra.Server.Metrics;
 using Microsoft.AspNetCore.Http;
 
 namespace Lutra.Server.Etcd.Gateway;
 
 /// <summary>Writes a method's messages as JSON. A stream has one line per message; otherwise the one message is the whole body.</summary>
-internal sealed class GatewayMessageWriter(HttpResponse response, MessageDescriptor shape, bool isStream) : MessageWriter, IDisposable
+internal sealed class GatewayMessageWriter(HttpResponse response, MessageDescriptor shape, bool isStream, GrpcMethodCounters? counters)
+    : MessageWriter, IDisposable
 {
     private JsonTranscoder? message;
     private bool isLineOpen;
@@ -15,6 +17,7 @@ internal sealed class GatewayMessageWriter(HttpResponse response, MessageDescrip
 
     public override IBufferWriter<byte> Begin(int sizeBytes)
     {
+        counters?.Sent(sizeBytes);
         EndLine();
         isLineOpen = isStream;
         if (isStream)

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Lutra.Node.Admission;
-using Lutra.Server.Calls.Errors;
+using Lutra.Protocol;
 using Lutra.Server.Metrics;
 using Lutra.Server.Transport.Http2;
 

@@ -1,8 +1,5 @@
 using System.Globalization;
 using Lutra.Protocol;
-using Lutra.Server.Calls.Errors;
-using Lutra.Server.Etcd.Errors;
-using Lutra.Server.Logging;
 using Lutra.Server.Transport.Http2;
 using Lutra.Server.Transport.Http2.Hpack;
 using Microsoft.AspNetCore.Http;
@@ -58,7 +55,7 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
         }
         catch (Exception failure)
         {
-            var error = ErrorOf(failure, call, deadline);
+            var error = EtcdInvocation.ErrorOf(failure, call.Path, logger, deadline, call.Aborted);
             ended = error?.Code;
             if (error is null)
                 reply.Drop();
@@ -77,26 +74,9 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
         : null;
 
     private EtcdMethod MethodOf(GrpcStream call) =>
-        call is { MustBeShort: true, IsLongRunning: true } ? throw EtcdErrors.TooManyRequests : call.Method ?? throw Unknown(call.Path);
-
-    /// <returns>Null if the client has disconnected or cancelled the call.</returns>
-    private GrpcException? ErrorOf(Exception failure, GrpcStream call, CancellationTokenSource? deadline)
-    {
-        switch (failure)
-        {
-            case GrpcException error:
-                return error;
-            case LutraException refused:
-                return EtcdErrorMap.Of(refused, writes: false);
-            case OperationCanceledException when deadline is { IsCancellationRequested: true }:
-                return EtcdErrors.DeadlineExceeded;
-            case var _ when call.Aborted.IsCancellationRequested:
-                return null;
-            default:
-                logger.EtcdCallFailed(call.Path, failure);
-                return new GrpcException(GrpcStatusCode.Internal, "internal error: see the node's log");
-        }
-    }
+        call is { MustBeShort: true, IsLongRunning: true }
+            ? throw new GrpcException(EtcdErrors.TooManyRequests)
+            : call.Method ?? throw Unknown(call.Path);
 
     private GrpcException Unknown(string path)
     {

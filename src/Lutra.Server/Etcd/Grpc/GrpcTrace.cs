@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Lutra.Server.Calls.Errors;
+using Lutra.Protocol;
 
 namespace Lutra.Server.Etcd.Grpc;
 

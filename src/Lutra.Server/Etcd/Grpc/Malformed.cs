@@ -1,4 +1,4 @@
-using Lutra.Server.Calls.Errors;
+using Lutra.Protocol;
 
 namespace Lutra.Server.Etcd.Grpc;
 

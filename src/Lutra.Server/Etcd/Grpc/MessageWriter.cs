@@ -1,5 +1,5 @@
 using System.Buffers;
-using Lutra.Server.Calls.Errors;
+using Lutra.Protocol;
 using Lutra.Server.Calls.Results;
 
 namespace Lutra.Server.Etcd.Grpc;

@@ -1,7 +1,6 @@
 using Google.Protobuf;
+using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Calls.Errors;
-using Lutra.Server.Etcd.Errors;
 using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;
 using ServingStatus = Lutra.Protocol.Etcd.HealthCheckResponse.Types.ServingStatus;
@@ -37,7 +36,7 @@ internal static class HealthService
         catch (OperationCanceledException) when (!call.Cancellation.IsCancellationRequested)
         {
             await call.SendAsync(new Pb.HealthCheckResponse { Status = ServingStatus.NotServing });
-            throw EtcdErrors.Stopped;
+            throw new GrpcException(EtcdErrors.Stopped);
         }
     }
 

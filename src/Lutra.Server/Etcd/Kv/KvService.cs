@@ -1,10 +1,9 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
+using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Calls.Errors;
 using Lutra.Server.Calls.Results;
-using Lutra.Server.Etcd.Errors;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
 
@@ -86,7 +85,7 @@ internal static class KvService
 
         // etcd reports a duplicate key before an excessive size. If the size is fine, the store finds the duplicate.
         if (request.Length > sizeBytesMax && OperationRules.Check(transaction, operationsMax) is { Error: LutraError.InvalidArgument })
-            throw EtcdErrors.DuplicateKey;
+            throw new GrpcException(EtcdErrors.DuplicateKey);
         CheckSize(call, request.Length);
         return RunAsync(call, transaction, OptionsFor(isSerializable));
     }
@@ -126,6 +125,6 @@ internal static class KvService
     private static void CheckSize(EtcdCall call, int sizeBytes)
     {
         if (sizeBytes > call.Api.Options.RequestSizeBytesMax)
-            throw EtcdErrors.RequestTooLarge;
+            throw new GrpcException(EtcdErrors.RequestTooLarge);
     }
 }

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Lutra.Server.Etcd.Errors;
+using Lutra.Protocol;
 using Lutra.Server.Etcd.Grpc;
 
 namespace Lutra.Server.Etcd.Kv;
@@ -16,25 +16,25 @@ internal static class KvValidation
     public static void Check(RangeOperation range)
     {
         if (range.Range.From.IsEmpty)
-            throw EtcdErrors.EmptyKey;
+            throw new GrpcException(EtcdErrors.EmptyKey);
         if (range.Sort is < SortTarget.Key or > SortTarget.Value)
-            throw EtcdErrors.InvalidSortOption;
+            throw new GrpcException(EtcdErrors.InvalidSortOption);
     }
 
     public static void Check(PutOperation put)
     {
         if (put.Key.IsEmpty)
-            throw EtcdErrors.EmptyKey;
+            throw new GrpcException(EtcdErrors.EmptyKey);
         if (put.IgnoreValue && !put.Value.IsEmpty)
-            throw EtcdErrors.ValueProvided;
+            throw new GrpcException(EtcdErrors.ValueProvided);
         if (put.IgnoreLease && put.Lease != 0)
-            throw EtcdErrors.LeaseProvided;
+            throw new GrpcException(EtcdErrors.LeaseProvided);
     }
 
     public static void Check(DeleteOperation delete)
     {
         if (delete.Range.From.IsEmpty)
-            throw EtcdErrors.EmptyKey;
+            throw new GrpcException(EtcdErrors.EmptyKey);
     }
 
     /// <summary>Checks everything but duplicate keys, which the store finds.</summary>
@@ -43,11 +43,11 @@ internal static class KvValidation
     {
         var count = Math.Max(transaction.Compares.Length, Math.Max(transaction.Then.Length, transaction.Else.Length));
         if (count > allowance)
-            throw EtcdErrors.TooManyOperations;
+            throw new GrpcException(EtcdErrors.TooManyOperations);
         foreach (var compare in transaction.Compares)
         {
             if (compare.Range.From.IsEmpty)
-                throw EtcdErrors.EmptyKey;
+                throw new GrpcException(EtcdErrors.EmptyKey);
         }
 
         CheckBranch(transaction.Then, allowance - count);
@@ -64,7 +64,7 @@ internal static class KvValidation
                 case PutOperation put: Check(put); break;
                 case DeleteOperation delete: Check(delete); break;
                 case TransactionOperation nested: Check(nested, allowance); break;
-                default: throw EtcdErrors.KeyNotFound;
+                default: throw new GrpcException(EtcdErrors.KeyNotFound);
             }
         }
     }

@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using Lutra.Server.Etcd.Errors;
+using Lutra.Protocol;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
 
@@ -29,7 +29,7 @@ internal sealed class KeepAliveStream(EtcdCall call)
         }
         catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
         {
-            throw EtcdErrors.Stopped;
+            throw new GrpcException(EtcdErrors.Stopped);
         }
         finally
         {

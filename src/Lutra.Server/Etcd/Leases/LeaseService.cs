@@ -1,7 +1,8 @@
 using Google.Protobuf;
+using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Results;
-using Lutra.Server.Etcd.Errors;
+using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Leases;
@@ -27,7 +28,7 @@ internal static class LeaseService
     private static async ValueTask<IMessage> GrantAsync(EtcdCall call, Pb.LeaseGrantRequest request)
     {
         if (request.TTL > TtlSecondsMax)
-            throw EtcdErrors.LeaseTtlTooLarge;
+            throw new GrpcException(EtcdErrors.LeaseTtlTooLarge);
 
         // The store raises a TTL that is too short; etcd treats 0 and less as too short, too.
         var granted = await call.Node.GrantLeaseAsync(Math.Max(request.TTL, 1), request.ID, call.Deadline);
@@ -37,7 +38,7 @@ internal static class LeaseService
     private static async ValueTask<IMessage> RevokeAsync(EtcdCall call, Pb.LeaseRevokeRequest request)
     {
         if (request.ID == 0)
-            throw EtcdErrors.LeaseNotFound;
+            throw new GrpcException(EtcdErrors.LeaseNotFound);
         var revoked = await call.Node.RevokeLeaseAsync(request.ID, call.Deadline);
         return new Pb.LeaseRevokeResponse { Header = call.HeaderAt(revoked.Revision).ToMessage() };
     }

@@ -1,5 +1,6 @@
+using Lutra.Protocol;
 using Lutra.Server.Calls.Results;
-using Lutra.Server.Etcd.Errors;
+using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Kv;
 
 namespace Lutra.Server.Etcd.Locks;
@@ -29,7 +30,7 @@ internal sealed class ElectionObserver(EtcdCall call, ReadOnlyMemory<byte> name)
             }
             catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
             {
-                throw EtcdErrors.Stopped;
+                throw new GrpcException(EtcdErrors.Stopped);
             }
         }
     }

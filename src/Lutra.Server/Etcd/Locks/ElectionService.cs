@@ -1,6 +1,6 @@
 using Google.Protobuf;
+using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Calls.Errors;
 using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;
 

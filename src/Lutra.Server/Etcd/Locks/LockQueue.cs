@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Lutra.Server.Calls.Errors;
+using Lutra.Protocol;
 using Lutra.Server.Etcd.Grpc;
 
 namespace Lutra.Server.Etcd.Locks;
@@ -59,7 +59,7 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
                 return (change.Current.Key.ToArray(), change.Current.ModRevision);
         }
 
-        throw Errors.EtcdErrors.Stopped;
+        throw new GrpcException(EtcdErrors.Stopped);
     }
 
     /// <summary>
@@ -176,7 +176,7 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
         }
         catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
         {
-            throw Errors.EtcdErrors.Stopped;
+            throw new GrpcException(EtcdErrors.Stopped);
         }
     }
 

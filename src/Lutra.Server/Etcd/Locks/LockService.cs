@@ -1,6 +1,7 @@
 using Google.Protobuf;
+using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Etcd.Errors;
+using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Locks;
@@ -28,7 +29,7 @@ internal static class LockService
     private static async ValueTask<IMessage> UnlockAsync(EtcdCall call, Pb.UnlockRequest request)
     {
         if (request.Key.IsEmpty)
-            throw EtcdErrors.EmptyKey;
+            throw new GrpcException(EtcdErrors.EmptyKey);
         var result = await call.Node.DeleteAsync(new DeleteOperation(KeyRange.Single(request.Key.Memory)), default, call.Cancellation);
         return new Pb.UnlockResponse { Header = call.HeaderAt(result.Revision).ToMessage() };
     }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Google.Protobuf;
+using Lutra.Protocol;
 using Lutra.Server.Calls;
-using Lutra.Server.Calls.Errors;
 using Lutra.Server.Etcd.Grpc;
 using Action = Lutra.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
 using Pb = Lutra.Protocol.Etcd;

@@ -1,8 +1,7 @@
 using System.Globalization;
 using Google.Protobuf;
+using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Calls.Errors;
-using Lutra.Server.Etcd.Errors;
 using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;
 
@@ -82,10 +81,10 @@ internal static class MaintenanceService
     {
         var standing = call.Standing;
         if (standing.LeaderMember != standing.Member || standing.Role != NodeRole.Leader)
-            throw EtcdErrors.NotLeader;
+            throw new GrpcException(EtcdErrors.NotLeader);
         var to = request.TargetID.ToString("x", CultureInfo.InvariantCulture);
         if ((await call.Node.MembersAsync(call.Cancellation)).Members.FirstOrDefault(member => member.Id == to) is not { IsLearner: false })
-            throw EtcdErrors.BadLeaderTransferee;
+            throw new GrpcException(EtcdErrors.BadLeaderTransferee);
         try
         {
             await call.Node.MoveLeaderAsync(to, call.Cancellation);
@@ -106,7 +105,8 @@ internal static class MaintenanceService
             case Pb.DowngradeRequest.Types.DowngradeAction.Cancel:
                 return new(new Pb.DowngradeResponse { Header = call.Header().ToMessage(), Version = EtcdVersions.Cluster });
             case Pb.DowngradeRequest.Types.DowngradeAction.Validate or Pb.DowngradeRequest.Types.DowngradeAction.Enable:
-                throw Version.TryParse(request.Version, out _) ? EtcdErrors.InvalidDowngradeTarget : EtcdErrors.WrongDowngradeVersion;
+                throw new GrpcException(
+                    Version.TryParse(request.Version, out _) ? EtcdErrors.InvalidDowngradeTarget : EtcdErrors.WrongDowngradeVersion);
             default:
                 throw new GrpcException(GrpcStatusCode.Unknown, "etcdserver: unknown method");
         }

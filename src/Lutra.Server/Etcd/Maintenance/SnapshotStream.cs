@@ -1,6 +1,7 @@
 using System.Text;
 using Lutra.Node.Admission;
-using Lutra.Server.Etcd.Errors;
+using Lutra.Protocol;
+using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
 
 namespace Lutra.Server.Etcd.Maintenance;
@@ -31,7 +32,7 @@ internal static class SnapshotStream
         }
         catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
         {
-            throw EtcdErrors.Stopped;
+            throw new GrpcException(EtcdErrors.Stopped);
         }
     }
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Calls.Errors;
 using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;
 

@@ -1,3 +1,4 @@
+using Lutra.Protocol;
 using Lutra.Server.Etcd.Wire;
 using Pb = Lutra.Protocol.Etcd;
 
@@ -7,7 +8,6 @@ namespace Lutra.Server.Etcd.Watches;
 /// <param name="Refusal">Why the watch cannot be created, or null.</param>
 internal readonly record struct WatchCreation(WatchOperation Operation, string? Refusal)
 {
-    private const string NegativeRevision = "etcdserver: mvcc: required revision has been compacted";
     private const string EmptyRange = "mvcc: watcher range is empty";
     private static readonly byte[] FirstKey = [0];
 
@@ -24,6 +24,6 @@ internal readonly record struct WatchCreation(WatchOperation Operation, string? 
             AllowPartialRevisions = true,
         };
         var isEmpty = range.End is { IsEmpty: false } end && end.Span.SequenceCompareTo(range.From.Span) <= 0;
-        return new WatchCreation(operation, request.StartRevision < 0 ? NegativeRevision : isEmpty ? EmptyRange : null);
+        return new WatchCreation(operation, request.StartRevision < 0 ? EtcdErrors.Compacted.Message : isEmpty ? EmptyRange : null);
     }
 }

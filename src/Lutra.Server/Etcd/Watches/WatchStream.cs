@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Lutra.Node.Platform;
-using Lutra.Server.Etcd.Errors;
+using Lutra.Protocol;
+using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Server.Etcd.Watches;
@@ -54,7 +55,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         }
         catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
         {
-            throw EtcdErrors.Stopped;
+            throw new GrpcException(EtcdErrors.Stopped);
         }
         finally
         {
@@ -103,7 +104,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         }
         catch (LutraException denied)
         {
-            var refused = EtcdErrorMap.Of(denied, writes: false);
+            var refused = GrpcException.Of(denied, writes: false);
             Refuse($"rpc error: code = {refused.Code} desc = {refused.Message}");
             return;
         }
@@ -129,7 +130,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         }
         catch (LutraException refused) when (refused.Error is LutraError.Overloaded or LutraError.TooLarge)
         {
-            Refuse(EtcdErrorMap.Of(refused, writes: false).Message);
+            Refuse(GrpcException.Of(refused, writes: false).Message);
             return;
         }
 

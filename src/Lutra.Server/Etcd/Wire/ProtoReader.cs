@@ -1,4 +1,4 @@
-using Lutra.Server.Calls.Errors;
+using Lutra.Protocol;
 using Lutra.Server.Etcd.Grpc;
 
 namespace Lutra.Server.Etcd.Wire;

@@ -1,4 +1,4 @@
-namespace Lutra.Server.Calls.Errors;
+namespace Lutra.Protocol;
 
 /// <summary>gRPC's status codes.</summary>
 internal enum GrpcStatusCode
