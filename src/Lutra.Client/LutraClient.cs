@@ -33,7 +33,7 @@ public sealed class LutraClient : ILutraClient, IDisposable
     /// <exception cref="Tls.TlsException">A certificate or key file is invalid.</exception>
     /// <inheritdoc cref="LutraClientOptions.Validate" path="/exception"/>
     public LutraClient(LutraClientOptions options)
-        : this(options, options.Credentials is { } credentials ? new LoginSession(credentials) : null)
+        : this(options, LoginSession.Of(options.Credentials))
     {
     }
 

@@ -1,6 +1,6 @@
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
-using Lutra.Server.Doctor;
+using Lutra.Protocol;
 
 namespace Lutra.Cli.Tests;
 

@@ -15,7 +15,7 @@ internal sealed class BackupAcknowledgeCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        using var reports = ReportsOf(parsed);
+        await using var reports = ReportsOf(parsed);
         var count = (await reports.AcknowledgeBackupDamageAsync(EndpointsOf(parsed), cancellationToken)).Reply.Acknowledged;
         if (writer.IsJson)
             ResultWriter.Json(new JsonObject { ["acknowledged"] = count });

@@ -6,6 +6,8 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Client;
 using Lutra.Client.Grpc;
+using Lutra.Client.Login;
+using Lutra.Protocol.Etcd;
 using Spectre.Console;
 using static Lutra.Cli.Bench.BenchNumbers;
 
@@ -59,15 +61,17 @@ internal sealed class BenchCommand : ClientCommand
         var (name, _, make) = Workloads.First(each => each.Name == parsed.GetRequiredValue(workload));
         var tls = TlsOf(parsed);
         var servers = EndpointsOf(parsed).Select(server => Endpoints.Parse(server, tls is null ? "http" : "https")).ToArray();
-        var login = new BenchLogin(client, UserOf(parsed));
-        await login.RenewAsync(cancellationToken);
+        var login = LoginSession.Of(UserOf(parsed));
         GrpcChannel[] channels =
         [
             .. Enumerable.Range(0, plan.Connections)
-                .Select(at => new GrpcChannel(servers[at % servers.Length], tls, ClientTlsFlags.Names, () => login.Token)),
+                .Select(at => GrpcTransport.OpenChannel(servers[at % servers.Length], tls, ClientTlsFlags.Names, login)),
         ];
         try
         {
+            // The first call to each server logs in, which must not be measured.
+            foreach (var channel in channels.Take(login is null ? 0 : servers.Length))
+                await channel.CallAsync("etcdserverpb.Maintenance/Status", new StatusRequest(), StatusResponse.Parser, cancellationToken);
             await using var load = make(plan);
             var result = await WithProgressAsync(writer, progress => new BenchRun(plan, channels).RunAsync(name, load, progress, cancellationToken));
             Write(writer, plan, result);

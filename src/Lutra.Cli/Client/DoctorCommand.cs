@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
-using Lutra.Server.Doctor;
+using Lutra.Protocol;
 
 namespace Lutra.Cli.Client;
 
@@ -15,7 +15,7 @@ internal sealed class DoctorCommand : ClientCommand
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        using var reports = ReportsOf(parsed);
+        await using var reports = ReportsOf(parsed);
         var (_, reply, json) = await reports.FindingsAsync(
             EndpointsOf(parsed), failure => ErrorOutput.Hint(failure.Message), cancellationToken);
         var findings = reply.Findings;

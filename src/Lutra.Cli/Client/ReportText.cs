@@ -1,4 +1,5 @@
 using Lutra.Cli.Output;
+using Lutra.Protocol;
 using Lutra.Server.Doctor;
 
 namespace Lutra.Cli.Client;

@@ -23,7 +23,7 @@ internal sealed class StatusCommand : ClientCommand
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        using var reports = ReportsOf(parsed);
+        await using var reports = ReportsOf(parsed);
         var reporting = writer.IsJson ? null : ReportAsync(reports, EndpointsOf(parsed), cancellationToken);
         var asked = await AskAllAsync(parsed, cancellationToken);
 
@@ -49,7 +49,7 @@ internal sealed class StatusCommand : ClientCommand
 
     /// <summary>What a node says of the whole cluster; null for etcd and for older versions.</summary>
     private static async Task<ClusterReply?> ReportAsync(
-        ReportClient reports, IReadOnlyList<string> endpoints, CancellationToken cancellationToken)
+        OperatorClient reports, IReadOnlyList<string> endpoints, CancellationToken cancellationToken)
     {
         try
         {

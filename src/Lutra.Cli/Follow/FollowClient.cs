@@ -2,13 +2,14 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
+using Lutra.Client;
 using Lutra.Node;
-using Lutra.Server.Rest.Following;
+using Lutra.Protocol;
 
 namespace Lutra.Cli.Follow;
 
 /// <summary>Requests steps of the leader, and waits for their results. The leader completes them even if this process ends.</summary>
-internal sealed class FollowClient(ReportClient reports, IReadOnlyList<string> endpoints, CancellationToken cancellationToken) : IDisposable
+internal sealed class FollowClient(OperatorClient reports, IReadOnlyList<string> endpoints, CancellationToken cancellationToken)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
@@ -20,24 +21,25 @@ internal sealed class FollowClient(ReportClient reports, IReadOnlyList<string> e
     /// <summary>The last response, as it came.</summary>
     public JsonObject Json => JsonObject.Create(last!.Json)!;
 
-    public Task<FollowReport> StateAsync() => AskAsync(HttpMethod.Get, FollowRoutes.StatePath);
+    public Task<FollowReport> StateAsync() => AskAsync(HttpMethod.Get, OperatorPaths.Follow);
 
     /// <summary>Repeats the request during an outage, because all steps can be repeated.</summary>
     public Task<FollowReport> RequestAsync(string path) => RetryAsync(HttpMethod.Post, path);
 
     /// <summary>What <c>lutra doctor</c> would report.</summary>
     public async Task<IEnumerable<string>> FindingsAsync(int width) =>
-        (await reports.FindingsAsync(endpoints, _ => { }, cancellationToken)).Reply.Findings.SelectMany(finding => finding.Lines(width));
+        (await reports.FindingsAsync(endpoints, null, cancellationToken)).Reply.Findings.SelectMany(finding => finding.Lines(width));
 
     /// <summary>Where the nodes have saved copies that the cluster has discarded, as sentences.</summary>
     public async Task<IEnumerable<string>> SavedCopiesAsync() =>
-        (await reports.FindingsAsync(endpoints, _ => { }, cancellationToken)).Reply.Findings.Select(finding => finding.Text)
-            .Where(text => text.StartsWith(Server.Doctor.Checks.SavedCopyCheck.Cause, StringComparison.Ordinal));
+        from member in (await reports.ClusterAsync(endpoints, cancellationToken)).Reply.Members
+        where member.Report is { SavedCopies: [_, ..] }
+        select Server.Doctor.Checks.SavedCopyCheck.TextOf(member.Report!);
 
     /// <summary>Has the leader compare the hashes now.</summary>
     public async Task<FollowReport> CompareAsync()
     {
-        var request = (await RequestAsync(FollowRoutes.ComparePath)).ComparisonRequest;
+        var request = (await RequestAsync(OperatorPaths.FollowCompare)).ComparisonRequest;
         var state = await UntilAsync(
             now => now.LastComparison?.Request >= request || now.Phase != FollowPhases.Following || now.Failure is not null
                 || !now.Configured);
@@ -58,7 +60,7 @@ internal sealed class FollowClient(ReportClient reports, IReadOnlyList<string> e
     {
         for (string? shown = null; ; await Task.Delay(PollInterval, cancellationToken))
         {
-            var state = await RetryAsync(HttpMethod.Get, FollowRoutes.StatePath);
+            var state = await RetryAsync(HttpMethod.Get, OperatorPaths.Follow);
             if (holds(state))
                 return state;
             var failure = state.Configured ? state.Failure : "The node was started without --follow.";
@@ -67,8 +69,6 @@ internal sealed class FollowClient(ReportClient reports, IReadOnlyList<string> e
             shown = failure;
         }
     }
-
-    public void Dispose() => reports.Dispose();
 
     private async Task<FollowReport> RetryAsync(HttpMethod method, string path)
     {

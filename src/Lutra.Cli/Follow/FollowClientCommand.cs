@@ -2,8 +2,8 @@ using System.CommandLine;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Node;
+using Lutra.Protocol;
 using Lutra.Server.Doctor;
-using Lutra.Server.Rest.Following;
 
 namespace Lutra.Cli.Follow;
 
@@ -20,7 +20,8 @@ internal abstract class FollowClientCommand : ClientCommand
     protected sealed override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        using var cluster = new FollowClient(ReportsOf(parsed), EndpointsOf(parsed), cancellationToken);
+        await using var reports = ReportsOf(parsed);
+        var cluster = new FollowClient(reports, EndpointsOf(parsed), cancellationToken);
         var code = await RunAsync(cluster, parsed, writer.IsJson ? Console.Error : Console.Out, cancellationToken);
         if (writer.IsJson)
             ResultWriter.Json(cluster.Json);
@@ -65,7 +66,7 @@ internal sealed class FollowAbortCommand() : FollowClientCommand(
         FollowClient cluster, ParseResult parsed, TextWriter text, CancellationToken cancellationToken)
     {
         var before = await cluster.StateAsync();
-        await cluster.RequestAsync(FollowRoutes.AbortPath);
+        await cluster.RequestAsync(OperatorPaths.FollowAbort);
         var after = await cluster.UntilAsync(state => state.Phase != FollowPhases.Thawing);
         await text.WriteLineAsync(before.Phase is FollowPhases.Freezing or FollowPhases.Thawing
             ? $"The takeover is aborted. {FollowText.Summary(after)}"

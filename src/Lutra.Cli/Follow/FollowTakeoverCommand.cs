@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Lutra.Cli.Output;
 using Lutra.Node;
+using Lutra.Protocol;
 using Lutra.Server.Doctor;
 using Lutra.Server.Logging;
-using Lutra.Server.Rest.Following;
 
 namespace Lutra.Cli.Follow;
 
@@ -38,7 +38,7 @@ internal sealed class FollowTakeoverCommand : FollowClientCommand
                 return ExitCode.Error;
             if (!parsed.GetValue(yes) && !await Confirmation.AskAsync("Take over?", cancellationToken))
                 return ExitCode.Error;
-            await cluster.RequestAsync(isForced ? FollowRoutes.ForcePath : FollowRoutes.TakeoverPath);
+            await cluster.RequestAsync(isForced ? OperatorPaths.FollowForce : OperatorPaths.FollowTakeover);
         }
 
         state = await cluster.UntilAsync(now => now.Phase is not (FollowPhases.Freezing or FollowPhases.Thawing));

@@ -99,7 +99,7 @@ internal sealed class RevertCommand : ClientCommand
 
     private async Task<string?> FindWrittenTimelineAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        using var reports = ReportsOf(parsed);
+        await using var reports = ReportsOf(parsed);
         try
         {
             var cluster = (await reports.ClusterAsync(EndpointsOf(parsed), cancellationToken)).Reply;

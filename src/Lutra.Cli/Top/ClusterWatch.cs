@@ -1,11 +1,12 @@
 using System.Text.Json;
 using Lutra.Cli.Client;
+using Lutra.Client;
 using Lutra.Server.Doctor;
 
 namespace Lutra.Cli.Top;
 
 /// <summary>Asks for the state of a cluster again and again, from whichever node answers.</summary>
-internal sealed class ClusterWatch(ReportClient reports, IReadOnlyList<string> endpoints)
+internal sealed class ClusterWatch(OperatorClient reports, IReadOnlyList<string> endpoints)
 {
     private volatile ClusterLook latest = new(new ClusterReply(), default, DateTimeOffset.UnixEpoch, null);
     private string? answered;

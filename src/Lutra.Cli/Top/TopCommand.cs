@@ -33,7 +33,7 @@ internal sealed class TopCommand : ClientCommand
         var seconds = parsed.GetValue(interval);
         if (seconds is < 1 or > SecondsMax)
             throw new LutraException(LutraError.InvalidArgument, $"--interval is {seconds}, but must be from 1 to {SecondsMax} seconds.");
-        using var reports = ReportsOf(parsed);
+        await using var reports = ReportsOf(parsed);
         var cluster = new ClusterWatch(reports, EndpointsOf(parsed));
 
         // The first answer is awaited here, so that a wrong address or password is an error and not a picture.

@@ -2,7 +2,7 @@ using System.Globalization;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Cli.Screen;
-using Lutra.Server.Doctor;
+using Lutra.Protocol;
 using Lutra.Server.Logging;
 
 namespace Lutra.Cli.Top;

@@ -68,6 +68,9 @@ internal static class HttpConnections
         return failure switch
         {
             { HttpRequestError: not HttpRequestError.SecureConnectionError } => why,
+            { InnerException: UntrustedServerException } => why,
+
+            // An alert of the server, in the words of the TLS library.
             { InnerException: AuthenticationException } when why.Contains("certificate", StringComparison.Ordinal) => why,
             _ => $"the TLS handshake failed; check that the server uses https:// ({why})",
         };
@@ -82,7 +85,7 @@ internal static class HttpConnections
             }
             catch (AuthenticationException refused)
             {
-                throw new AuthenticationException($"{refused.Message.TrimEnd('.')} (specify the trusted CA with {names.TrustedCa})");
+                throw new UntrustedServerException($"{refused.Message.TrimEnd('.')} (specify the trusted CA with {names.TrustedCa})");
             }
         };
 
@@ -98,7 +101,8 @@ internal static class HttpConnections
     }
 
     private static string ReasonOfEnd(Uri endpoint, ClientTlsOptions? tls, TlsOptionNames names) =>
-        endpoint.Scheme != Uri.UriSchemeHttps ? "it closed the connection without a response; if it uses TLS, write https://"
+        endpoint.Scheme != Uri.UriSchemeHttps
+            ? "it closed the connection without a response, as it does at its connection limit; if it uses TLS, write https://"
         : tls?.Files.CertificateFile is null
             ? $"it closed the connection after the TLS handshake, so it requires a client certificate ({names.Certificate} and {names.Key})"
         : "it closed the connection after the TLS handshake, so it rejected the client certificate";
@@ -117,4 +121,6 @@ internal static class HttpConnections
             throw new IOException($"the connection timed out after {ConnectTimeout.TotalSeconds} seconds");
         }
     }
+
+    private sealed class UntrustedServerException(string message) : AuthenticationException(message);
 }

@@ -27,12 +27,13 @@ public sealed class GrpcChannel : IDisposable
     /// <param name="token">Returns the access token for each call; null: no token.</param>
     /// <exception cref="TlsException">A certificate or key file is invalid.</exception>
     public GrpcChannel(Uri endpoint, ClientTlsOptions? tls = null, Func<string?>? token = null)
-        : this(endpoint, tls, TlsOptionNames.Library, token)
+        : this(HttpConnections.Handler(tls, TlsOptionNames.Library, isSingle: true), endpoint, sendsLutraHeaders: false, token)
     {
     }
 
-    internal GrpcChannel(Uri endpoint, ClientTlsOptions? tls, TlsOptionNames names, Func<string?>? token, bool sendsLutraHeaders = false)
-        : this(new HttpMessageInvoker(HttpConnections.Handler(tls, names, isSingle: true)), endpoint, sendsLutraHeaders, token) =>
+    /// <summary>Creates a channel that disposes its handler.</summary>
+    internal GrpcChannel(HttpMessageHandler handler, Uri endpoint, bool sendsLutraHeaders, Func<string?>? token = null)
+        : this(new HttpMessageInvoker(handler), endpoint, sendsLutraHeaders, token) =>
         ownsHttp = true;
 
     /// <param name="sendsLutraHeaders">Ask Lutra's servers for the details that etcd's API lacks.</param>

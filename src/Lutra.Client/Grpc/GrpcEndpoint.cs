@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Lutra.Client.Connections;
 using Lutra.Client.Rest;
-using Lutra.Client.Retry;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Client.Grpc;

@@ -9,14 +9,24 @@ namespace Lutra.Client.Login;
 internal sealed class LoginSession(ClientCredentials credentials)
 {
     private readonly ConcurrentDictionary<string, Lazy<Task<string>>> tokens = new(StringComparer.Ordinal);
+    private int logins;
 
     public ClientCredentials Credentials => credentials;
+
+    /// <summary>How long a login may take. It continues when the calls that wait for it give up.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>How many logins have succeeded, or found that authentication is disabled.</summary>
+    public int Logins => Volatile.Read(ref logins);
+
+    /// <summary>Null without credentials.</summary>
+    public static LoginSession? Of(ClientCredentials? credentials) => credentials is null ? null : new(credentials);
 
     /// <summary>The token for a server; null if it needs none.</summary>
     /// <param name="login">Logs in and returns the token, or an empty string if authentication is disabled.</param>
     public async ValueTask<string?> TokenAsync(string server, Func<ClientCredentials, Task<string>> login, CancellationToken cancellationToken)
     {
-        var token = tokens.GetOrAdd(server, _ => new Lazy<Task<string>>(() => login(credentials)));
+        var token = tokens.GetOrAdd(server, _ => new Lazy<Task<string>>(() => CountAsync(login(credentials))));
         try
         {
             return await token.Value.WaitAsync(cancellationToken).ConfigureAwait(false) is { Length: > 0 } known ? known : null;
@@ -49,4 +59,11 @@ internal sealed class LoginSession(ClientCredentials credentials)
 
     /// <summary>Whether a new login may help.</summary>
     public static bool IsOver(LutraError error) => error is LutraError.InvalidToken or LutraError.AuthRevisionOld or LutraError.UserRequired;
+
+    private async Task<string> CountAsync(Task<string> login)
+    {
+        var token = await login.ConfigureAwait(false);
+        Interlocked.Increment(ref logins);
+        return token;
+    }
 }

@@ -17,11 +17,7 @@ namespace Lutra.Client.Login;
 /// <param name="restRoot">The REST API's URL, which may have a path, for logins by REST; null: log in over gRPC.</param>
 internal sealed class TokenHandler(HttpMessageHandler inner, LoginSession session, string? restRoot) : DelegatingHandler(inner)
 {
-    /// <summary>Set on requests that a node answers without the others.</summary>
-    public static readonly HttpRequestOptionsKey<bool> IsLocal = new("lutra.local");
-
     private const string GrpcMediaType = "application/grpc";
-    private static readonly TimeSpan LoginPatience = TimeSpan.FromSeconds(10);
 
     private readonly HttpMessageInvoker bare = new(inner, disposeHandler: false);
 
@@ -29,7 +25,7 @@ internal sealed class TokenHandler(HttpMessageHandler inner, LoginSession sessio
     {
         if (IsPing(request.RequestUri!))
             return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-        if (request.Options.TryGetValue(IsLocal, out var isLocal) && isLocal)
+        if (request.Options.TryGetValue(RestEndpoint.IsLocal, out var isLocal) && isLocal)
         {
             var (user, password) = session.Credentials;
             request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
@@ -72,7 +68,7 @@ internal sealed class TokenHandler(HttpMessageHandler inner, LoginSession sessio
 
     private async Task<string> LoginAsync(string server, ClientCredentials credentials)
     {
-        using var patience = new CancellationTokenSource(LoginPatience);
+        using var patience = new CancellationTokenSource(session.Timeout);
         try
         {
             return await ((restRoot is null ? OverGrpcAsync(server, credentials, patience.Token) : OverRestAsync(server, credentials, patience.Token)).ConfigureAwait(false));

@@ -2,12 +2,11 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Lutra.Client.Connections;
-using Lutra.Client.Login;
-using Lutra.Client.Retry;
 using Lutra.Protocol;
 
 namespace Lutra.Client.Rest;
@@ -17,6 +16,9 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
 {
     /// <summary>Works without a user.</summary>
     public const string Version = "/version";
+
+    /// <summary>Set on requests that a node answers without the others.</summary>
+    public static readonly HttpRequestOptionsKey<bool> IsLocal = new("lutra.local");
 
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
@@ -192,11 +194,11 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         Succeeded(await SendAsync(method, target, content, options.IdempotencyKey, isWrite: true, cancellationToken).ConfigureAwait(false), isWrite: true);
 
     /// <param name="isLocal">The node answers without the others, so the call must not depend on a login.</param>
-    private async ValueTask<Answer> SendAsync(
+    internal async ValueTask<Answer> SendAsync(
         HttpMethod method, string target, HttpContent? content, string? idempotencyKey, bool isWrite, CancellationToken cancellationToken, bool isLocal = false)
     {
         using var request = new HttpRequestMessage(method, new Uri(baseAddress + target, AsWritten)) { Content = content };
-        request.Options.Set(TokenHandler.IsLocal, isLocal);
+        request.Options.Set(IsLocal, isLocal);
         if (idempotencyKey is not null)
             request.Headers.TryAddWithoutValidation(LutraHeaders.IdempotencyKey, idempotencyKey);
         try
@@ -208,7 +210,7 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         {
             throw new LutraException(LutraError.Unavailable, $"{name} cannot be reached: {HttpConnections.ReasonOf(failure)}.", failure);
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException)
+        catch (Exception failure) when (failure is HttpRequestException or IOException or SocketException)
         {
             throw isWrite
                 ? new LutraException(
@@ -242,9 +244,9 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         }
     }
 
-    private LutraException Unreadable(bool isWrite, Exception? cause) => isWrite
+    internal LutraException Unreadable(bool isWrite, Exception? cause) => isWrite
         ? new LutraException(LutraError.OutcomeUnknown, $"{name} sent an invalid response: the write may or may not have been applied.", cause)
         : new LutraException(LutraError.Unavailable, $"{name} sent an invalid response.", cause);
 
-    private sealed record Answer(HttpStatusCode Status, byte[] Body, Revision Revision);
+    internal sealed record Answer(HttpStatusCode Status, byte[] Body, Revision Revision);
 }

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Net;
 using System.Runtime.CompilerServices;
-using Lutra.Client.Login;
 
 namespace Lutra.Client.Rest;
 
@@ -22,7 +21,7 @@ internal sealed class RestSnapshot(HttpClient http, string baseAddress, string n
         var isLocal = options.Consistency == Consistency.Local;
         var target = isLocal ? "/snapshot?consistency=local" : "/snapshot";
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(baseAddress + target));
-        request.Options.Set(TokenHandler.IsLocal, isLocal);
+        request.Options.Set(RestEndpoint.IsLocal, isLocal);
         using var response = await answer.NextAsync(() => http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, silence.Token), cancellationToken).ConfigureAwait(false);
         if (response.StatusCode != HttpStatusCode.OK)
         {

@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
-using Lutra.Client;
 using Lutra.Client.Grpc;
+using Lutra.Client.Login;
 using Lutra.Node;
+using Lutra.Protocol;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;
@@ -13,7 +14,6 @@ namespace Lutra.Hosting.Following;
 internal sealed class SourceMember : IDisposable
 {
     private const string Kv = "etcdserverpb.KV/", Lease = "etcdserverpb.Lease/", Maintenance = "etcdserverpb.Maintenance/";
-    private const int Unimplemented = 12;
 
     // Calls that wait for a majority, calls that return much, and the hash, which reads the whole store.
     private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(5);
@@ -23,24 +23,23 @@ internal sealed class SourceMember : IDisposable
     // etcd applies no write while it hashes, so other calls to that member wait for the hash, up to this long.
     private static readonly TimeSpan HashStallMax = TimeSpan.FromMinutes(5);
 
-    private readonly ClientCredentials? user;
+    private readonly Uri endpoint;
+    private readonly LoginSession? session;
     private readonly OptionNames names;
     private readonly GrpcChannel channel;
     private readonly EtcdConnection connection;
-    private readonly SemaphoreSlim login = new(1);
-    private volatile string? token;
-    private volatile int logins;
     private volatile bool alarmsDropAuth;
     private int hashes;
 
     /// <exception cref="Tls.TlsException">A certificate or key file is invalid.</exception>
     public SourceMember(Uri endpoint, FollowSettings settings)
     {
-        (user, names) = (settings.User, settings.Names);
-        channel = new GrpcChannel(
+        (this.endpoint, names) = (endpoint, settings.Names);
+        session = settings.User is { } user ? new LoginSession(user) { Timeout = HashStallMax } : null;
+        channel = GrpcTransport.OpenChannel(
             endpoint, settings.Tls,
             new(names[OptionTable.FollowCaCert], names[OptionTable.FollowCert], names[OptionTable.FollowKey]),
-            () => token, sendsLutraHeaders: true);
+            session, sendsLutraHeaders: true);
         connection = new EtcdConnection(channel, endpoint.Authority);
     }
 
@@ -48,7 +47,7 @@ internal sealed class SourceMember : IDisposable
     public static ByteString FirstKey { get; } = ByteString.CopyFrom(0);
 
     /// <summary>How often the member was asked for a token.</summary>
-    public int Logins => logins;
+    public int Logins => session?.Logins ?? 0;
 
     /// <summary><see cref="SourceStatus.AlarmsDropAuth"/> of the last status.</summary>
     public bool AlarmsDropAuth => alarmsDropAuth;
@@ -93,7 +92,7 @@ internal sealed class SourceMember : IDisposable
             return await CallAsync(
                 "etcdserverpb.Auth/AuthStatus", new Pb.AuthStatusRequest(), Pb.AuthStatusResponse.Parser, ShortTimeout, stop);
         }
-        catch (LutraException refused) when (refused.InnerException is GrpcException { Status: Unimplemented })
+        catch (LutraException refused) when (refused.InnerException is GrpcException { Status: (int)GrpcStatusCode.Unimplemented })
         {
             return null;
         }
@@ -184,56 +183,26 @@ internal sealed class SourceMember : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-        channel.Dispose();
-        login.Dispose();
-    }
+    public void Dispose() => channel.Dispose();
 
     private async Task<T> CallAsync<T>(string method, IMessage request, MessageParser<T> parser, TimeSpan timeout, CancellationToken stop)
         where T : class, IMessage<T>
     {
-        if (user is not null && logins == 0)
-            await LoginAsync(loginsBefore: 0, stop);
-        var loginsBefore = logins;
+        var login = session?.LoginAt(endpoint);
         try
         {
             return await SendAsync(method, request, parser, timeout, stop);
         }
-        catch (LutraException refused)
-            when (refused.Error is LutraError.UserRequired or LutraError.InvalidToken or LutraError.AuthRevisionOld)
+        catch (LutraException refused) when (LoginSession.IsOver(refused.Error))
         {
-            if (user is null)
+            if (session is null)
             {
                 throw new LutraException(
                     refused.Error, $"{connection.Name} requires a user with the role root: set {names[OptionTable.FollowUser]}.");
             }
-            await LoginAsync(loginsBefore, stop);
+
+            session.Forget(endpoint, login);
             return await SendAsync(method, request, parser, timeout, stop);
-        }
-    }
-
-    private async Task LoginAsync(int loginsBefore, CancellationToken stop)
-    {
-        await login.WaitAsync(stop);
-        try
-        {
-            if (logins != loginsBefore)
-                return;
-
-            // etcd 3.4 refuses a login that carries an invalid token.
-            token = null;
-            var request = new Pb.AuthenticateRequest { Name = user!.User, Password = user.Password };
-            token = (await SendAsync("etcdserverpb.Auth/Authenticate", request, Pb.AuthenticateResponse.Parser, ShortTimeout, stop)).Token;
-            logins++;
-        }
-        catch (LutraException needless) when (needless.Error == LutraError.AuthNotEnabled)
-        {
-            logins++;
-        }
-        finally
-        {
-            login.Release();
         }
     }
 
@@ -258,6 +227,11 @@ internal sealed class SourceMember : IDisposable
             if (!answer.IsCompleted)
                 await either.CancelAsync();
             return await answer;
+        }
+        catch (LutraException) when (stop.IsCancellationRequested)
+        {
+            // A cancelled login is reported as a failure.
+            throw new OperationCanceledException(stop);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {

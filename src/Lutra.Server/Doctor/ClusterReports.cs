@@ -41,8 +41,8 @@ internal sealed class ClusterReports : IAsyncDisposable
 
         Routes =
         [
-            RestRoute.Get("/doctor", RequiredAccess.User, SendFindingsAsync) with { IsNodeStatus = true },
-            RestRoute.Get("/doctor/cluster", RequiredAccess.User, SendClusterAsync) with { IsNodeStatus = true },
+            RestRoute.Get(OperatorPaths.Doctor, RequiredAccess.User, SendFindingsAsync) with { IsNodeStatus = true },
+            RestRoute.Get(OperatorPaths.DoctorCluster, RequiredAccess.User, SendClusterAsync) with { IsNodeStatus = true },
             RestRoute.Get(PeerReports.Path, RequiredAccess.User, SendNodeAsync) with
             {
                 IsNodeStatus = true,
@@ -92,7 +92,7 @@ internal sealed class ClusterReports : IAsyncDisposable
         var (_, cluster) = await CollectAsync(call, await call.Node.StatusAsync(call.Aborted));
         var reachable = cluster.Members.Count(member => !member.IsSilent && member.Member.HasStarted);
         var reply = new DoctorReply(cluster.Members.Count, reachable, [.. ClusterCheck.Run(cluster)]);
-        Send(call, JsonSerializer.SerializeToUtf8Bytes(reply, DoctorJson.Format.DoctorReply));
+        call.Reply(reply, OperatorJson.Default.DoctorReply);
     }
 
     private async Task SendNodeAsync(RestCall call)

@@ -1,5 +1,6 @@
 using Lutra.Node;
 using Lutra.Node.Api;
+using Lutra.Protocol;
 using Lutra.Server.Doctor.Checks;
 using Lutra.Server.Logging;
 

@@ -1,19 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lutra.Node.Api;
+using Lutra.Protocol;
 
 namespace Lutra.Server.Doctor;
-
-/// <summary>The response to <c>GET /doctor</c>.</summary>
-/// <param name="Answering">The members that are reachable.</param>
-internal sealed record DoctorReply(int Members, int Answering, Finding[] Findings)
-{
-    /// <exception cref="JsonException">The JSON is not such a response.</exception>
-    public static DoctorReply Read(JsonElement json) =>
-        json.Deserialize(DoctorJson.Format.DoctorReply) is { } reply && reply.Findings.All(finding => finding is not null)
-            ? reply
-            : throw DoctorJson.Malformed();
-}
 
 /// <summary>The response to <c>GET /doctor/cluster</c>. Like <see cref="MemberReport"/>, it is read by other releases.</summary>
 internal sealed record ClusterReply
@@ -65,7 +55,6 @@ internal sealed record MemberReply(
 }
 
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
-[JsonSerializable(typeof(DoctorReply))]
 [JsonSerializable(typeof(ClusterReply))]
 internal sealed partial class DoctorJson : JsonSerializerContext
 {

@@ -1,3 +1,4 @@
+using Lutra.Protocol;
 using Lutra.Server.Logging;
 using Microsoft.Extensions.Logging;
 
@@ -13,42 +14,43 @@ internal sealed class FindingLog(ILogger logger, TimeProvider time)
     private static readonly TimeSpan AwayMax = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Forgotten = TimeSpan.FromHours(1);
 
-    // By what the log says when they are over.
-    private readonly Dictionary<string, Condition> conditions = [];
+    private readonly Dictionary<(string Code, string? Subject), Condition> conditions = [];
 
     /// <summary>Takes what is wrong now. A finding counts from the second time in a row, because an election or a restart is over at once.</summary>
     public void Update(IReadOnlyList<Finding> findings)
     {
         var now = time.GetUtcNow();
-        foreach (var finding in findings.Where(finding => finding.Over is not null).DistinctBy(finding => finding.Over))
+        foreach (var finding in findings.Where(finding => finding.Over is not null).DistinctBy(finding => (finding.Code, finding.Subject)))
         {
-            if (!conditions.TryGetValue(finding.Over!, out var condition))
-                conditions.Add(finding.Over!, condition = new Condition());
-            condition.LastSeen = now;
+            if (!conditions.TryGetValue((finding.Code, finding.Subject), out var condition))
+                conditions.Add((finding.Code, finding.Subject), condition = new Condition());
+            (condition.LastSeen, condition.Over) = (now, finding.Over!);
             if (++condition.SeenInRow < 2 || condition.Logged <= finding.Level)
                 continue;
             condition.Logged = finding.Level;
             logger.Begins($"{finding.Text} {finding.Advice} {finding.Command}".TrimEnd());
         }
 
-        foreach (var (over, condition) in conditions.Where(one => one.Value.LastSeen != now).ToArray())
+        foreach (var (key, condition) in conditions.Where(one => one.Value.LastSeen != now).ToArray())
         {
             condition.SeenInRow = 0;
             if (condition.Logged is not null && now - condition.LastSeen >= condition.Away)
             {
-                logger.Ends(over);
+                logger.Ends(condition.Over);
                 condition.Logged = null;
                 condition.Away = TimeSpan.FromTicks(Math.Min(AwayMax.Ticks, condition.Away.Ticks * 2));
             }
 
             if (condition.Logged is null && now - condition.LastSeen > Forgotten)
-                conditions.Remove(over);
+                conditions.Remove(key);
         }
     }
 
     private sealed class Condition
     {
         public DateTimeOffset LastSeen { get; set; }
+
+        public string Over { get; set; } = "";
 
         public int SeenInRow { get; set; }
 

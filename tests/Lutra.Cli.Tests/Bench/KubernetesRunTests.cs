@@ -242,7 +242,7 @@ public sealed class KubernetesRunTests : IAsyncLifetime
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
         limit.CancelAfter(TimeSpan.FromMinutes(2));
         await using var client = new LutraClient(new LutraClientOptions { Endpoints = endpoints, Timeout = TimeSpan.FromMinutes(1) });
-        using var run = new KubernetesRun(plan, client, new StoreAccess(endpoints, null, new BenchLogin(client, null), TimeSpan.FromMinutes(1)), limit.Token);
+        using var run = new KubernetesRun(plan, client, new StoreAccess(endpoints, null, null, TimeSpan.FromMinutes(1)), limit.Token);
         return (await run.FillAsync((_, work) => work(_ => { })), await run.MeasureAsync(_ => { }));
     }
 }

@@ -58,6 +58,16 @@ public sealed class TlsAdviceTests : IAsyncLifetime
         Assert.Contains("trusted CA with --cacert", run.Errors, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("https://", "trusted CA with --cacert")]
+    [InlineData("", "use https://")]
+    public async Task Doctor_gives_the_same_advice(string scheme, string advice)
+    {
+        var run = await CommandRun.OfAsync(["doctor", "--endpoints", scheme + address, "--timeout", "50"]);
+        Assert.Contains(advice, run.Errors, StringComparison.Ordinal);
+        Assert.Equal(5, run.Exit);
+    }
+
     [Fact]
     public async Task An_embedded_server_names_its_own_property()
     {

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Lutra.Client.Retry;
+using Lutra.Client.Connections;
 
 namespace Lutra.Client.Tests.Support;
 

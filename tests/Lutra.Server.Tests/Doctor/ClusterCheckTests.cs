@@ -1,6 +1,8 @@
 using System.Text;
+using System.Text.Json;
 using Lutra.Node;
 using Lutra.Node.Api;
+using Lutra.Protocol;
 using Lutra.Server.Doctor;
 using Lutra.Server.Doctor.Checks;
 
@@ -16,6 +18,28 @@ public sealed class ClusterCheckTests
 
     [Fact]
     public void A_healthy_cluster_has_no_findings() => Assert.Empty(Check(Healthy, Healthy, Healthy));
+
+    [Fact]
+    public void A_finding_is_sent_with_its_code_and_subject()
+    {
+        var reply = new DoctorReply(3, 2, [.. Check(Healthy, null, Healthy)]);
+        var sent = JsonSerializer.SerializeToElement(reply, OperatorJson.Default.DoctorReply).GetProperty("findings")[0];
+        Assert.Equal("unreachable 2", $"{sent.GetProperty("code")} {sent.GetProperty("subject")}");
+    }
+
+    [Fact]
+    public void The_manual_lists_the_code_of_every_finding()
+    {
+        var manual = File.ReadAllText(Path.Combine(Repository.Root(), "docs/reference/doctor.md"));
+        string[] codes =
+        [
+            .. Directory.EnumerateFiles(Path.Combine(Repository.Root(), "src/Lutra.Server/Doctor/Checks"))
+                .SelectMany(file => File.ReadAllText(file).Split(["new Finding(", "=> new("], StringSplitOptions.TrimEntries).Skip(1))
+                .Select(arguments => arguments.Split(',')[0].Trim('"')),
+        ];
+        Assert.NotEmpty(codes);
+        Assert.All(codes, code => Assert.Contains($"`{code}`", manual, StringComparison.Ordinal));
+    }
 
     [Theory]
     [InlineData("\"out_of_space\":true", "The disk of node 2 is full.")]

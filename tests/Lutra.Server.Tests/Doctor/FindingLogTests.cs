@@ -1,3 +1,4 @@
+using Lutra.Protocol;
 using Lutra.Server.Doctor;
 using Lutra.Server.Tests.Support;
 using Microsoft.Extensions.Logging;
@@ -7,7 +8,10 @@ namespace Lutra.Server.Tests.Doctor;
 /// <summary>The log lines of a problem: when it begins and when it ends.</summary>
 public sealed class FindingLogTests
 {
-    private static readonly Finding Full = new(FindingLevel.Warning, "The disk is nearly full.", "Make room:", "rm FILE") { Over = "The disk has room again." };
+    private static readonly Finding Full = new("disk_space", "1", FindingLevel.Warning, "The disk is nearly full.", "Make room:", "rm FILE")
+    {
+        Over = "The disk has room again.",
+    };
 
     private readonly ManualTime time = new();
     private readonly ListLogger lines = new();
@@ -24,6 +28,13 @@ public sealed class FindingLogTests
         Assert.Empty(lines.Taken());
         Check(10);
         Assert.Equal(["The disk has room again."], lines.Taken());
+    }
+
+    [Fact]
+    public void Findings_are_told_apart_by_code_and_subject_and_not_by_wording()
+    {
+        Check(5, Full, Full with { Subject = "2" }, Full with { Code = "quota" }, Full with { Over = "Reworded." });
+        Assert.Equal(3, lines.Taken().Length);
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Lutra.Node.Api;
-using Lutra.Server.Doctor;
+using Lutra.Protocol;
 
 namespace Lutra.Server.Tests.Doctor;
 

@@ -39,6 +39,7 @@ public sealed class EtcdMetricsTests(EtcdNode node) : IClassFixture<EtcdNode>
         const string put = "grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
         const string locking = "grpc_method=\"Lock\",grpc_service=\"v3lockpb.Lock\",grpc_type=\"unary\"}";
         var before = await ScrapeAsync();
+        var port = new Uri($"http://{node.Served.Address}").Port;
         var lease = (await node.Node.GrantLeaseAsync(3600)).Lease;
         await PostAsync("kv/put", """{"key":"eg=="}""");
         await PostAsync("kv/put", "{}");
@@ -49,7 +50,7 @@ public sealed class EtcdMetricsTests(EtcdNode node) : IClassFixture<EtcdNode>
         Assert.Equal((2, 0), (Since("handling_seconds_count{" + put), Since("handling_seconds_count{" + locking)));
 
         Task PostAsync(string path, string json) =>
-            RawHttp.SendAsync(node.Served.Address.Port, "POST", $"/v3/{path}", body: Encoding.UTF8.GetBytes(json));
+            RawHttp.SendAsync(port, "POST", $"/v3/{path}", body: Encoding.UTF8.GetBytes(json));
         double Handled(string code, string method) => Since($"handled_total{{grpc_code=\"{code}\",{method}");
         double Since(string name) => lines.GetValueOrDefault($"grpc_server_{name}") - before.GetValueOrDefault($"grpc_server_{name}");
     }

@@ -6,6 +6,7 @@ using Lutra.Cli.Bench.Kubernetes.Store;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Client;
+using Lutra.Client.Login;
 using static Lutra.Cli.Bench.BenchNumbers;
 
 namespace Lutra.Cli.Bench.Kubernetes;
@@ -70,7 +71,8 @@ internal sealed class KubernetesCommand : ClientCommand
         var tls = TlsOf(parsed);
         Uri[] servers = [.. EndpointsOf(parsed).Select(server => Endpoints.Parse(server, tls is null ? "http" : "https"))];
         using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using var run = new KubernetesRun(plan, client, new StoreAccess(servers, tls, new BenchLogin(client, UserOf(parsed)), TimeoutOf(parsed)), interrupted.Token);
+        var access = new StoreAccess(servers, tls, LoginSession.Of(UserOf(parsed)), TimeoutOf(parsed));
+        using var run = new KubernetesRun(plan, client, access, interrupted.Token);
         var fill = await run.FillAsync((total, work) => TransferProgress.ShowAsync("fill", total, work, ErrorOutput.Hint));
         ErrorOutput.Hint(KubernetesReport.Line(fill));
 

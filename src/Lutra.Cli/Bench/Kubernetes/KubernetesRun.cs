@@ -44,7 +44,6 @@ internal sealed class KubernetesRun : IDisposable
     public async Task<FillResult> FillAsync(Func<long, Func<Action<double>, Task<long>>, Task<long>> show)
     {
         var started = Stopwatch.GetTimestamp();
-        await access.Login.RenewAsync(tasks.Token);
         await guard.ClaimAsync(tasks.Token);
         var fill = new Fill(own, plan, objects, events, tasks.Token);
         await fill.ReadAsync();

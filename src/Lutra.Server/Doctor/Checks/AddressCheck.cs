@@ -1,5 +1,6 @@
 using System.Net;
 using Lutra.Node;
+using Lutra.Protocol;
 
 namespace Lutra.Server.Doctor.Checks;
 
@@ -21,16 +22,18 @@ internal static class AddressCheck
         if (cluster.Members.FirstOrDefault(other => other.Member.PeerAddress == configured) is { } owner)
         {
             return new Finding(
-                FindingLevel.Warning, text, $"{Risk} That is the address of node {owner.Name}: start each node with its own directory.");
+                "peer_address", member.Name, FindingLevel.Warning,
+                text, $"{Risk} That is the address of node {owner.Name}: start each node with its own directory.");
         }
 
         var restart = $"{Risk} Restart it with {recorded} in --listen-peer-urls, or";
         var isTls = MemberUrls.TryParse(member.Member.Attributes)?.Peer.Any(url => url.IsTls) == true;
         return PeerAddress.TryParse(configured, out _) is { } address && !IsWildcard(address.Host)
             ? new Finding(
-                FindingLevel.Warning, text, $"{restart} record the other address:",
+                "peer_address", member.Name, FindingLevel.Warning, text, $"{restart} record the other address:",
                 $"etcdctl member update {member.Member.Id} --peer-urls={new HttpUrl(isTls, address.ToString())}")
-            : new Finding(FindingLevel.Warning, text, $"{restart} record its address with 'etcdctl member update'.");
+            : new Finding(
+                "peer_address", member.Name, FindingLevel.Warning, text, $"{restart} record its address with 'etcdctl member update'.");
     }
 
     private static bool IsWildcard(string host) =>

@@ -1,5 +1,6 @@
 using Lutra.Node;
 using Lutra.Node.Api;
+using Lutra.Protocol;
 using Lutra.Server.Logging;
 using static Lutra.Server.Doctor.ClusterView;
 
@@ -67,7 +68,7 @@ internal static class BackupCheck
             : hasOpenGap || !isRestorable ? "It needs a complete base copy, which is written automatically."
             : "The destination or the network is too slow for the write rate, or is not responding.";
         return new Finding(
-            isBeginning ? FindingLevel.Warning : FindingLevel.Problem,
+            "backup_behind", null, isBeginning ? FindingLevel.Warning : FindingLevel.Problem,
             isRestorable
                 ? $"The newest restorable point of the backup is {AgeOf(best)} old{seen}."
                 : $"The backup has no restorable point{seen}.",
@@ -80,12 +81,15 @@ internal static class BackupCheck
     // The node logs these failures itself.
     private static Finding? OfFailures(MemberReport best, MemberReport[] backups) =>
         backups.Where(node => node.BackupFailure is not null).ToArray() is [var first, ..] failing
-            ? new Finding(FindingLevel.Warning, $"The backup is failing on {Nodes(failing)}.", best.BackupFailure ?? first.BackupFailure!)
+            ? new Finding(
+                "backup_failing", null, FindingLevel.Warning,
+                $"The backup is failing on {Nodes(failing)}.", best.BackupFailure ?? first.BackupFailure!)
             : null;
 
     private static Finding? OfNewGap(MemberReport best) => best is { BackupNewGapFrom: { } from, BackupNewGapTo: { } to }
         ? new Finding(
-            FindingLevel.Problem, $"The backup cannot restore the period from {Figures.Time(from)} to {Figures.Time(to)}.",
+            "backup_new_gap", null, FindingLevel.Problem,
+            $"The backup cannot restore the period from {Figures.Time(from)} to {Figures.Time(to)}.",
             "Its objects are lost or corrupt, or were never uploaded. 'lutra backup list' shows what can be restored. "
             + "Find the cause, and then acknowledge the gap, so that the next one is reported.",
             Acknowledge)
@@ -96,14 +100,16 @@ internal static class BackupCheck
 
     private static Finding? OfOtherTimelines(MemberReport best) => best.BackupOtherTimelines is { } others
         ? new Finding(
-            FindingLevel.Warning, $"The backup destination has another history of this cluster: {others}.",
+            "backup_other_timeline", null, FindingLevel.Warning, $"The backup destination has another history of this cluster: {others}.",
             "A copy of a node writes there too, or data directories were moved or replaced by older copies. Stop any such copy. "
             + $"This cluster's timeline is {best.BackupTimeline}, and it never deletes the others.",
             Acknowledge)
         : null;
 
     private static Finding? OfInterruption(MemberReport best) => best.BackupVerifyInterruption is { } reason
-        ? new Finding(FindingLevel.Warning, "The backup could not be verified.", $"{reason} That is no sign of damage, and is retried.")
+        ? new Finding(
+            "backup_verification_interrupted", null, FindingLevel.Warning,
+            "The backup could not be verified.", $"{reason} That is no sign of damage, and is retried.")
         : null;
 
     private static Finding? OfGaps(MemberReport best)
@@ -113,10 +119,10 @@ internal static class BackupCheck
         var gaps = best.BackupGaps > 1 ? $"{Figures.Count(best.BackupGaps.Value)} gaps, the newest" : "a gap";
         return best.BackupGapTo is { } to
             ? new Finding(
-                FindingLevel.Note, $"The backup has {gaps} from {Figures.Time(from)} to {Figures.Time(to)}.",
+                "backup_gap", null, FindingLevel.Note, $"The backup has {gaps} from {Figures.Time(from)} to {Figures.Time(to)}.",
                 "Points before and after it can be restored; 'lutra backup list' shows them.", Command("list", best))
             : new Finding(
-                FindingLevel.Warning, $"The backup has {gaps} since {Figures.Time(from)}.",
+                "backup_gap", null, FindingLevel.Warning, $"The backup has {gaps} since {Figures.Time(from)}.",
                 "It ends when a new base copy is complete.");
     }
 
@@ -125,7 +131,7 @@ internal static class BackupCheck
         if (best.BackupVerifyFailure is { } failure)
         {
             return new Finding(
-                FindingLevel.Problem, "The last verification of the backup failed.",
+                "backup_damaged", null, FindingLevel.Problem, "The last verification of the backup failed.",
                 $"{failure} 'lutra backup verify' shows all damage. After '{Acknowledge}', only new damage is reported.",
                 Command("verify", best));
         }
@@ -135,7 +141,7 @@ internal static class BackupCheck
             || best.UpSeconds <= VerifyDurationMax.TotalSeconds || since <= (2 * interval) + VerifyDurationMax)
             return null;
         return new Finding(
-            FindingLevel.Warning,
+            "backup_unverified", null, FindingLevel.Warning,
             since is null ? "The backup has not been verified yet." : $"The backup was last verified {Figures.Duration(since.Value)} ago.",
             "A verification may still be running. It starts again when its writer changes, so a large store may need a longer "
             + $"{cluster.Names[OptionTable.BackupVerifyInterval]}, or 'lutra backup verify'.",
@@ -149,7 +155,7 @@ internal static class BackupCheck
         {
             var isOld = without.Any(node => Version.TryParse(node.Version, out var version) && version < new Version(0, 3));
             yield return new Finding(
-                FindingLevel.Warning, $"Continuous backup is not configured on {Nodes(without)}.",
+                "backup_not_configured", null, FindingLevel.Warning, $"Continuous backup is not configured on {Nodes(without)}.",
                 "The backup depends on the other nodes, and pauses while such a node leads with a version before 0.4.0. "
                 + $"{(isOld ? "Upgrade, and set" : "Set")} the same {backupTo} on all nodes.");
         }
@@ -162,14 +168,15 @@ internal static class BackupCheck
         if (Differences(backups, node => node.BackupId, node => node.BackupTo ?? "one") is { } destinations)
         {
             yield return new Finding(
-                FindingLevel.Warning, $"The nodes have different backup destinations: {destinations}.",
+                "setting_differs", OptionTable.BackupTo.Flag, FindingLevel.Warning,
+                $"The nodes have different backup destinations: {destinations}.",
                 $"{effect} This is expected while you change the destination. Set the same {backupTo} on all nodes.");
         }
 
         if (Differences(backups, node => node.BackupKey, node => node.BackupKey ?? "none") is { } keys)
         {
             yield return new Finding(
-                FindingLevel.Warning, $"The nodes have different backup keys: {keys}.",
+                "setting_differs", OptionTable.BackupKeyFile.Flag, FindingLevel.Warning, $"The nodes have different backup keys: {keys}.",
                 $"{effect} This is expected while you change the key. "
                 + $"Give all nodes the same {cluster.Names[OptionTable.BackupKeyFile]}.");
         }
@@ -178,7 +185,8 @@ internal static class BackupCheck
         if (Differences(withRetention, node => node.BackupRetention, node => Figures.Duration(node.BackupRetention!.Value)) is { } periods)
         {
             yield return new Finding(
-                FindingLevel.Warning, $"The nodes have different backup retentions: {periods}.",
+                "setting_differs", OptionTable.BackupRetention.Flag, FindingLevel.Warning,
+                $"The nodes have different backup retentions: {periods}.",
                 $"Only a retention that a majority has deletes anything. Set the same {cluster.Names[OptionTable.BackupRetention]} "
                 + "on all nodes.");
         }
@@ -191,7 +199,7 @@ internal static class BackupCheck
         if (blind.Length == 0 || best.BackupRestorable != true || best.BackupAge > AgeMax)
             return null;
         return new Finding(
-            FindingLevel.Problem,
+            "backup_not_shared", null, FindingLevel.Problem,
             $"The backup is up to date at the destination of node {best.Name}, but missing or outdated at that of {Nodes(blind)}.",
             "The destination is probably not shared, so the nodes cannot continue each other's backup. "
             + "Mount the same directory on all nodes, or give them the same S3 endpoint.");

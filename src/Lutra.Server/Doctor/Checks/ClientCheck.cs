@@ -1,5 +1,6 @@
 using Lutra.Node;
 using Lutra.Node.Api;
+using Lutra.Protocol;
 using Lutra.Server.Logging;
 
 namespace Lutra.Server.Doctor.Checks;
@@ -16,7 +17,7 @@ internal static class ClientCheck
             foreach (var limit in node.Capacity ?? [])
             {
                 var level = limit.Reached ? FindingLevel.Problem : FindingLevel.Warning;
-                yield return new Finding(level, $"Node {node.Name}: {limit.Text}", limit.Advice);
+                yield return new Finding("limit", node.Name, level, $"Node {node.Name}: {limit.Text}", limit.Advice);
             }
         }
     }
@@ -26,7 +27,7 @@ internal static class ClientCheck
         var limited = node.Clients.Where(client => client.Limited > 0).OrderByDescending(client => client.Limited);
         var others = node.Clients.Take(HeaviestClients.ShownMax).Where(client => client.Limited == 0);
         return new Finding(
-            node.Dropped > 0 ? FindingLevel.Warning : FindingLevel.Note,
+            "throttling", node.Name, node.Dropped > 0 ? FindingLevel.Warning : FindingLevel.Note,
             $"Node {node.Name} throttled {Figures.Count(node.Throttled, "request")} and dropped {Figures.Count(node.Dropped)} "
             + "in the last minute because of overload.",
             Listed("Affected", limited.Take(HeaviestClients.ShownMax)) + Listed("Other heavy clients", others)

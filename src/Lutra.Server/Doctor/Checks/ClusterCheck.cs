@@ -1,3 +1,5 @@
+using Lutra.Protocol;
+
 namespace Lutra.Server.Doctor.Checks;
 
 /// <summary>Finds what is wrong with a cluster, or soon will be, from the reports of its members.</summary>

@@ -10,7 +10,7 @@ internal static class DataCheck
         foreach (var node in cluster.Reports.DefaultIfEmpty(cluster.Own).Where(node => node.Repairing))
         {
             yield return new Finding(
-                FindingLevel.Warning, $"Node {node.Name} is replacing its data with a copy from another member.",
+                "repairing", node.Name, FindingLevel.Warning, $"Node {node.Name} is replacing its data with a copy from another member.",
                 $"{node.Health} The repair is automatic. Check the disk and the memory of its machine.")
             {
                 Over = $"Node {node.Name} has repaired its data.",
@@ -20,7 +20,8 @@ internal static class DataCheck
         if (cluster.Leader is { Different: [_, ..] different })
         {
             yield return new Finding(
-                FindingLevel.Problem, $"The data of nodes {string.Join(", ", different)} differs, and no majority agrees on one copy.",
+                "data_differs", null, FindingLevel.Problem,
+                $"The data of nodes {string.Join(", ", different)} differs, and no majority agrees on one copy.",
                 "Compare the copies with 'lutra get --local', make a correct node the leader with 'lutra leader transfer', "
                 + "and replace the others with 'lutra member replace'.")
             {
@@ -33,9 +34,10 @@ internal static class DataCheck
         {
             var member = cluster.Members.FirstOrDefault(one => one.Member.Id == alarm.Member);
             var where = member is null ? "" : $" for node {member.Name}";
+            var subject = member is null ? alarm.Kind : $"{member.Name}/{alarm.Kind}";
             var refused = alarm.Kind == AlarmNames.Corrupt ? "Writes are refused" : "Writes that need space are refused";
             yield return new Finding(
-                FindingLevel.Problem, $"The alarm {alarm.Kind} is active{where}.",
+                "alarm", subject, FindingLevel.Problem, $"The alarm {alarm.Kind} is active{where}.",
                 $"{refused} until it is cleared. A client has raised it, or it came with restored data. Find out why, then clear it:",
                 "etcdctl alarm disarm")
             {

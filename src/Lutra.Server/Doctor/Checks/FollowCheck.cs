@@ -1,4 +1,5 @@
 using Lutra.Node;
+using Lutra.Protocol;
 
 namespace Lutra.Server.Doctor.Checks;
 
@@ -20,7 +21,8 @@ internal static class FollowCheck
         { Phase: FollowPhases.Refused } state =>
         [
             new Finding(
-                FindingLevel.Problem, $"This cluster does not follow {state.Source}, because it has data of its own.",
+                "standby_has_data", null, FindingLevel.Problem,
+                $"This cluster does not follow {state.Source}, because it has data of its own.",
                 $"It accepts writes. Remove the source from its options, or, to replace its data by a copy, {CopyAnew}")
             {
                 Over = "No node has a source that the cluster cannot follow.",
@@ -35,7 +37,7 @@ internal static class FollowCheck
         if (cluster.Reports.Where(node => node.Following is not { Configured: true }).ToArray() is [_, ..] without)
         {
             yield return new Finding(
-                without.Any(node => node.IsLeader) ? FindingLevel.Problem : FindingLevel.Warning,
+                "source_not_configured", null, without.Any(node => node.IsLeader) ? FindingLevel.Problem : FindingLevel.Warning,
                 $"The source {state.Source} is not configured on {ClusterView.Nodes(without)}.",
                 "Nothing is copied while such a node leads. Start all nodes with 'lutra serve --follow'.")
             {
@@ -47,7 +49,7 @@ internal static class FollowCheck
         if (failing.MaxBy(node => node.IsLeader) is { } worst)
         {
             yield return new Finding(
-                worst.IsLeader ? FindingLevel.Problem : FindingLevel.Warning,
+                "source_failing", null, worst.IsLeader ? FindingLevel.Problem : FindingLevel.Warning,
                 $"Following {state.Source} fails on {ClusterView.Nodes(failing)}.",
                 $"{worst.Following!.Failure} The nodes keep trying. If the source is lost for good, see 'lutra follow takeover --force'.")
             {
@@ -57,7 +59,7 @@ internal static class FollowCheck
         else if (state is { Phase: FollowPhases.Following, Lag: { } lag } && lag > LagMax)
         {
             yield return new Finding(
-                FindingLevel.Warning, $"This cluster is {FollowText.Lag(lag)} behind its source.",
+                "standby_behind", null, FindingLevel.Warning, $"This cluster is {FollowText.Lag(lag)} behind its source.",
                 "Linearizable reads fail, and a compaction in the source may force a new copy. Check the disks and the network.")
             {
                 Over = "This cluster has caught up with its source.",
@@ -70,7 +72,7 @@ internal static class FollowCheck
         var finding = state.Phase switch
         {
             FollowPhases.Copying when state.Reason is { } reason => new Finding(
-                FindingLevel.Warning, "This cluster is copying its source again.",
+                "standby_copying", null, FindingLevel.Warning, "This cluster is copying its source again.",
                 $"{reason} Until the copy is complete, " + (state is { Discarded: true, Revision: 1 }
                     ? "it serves no keys and cannot take over."
                     : $"it serves revision {state.Revision} and can take over only by force."))
@@ -78,21 +80,21 @@ internal static class FollowCheck
                 Over = "The new copy of the source has ended.",
             },
             FollowPhases.Diverged => new Finding(
-                FindingLevel.Problem, $"The history of {state.Source} does not continue that of this cluster.",
+                "source_diverged", null, FindingLevel.Problem, $"The history of {state.Source} does not continue that of this cluster.",
                 $"{state.Reason} This cluster keeps its data, which may be the only copy. To use it, run 'lutra follow takeover --force'. "
                 + "Otherwise it copies the source again as soon as it can save its data.")
             {
                 Over = "This cluster has left the phase diverged.",
             },
             FollowPhases.Freezing => new Finding(
-                FindingLevel.Warning, "A takeover has begun and is not complete.",
+                "takeover_unfinished", null, FindingLevel.Warning, "A takeover has begun and is not complete.",
                 "The source may be frozen, and then neither store accepts writes. Wait for it, or return to the source:",
                 "lutra follow abort")
             {
                 Over = "The takeover has ended.",
             },
             FollowPhases.Thawing => new Finding(
-                FindingLevel.Warning, "A takeover is being aborted, and the source may still be frozen.",
+                "takeover_aborting", null, FindingLevel.Warning, "A takeover is being aborted, and the source may still be frozen.",
                 "The leader disarms its alarm in the source as soon as the source responds.")
             {
                 Over = "The takeover is aborted.",
@@ -105,18 +107,18 @@ internal static class FollowCheck
     private static IEnumerable<Finding> OfCopy(FollowReport state)
     {
         foreach (var obstacle in state.Obstacles)
-            yield return new Finding(FindingLevel.Warning, obstacle, "Resolve this before a takeover.");
+            yield return new Finding("takeover_obstacle", null, FindingLevel.Warning, obstacle, "Resolve this before a takeover.");
         if (state.FreezeExposesUsers)
         {
             yield return new Finding(
-                FindingLevel.Warning, FollowText.ExposedUsers,
+                "freeze_exposes_users", null, FindingLevel.Warning, FollowText.ExposedUsers,
                 "Keep untrusted clients away from it from the takeover until it is stopped, or upgrade it first.");
         }
 
         if (state.LastComparison is { Outcome: ComparisonOutcomes.KeysDiffer } differs)
         {
             yield return new Finding(
-                FindingLevel.Problem, FollowText.Of(differs),
+                "source_keys_differ", null, FindingLevel.Problem, FollowText.Of(differs),
                 "A takeover is refused. Check whether the members of the source agree, with 'etcdctl endpoint hashkv'. "
                 + $"To copy anew, {CopyAnew}")
             {
@@ -126,7 +128,7 @@ internal static class FollowCheck
         else if (state.LastComparison is { Outcome: ComparisonOutcomes.HistoryDiffers } history)
         {
             yield return new Finding(
-                FindingLevel.Note, FollowText.Of(history),
+                "source_history_differs", null, FindingLevel.Note, FollowText.Of(history),
                 "A nested transaction that changes one key twice has this effect until it is compacted. A takeover is possible.");
         }
     }
@@ -136,20 +138,23 @@ internal static class FollowCheck
         if (state.LastComparison is { Final: true, Outcome: ComparisonOutcomes.KeysDiffer } differs)
         {
             yield return new Finding(
-                FindingLevel.Problem, FollowText.Of(differs), "Compare both stores at that revision before you stop the source.");
+                "final_keys_differ", null, FindingLevel.Problem,
+                FollowText.Of(differs), "Compare both stores at that revision before you stop the source.");
         }
 
         var views = cluster.Reports.Select(node => node.Following).OfType<FollowReport>().ToArray();
         foreach (var obstacle in views.SelectMany(seen => seen.Obstacles).Distinct())
         {
             yield return new Finding(
-                FindingLevel.Problem, obstacle, "Make sure that clients write to only one cluster. Then stop the former source.");
+                "former_source_conflict", null, FindingLevel.Problem,
+                obstacle, "Make sure that clients write to only one cluster. Then stop the former source.");
         }
 
         if (views.Any(seen => seen.SourceReplaced == true))
         {
             yield return new Finding(
-                FindingLevel.Warning, $"Another cluster answers at the addresses of the former source {state.Source}.",
+                "former_source_replaced", null, FindingLevel.Warning,
+                $"Another cluster answers at the addresses of the former source {state.Source}.",
                 "It is not frozen. If it is the restored source, its clients write to a second store: move them to this cluster and stop "
                 + "it. A new standby of this cluster is harmless. In both cases, remove the source from the nodes' options.")
             {
@@ -168,12 +173,15 @@ internal static class FollowCheck
             + "Move its clients to this cluster, stop it, and remove it from the nodes' options.";
         var exposure = running.Any(seen => seen.FreezeExposesUsers) ? $"{FollowText.ExposedUsers} " : "";
         yield return running.Any(seen => seen.SourceFrozen != true)
-            ? new Finding(FindingLevel.Problem, $"The former source {state.Source} is not frozen, and may accept writes.", advice)
+            ? new Finding(
+                "former_source_writable", null, FindingLevel.Problem,
+                $"The former source {state.Source} is not frozen, and may accept writes.", advice)
             {
                 Over = "The former source no longer accepts writes.",
             }
             : new Finding(
-                FindingLevel.Warning, $"The former source {state.Source} is frozen, but still answers reads with stale data.",
+                "former_source_readable", null, FindingLevel.Warning,
+                $"The former source {state.Source} is frozen, but still answers reads with stale data.",
                 $"{FollowText.FrozenSource} {exposure}{advice}")
             {
                 Over = "The former source no longer answers as a frozen store.",

@@ -1,3 +1,5 @@
+using Lutra.Protocol;
+
 namespace Lutra.Server.Doctor.Checks;
 
 /// <summary>Finds a cluster or a member without a leader.</summary>
@@ -8,7 +10,8 @@ internal static class LeaderCheck
         if (cluster.HasLeader)
         {
             return cluster.Reports.Where(report => report is { Leader: null, IsWaiting: false }).Select(report => new Finding(
-                FindingLevel.Problem, $"Node {report.Name} has no leader.", "Check the network between it and the others.")
+                "no_leader", report.Name, FindingLevel.Problem,
+                $"Node {report.Name} has no leader.", "Check the network between it and the others.")
             {
                 Over = $"Node {report.Name} has a leader again.",
             });
@@ -17,12 +20,12 @@ internal static class LeaderCheck
         if (cluster.Own is { IsWaiting: true, Repairing: false })
         {
             const string Text = "The cluster has not formed yet: this node is waiting for its peers.";
-            return [new Finding(FindingLevel.Problem, Text, string.Join(' ', cluster.Own.Waiting))];
+            return [new Finding("not_formed", null, FindingLevel.Problem, Text, string.Join(' ', cluster.Own.Waiting))];
         }
 
         return cluster.Own.IsWaiting ? [] :
         [
-            new Finding(FindingLevel.Problem, "There is no leader, so writes are refused.", Advice(cluster))
+            new Finding("no_leader", null, FindingLevel.Problem, "There is no leader, so writes are refused.", Advice(cluster))
             {
                 Over = "There is a leader again.",
             },

@@ -1,5 +1,6 @@
 using Lutra.Node;
 using Lutra.Node.Api;
+using Lutra.Protocol;
 
 namespace Lutra.Server.Doctor.Checks;
 
@@ -19,7 +20,8 @@ internal static class MemberCheck
             else if (member.IsSlow)
                 yield return Slow(member);
             else if (member.Fault is { } fault)
-                yield return new Finding(FindingLevel.Note, $"Node {member.Name} did not report its status.", fault);
+                yield return new Finding(
+                    "no_report", member.Name, FindingLevel.Note, $"Node {member.Name} did not report its status.", fault);
         }
 
         foreach (var finding in BrokenLinks(cluster))
@@ -27,7 +29,8 @@ internal static class MemberCheck
         if (cluster is { Voters.Count: 2, Members.Count: 2 })
         {
             yield return new Finding(
-                FindingLevel.Note, "With two voters, writes stop when either fails.", "Add a third member; see 'lutra member add --help'.");
+                "two_voters", null, FindingLevel.Note,
+                "With two voters, writes stop when either fails.", "Add a third member; see 'lutra member add --help'.");
         }
     }
 
@@ -39,7 +42,8 @@ internal static class MemberCheck
             ? $"Start it with {JoinAdvice.OtherOptions}:"
             : $"Start it at {member.Member.PeerAddress} with {join.OptionsFor(cluster.Names)}.";
         return new Finding(
-            FindingLevel.Warning, $"Node {member.Name} was added, but has never started.", advice, isServe ? join.Command : null)
+            "never_started", member.Name, FindingLevel.Warning,
+            $"Node {member.Name} was added, but has never started.", advice, isServe ? join.Command : null)
         {
             Over = $"Node {member.Name} has started.",
         };
@@ -52,7 +56,7 @@ internal static class MemberCheck
         if (link is { Untrusted: true })
         {
             return new Finding(
-                FindingLevel.Problem, $"Node {member.Name} accepts connections, but the TLS handshake fails.",
+                "unreachable", member.Name, FindingLevel.Problem, $"Node {member.Name} accepts connections, but the TLS handshake fails.",
                 $"{link.Failure?.TrimEnd('.')}. "
                 + $"Give all nodes the same {cluster.Names[OptionTable.PeerSecret]}, or valid certificates of the same CA.");
         }
@@ -61,7 +65,7 @@ internal static class MemberCheck
         if (connected.Length > 0)
         {
             return new Finding(
-                FindingLevel.Problem,
+                "unreachable", member.Name, FindingLevel.Problem,
                 $"Node {cluster.Own.Name} cannot reach node {member.Name}, although {ClusterView.Nodes(connected)} can.",
                 $"{cause}Check the network between the two.");
         }
@@ -69,11 +73,13 @@ internal static class MemberCheck
         var advice = link is { Refused: true }
             ? $"Nothing listens at {member.Member.PeerAddress}. Start the node; if it has stopped by itself, its log says why."
             : $"{cause}Start the node if it is stopped; otherwise check its machine and the network.";
-        return new Finding(FindingLevel.Problem, $"Node {member.Name} is unreachable.", $"{advice} It catches up automatically.");
+        return new Finding(
+            "unreachable", member.Name, FindingLevel.Problem,
+            $"Node {member.Name} is unreachable.", $"{advice} It catches up automatically.");
     }
 
     private static Finding Slow(ReportedMember member) => new(
-        FindingLevel.Warning, $"Node {member.Name} is connected, but slow.",
+        "slow_member", member.Name, FindingLevel.Warning, $"Node {member.Name} is connected, but slow.",
         $"{member.Fault} Check whether it is overloaded or paused, or its disk hangs. If it has stopped, that shows within seconds.");
 
     // Between two other members, both of which are up.
@@ -84,7 +90,7 @@ internal static class MemberCheck
         let link = one.Report?.PeerOf(other.Member)
         where link is { Connected: false } && other.Report?.PeerOf(one.Member) is { Connected: false }
         select new Finding(
-            FindingLevel.Warning, $"Nodes {one.Name} and {other.Name} cannot reach each other.",
+            "link_down", $"{one.Name}/{other.Name}", FindingLevel.Warning, $"Nodes {one.Name} and {other.Name} cannot reach each other.",
             $"{CauseOf(link)}Check the network between the two.");
 
     private static string CauseOf(ReportedPeer? link) =>

@@ -1,4 +1,5 @@
 using Lutra.Node.Api;
+using Lutra.Protocol;
 using Lutra.Server.Logging;
 
 namespace Lutra.Server.Doctor.Checks;
@@ -23,7 +24,8 @@ internal static class ProgressCheck
         if (node.Hangs)
         {
             yield return new Finding(
-                FindingLevel.Problem, $"Node {node.Name} is stalled.", "Its disk may be hanging. Check its log, then restart it.")
+                "stalled", node.Name, FindingLevel.Problem,
+                $"Node {node.Name} is stalled.", "Its disk may be hanging. Check its log, then restart it.")
             {
                 Over = $"Node {node.Name} is no longer stalled.",
             };
@@ -32,7 +34,7 @@ internal static class ProgressCheck
         if (node.Samples.SyncSlowest.Recent().Count(millis => millis > SlowSyncMillis) >= SlowSamples)
         {
             yield return new Finding(
-                FindingLevel.Warning, $"The disk of node {node.Name} is slow, which can delay writes.",
+                "slow_disk", node.Name, FindingLevel.Warning, $"The disk of node {node.Name} is slow, which can delay writes.",
                 $"The 99th percentile of sync latency exceeds {SlowSyncMillis} ms. Check for other load on the disk.")
             {
                 Over = $"The disk latency of node {node.Name} is back to normal.",
@@ -42,7 +44,8 @@ internal static class ProgressCheck
         if (node.ApplyStalled >= Stalled)
         {
             yield return new Finding(
-                FindingLevel.Problem, $"Node {node.Name} has not applied committed entries for {Figures.Duration(node.ApplyStalled)}.",
+                "apply_stalled", node.Name, FindingLevel.Problem,
+                $"Node {node.Name} has not applied committed entries for {Figures.Duration(node.ApplyStalled)}.",
                 "Requests to it time out. Check whether the disk of its data directory is hanging or full.")
             {
                 Over = $"Node {node.Name} is applying entries again.",
@@ -51,7 +54,7 @@ internal static class ProgressCheck
         else if (node.ApplyDelay >= Slow)
         {
             yield return new Finding(
-                FindingLevel.Note,
+                "slow_apply", node.Name, FindingLevel.Note,
                 $"Writes waited at least {Figures.Duration(node.ApplyDelay)} to be applied on node {node.Name} in the last minute.",
                 "Look for slow requests in the log. "
                 + "A deletion, compare or lease of very many keys delays all writes, and so does a slow disk.");
@@ -60,7 +63,7 @@ internal static class ProgressCheck
         if (node.PacedExpiries > 0)
         {
             yield return new Finding(
-                FindingLevel.Note,
+                "expiries_pending", node.Name, FindingLevel.Note,
                 $"Node {node.Name} has yet to revoke {Figures.Count(node.PacedExpiries, "expired lease")} with many keys.",
                 "Large leases are revoked in turn, so that other writes continue. Their keys remain until then.");
         }
@@ -77,7 +80,7 @@ internal static class ProgressCheck
             return null;
         var time = peer.Behind > LagMax ? $" and at least {Figures.Duration(peer.Behind.Value)}" : "";
         return new Finding(
-            FindingLevel.Warning, $"Node {peer.Name} is {peer.Lag} entries{time} behind.",
+            "follower_behind", peer.Name, FindingLevel.Warning, $"Node {peer.Name} is {peer.Lag} entries{time} behind.",
             "It usually catches up by itself. If the lag grows, its disk or network is too slow, or its connection keeps breaking.")
         {
             Over = $"Node {peer.Name} has caught up.",
@@ -95,11 +98,13 @@ internal static class ProgressCheck
         if (text is null)
         {
             return new Finding(
-                FindingLevel.Note, $"Node {peer.Name} is receiving a snapshot: {share}.",
+                "receiving_snapshot", peer.Name, FindingLevel.Note, $"Node {peer.Name} is receiving a snapshot: {share}.",
                 "It serves requests again once it has caught up.");
         }
 
-        return new Finding(FindingLevel.Problem, text, "Check its disk and its link to the leader. Both must keep up with the write rate.")
+        return new Finding(
+            "transfer_stuck", peer.Name, FindingLevel.Problem,
+            text, "Check its disk and its link to the leader. Both must keep up with the write rate.")
         {
             Over = $"The snapshot for node {peer.Name} is no longer stuck.",
         };

@@ -1,4 +1,5 @@
 using Lutra.Node.Api;
+using Lutra.Protocol;
 
 namespace Lutra.Server.Doctor.Checks;
 
@@ -57,21 +58,23 @@ internal static class RefusalCheck
         // Members cannot be changed without a leader.
         return cluster.HasLeader
             ? new Finding(
-                FindingLevel.Problem, text, $"{restart} Otherwise {before}run this command, and then start the node unless it is running:",
+                "unreachable", member.Name, FindingLevel.Problem,
+                text, $"{restart} Otherwise {before}run this command, and then start the node unless it is running:",
                 $"lutra member replace {member.Name}")
-            : new Finding(FindingLevel.Problem, text, restart);
+            : new Finding("unreachable", member.Name, FindingLevel.Problem, text, restart);
     }
 
     private static Finding? OfStranger(ReportedRefusal refusal) => refusal.Reason switch
     {
         RefusalKind.Clone => new Finding(
-            FindingLevel.Warning, $"A second process ran as node {refusal.Name} at {refusal.Address}, on a copy of its directory.",
+            "clone", refusal.Name, FindingLevel.Warning,
+            $"A second process ran as node {refusal.Name} at {refusal.Address}, on a copy of its directory.",
             "It was refused, and the member is intact. Stop the copy and delete its directory. This finding clears after a minute.")
         {
             Over = $"No second process runs as node {refusal.Name} any more.",
         },
         RefusalKind.ForeignCluster => new Finding(
-            FindingLevel.Problem,
+            "foreign_cluster", refusal.Address, FindingLevel.Problem,
             $"Node {refusal.Name} at {refusal.Address} belongs to another cluster, but one of the two calls the other.",
             $"{refusal.Message} If they are meant to be one cluster, keep clients away from the newer one; 'lutra doctor' at the "
             + "older one says how to go on. Otherwise correct the member or peer list that has the reused address.")
@@ -79,7 +82,8 @@ internal static class RefusalCheck
             Over = $"The node of another cluster at {refusal.Address} is gone.",
         },
         RefusalKind.Other => new Finding(
-            FindingLevel.Warning, $"The handshake with node {refusal.Name} at {refusal.Address} is refused.", refusal.Message),
+            "handshake_refused", refusal.Address, FindingLevel.Warning,
+            $"The handshake with node {refusal.Name} at {refusal.Address} is refused.", refusal.Message),
 
         // The rest is about a member that is back, or is in the status of a waiting node.
         _ => null,

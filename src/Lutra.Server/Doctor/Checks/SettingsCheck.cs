@@ -1,5 +1,6 @@
 using Lutra.Node;
 using Lutra.Node.Api;
+using Lutra.Protocol;
 using Lutra.Server.Logging;
 
 namespace Lutra.Server.Doctor.Checks;
@@ -39,7 +40,7 @@ internal static class SettingsCheck
         if (reports.Select(node => node.Version).Distinct().Order(StringComparer.Ordinal).ToArray() is { Length: > 1 } versions)
         {
             yield return new Finding(
-                FindingLevel.Note, $"The nodes run different versions: {string.Join(", ", versions)}.",
+                "versions_differ", null, FindingLevel.Note, $"The nodes run different versions: {string.Join(", ", versions)}.",
                 "This is expected during a rolling upgrade. Upgrade the remaining nodes.");
         }
 
@@ -49,7 +50,7 @@ internal static class SettingsCheck
             if (ClusterView.Differences(known, setting.Value, setting.Value!) is { } values)
             {
                 yield return new Finding(
-                    FindingLevel.Warning, $"The nodes have different {setting.Name}: {values}.",
+                    "setting_differs", setting.Option.Flag, FindingLevel.Warning, $"The nodes have different {setting.Name}: {values}.",
                     $"{setting.Effect} Set {cluster.Names[setting.Option]} alike on all nodes.");
             }
         }
@@ -58,7 +59,7 @@ internal static class SettingsCheck
         if (apart > ClockDifferenceMax)
         {
             yield return new Finding(
-                FindingLevel.Warning, $"The clocks of the nodes are {Math.Round(apart.TotalSeconds)} seconds apart.",
+                "clocks_differ", null, FindingLevel.Warning, $"The clocks of the nodes are {Math.Round(apart.TotalSeconds)} seconds apart.",
                 "Synchronize them with NTP. Certificates and logs depend on it.");
         }
     }

@@ -1,5 +1,6 @@
 using Lutra.Node;
 using Lutra.Node.Api;
+using Lutra.Protocol;
 using Lutra.Server.Logging;
 
 namespace Lutra.Server.Doctor.Checks;
@@ -16,7 +17,7 @@ internal static class SnapshotCheck
         if (!IsOverdue(cluster))
             yield break;
         yield return new Finding(
-            FindingLevel.Warning, "No backup has been taken in the last week.",
+            "no_backup", null, FindingLevel.Warning, "No backup has been taken in the last week.",
             $"Set {cluster.Names[OptionTable.BackupTo]} on all nodes for a continuous backup, "
             + "or save a snapshot and keep it on another machine:",
             $"lutra snapshot save lutra-{cluster.Own.Revision}.snapshot")
@@ -30,7 +31,7 @@ internal static class SnapshotCheck
         var stalled = node.StalledSnapshots;
         var receivers = string.Join(", ", stalled.Select(download => download.Client).OfType<string>().Distinct());
         return new Finding(
-            FindingLevel.Warning,
+            "download_stalled", node.Name, FindingLevel.Warning,
             $"Node {node.Name} has {Figures.Count(stalled.Length, "stalled backup download")}, "
             + $"the longest for {Figures.Duration(stalled.Max(download => download.Stalled))}.",
             "A snapshot keeps deleted data on the disk until it ends. "

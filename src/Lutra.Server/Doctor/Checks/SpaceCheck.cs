@@ -1,5 +1,6 @@
 using Lutra.Node;
 using Lutra.Node.Api;
+using Lutra.Protocol;
 using Lutra.Server.Logging;
 
 namespace Lutra.Server.Doctor.Checks;
@@ -40,7 +41,7 @@ internal static class SpaceCheck
             var effect = withSpace < cluster.Majority
                 ? "Writes that need space are refused."
                 : "Writes continue on the other nodes, but this one falls behind and cannot stand in for them.";
-            return new Finding(FindingLevel.Problem, $"{disk} is full.", $"{effect} {Cure}");
+            return new Finding("disk_space", node.Name, FindingLevel.Problem, $"{disk} is full.", $"{effect} {Cure}");
         }
 
         if (node is not { DiskFree: { } free, DiskTotal: > 0 and var total })
@@ -48,18 +49,20 @@ internal static class SpaceCheck
         if (free < Math.Max(total / 20, DiskFreeMin))
         {
             return new Finding(
-                FindingLevel.Warning, $"{disk} is nearly full: {Figures.Size(free)} of {Figures.Size(total)} are free.", Cure);
+                "disk_space", node.Name, FindingLevel.Warning,
+                $"{disk} is nearly full: {Figures.Size(free)} of {Figures.Size(total)} are free.", Cure);
         }
 
         if (TimeUntilFull(node) is not { } left || left >= FullSoon)
             return null;
         return new Finding(
-            FindingLevel.Warning, $"{disk} will be full in about {Figures.Count((long)Math.Max(1, Math.Round(left.TotalHours)), "hour")}.",
+            "disk_space", node.Name, FindingLevel.Warning,
+            $"{disk} will be full in about {Figures.Count((long)Math.Max(1, Math.Round(left.TotalHours)), "hour")}.",
             $"{Figures.Size(free)} are free; the estimate is based on growth in the last few minutes.");
     }
 
     private static Finding OfHistory(ClusterView cluster, MemberReport node) => new(
-        FindingLevel.Warning,
+        "history_size", node.Name, FindingLevel.Warning,
         $"Old versions of keys take {Figures.Size(node.HistoryBytes ?? 0)} of the {Figures.Size(node.StoreBytes ?? 0)} "
         + $"on node {node.Name}.",
         $"They are kept until compaction. Use {cluster.Names[OptionTable.AutoCompactionRetention]}, or compact now:",
@@ -76,8 +79,9 @@ internal static class SpaceCheck
 
         // Only a compaction up to the last revision frees the keys that were just deleted.
         var finding = IsQuotaReached(leader)
-            ? new Finding(FindingLevel.Problem, text, $"Writes that need space are refused. {cure}", "lutra compact --keep 0")
-            : new Finding(FindingLevel.Warning, text, cure, CompactMostOf(leader));
+            ? new Finding(
+                "quota", leader.Name, FindingLevel.Problem, text, $"Writes that need space are refused. {cure}", "lutra compact --keep 0")
+            : new Finding("quota", leader.Name, FindingLevel.Warning, text, cure, CompactMostOf(leader));
         return finding with { Over = $"The store on node {leader.Name} is well below its quota again." };
     }
 

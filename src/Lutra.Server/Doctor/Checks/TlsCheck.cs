@@ -1,5 +1,6 @@
 using Lutra.Node;
 using Lutra.Node.Api;
+using Lutra.Protocol;
 using Lutra.Server.Logging;
 
 namespace Lutra.Server.Doctor.Checks;
@@ -20,13 +21,14 @@ internal static class TlsCheck
             if (node.CleartextPeers)
             {
                 yield return new Finding(
-                    FindingLevel.Problem, $"Node {node.Name} accepts peers without TLS.", PeerSecurity.AdviceFor(cluster.Names));
+                    "cleartext_peers", node.Name, FindingLevel.Problem,
+                    $"Node {node.Name} accepts peers without TLS.", PeerSecurity.AdviceFor(cluster.Names));
             }
 
             foreach (var fault in node.CertificateFaults)
             {
                 yield return new Finding(
-                    FindingLevel.Warning, $"Node {node.Name} cannot load its changed certificate files.",
+                    "certificate_files", node.Name, FindingLevel.Warning, $"Node {node.Name} cannot load its changed certificate files.",
                     $"{fault} It keeps using the previous ones, but would not start again. Correct the files.");
             }
 
@@ -65,7 +67,10 @@ internal static class TlsCheck
             _ => (left < ProblemWithin ? FindingLevel.Problem : FindingLevel.Warning, left > WarningWithin ? null : expiry),
         };
         var name = NameOf(node, certificate);
-        return state is null ? null : new Finding(level, $"{name} {state}.", Advice(certificate)) { Over = $"{name} was renewed." };
+        var subject = $"{node.Name}/{(certificate.Kind != "own" ? certificate.Subject : certificate.ForPeers ? "peer" : "server")}";
+        return state is null
+            ? null
+            : new Finding("certificate", subject, level, $"{name} {state}.", Advice(certificate)) { Over = $"{name} was renewed." };
     }
 
     private static string Advice(ReportedCertificate certificate)

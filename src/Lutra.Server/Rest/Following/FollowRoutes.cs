@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Lutra.Keyspace.Following;
 using Lutra.Node;
 using Lutra.Node.Api;
+using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
 
 namespace Lutra.Server.Rest.Following;
@@ -9,20 +10,17 @@ namespace Lutra.Server.Rest.Following;
 /// <summary>The state of following another store, and the steps of a takeover. Each step only records a request for the leader.</summary>
 internal static class FollowRoutes
 {
-    public const string StatePath = "/follow";
-    public const string ComparePath = "/follow/compare";
-    public const string TakeoverPath = "/follow/takeover";
-    public const string AbortPath = "/follow/abort";
-    public const string ForcePath = "/follow/force";
-
     public static RestRoute[] All =>
     [
-        RestRoute.Get(StatePath, RequiredAccess.Root, call => AnswerAsync(call, command: null)) with { IsNodeStatus = true },
-        RestRoute.Post(ComparePath, RequiredAccess.Root, call => AnswerAsync(call, new RequestComparisonCommand())),
-        RestRoute.Post(TakeoverPath, RequiredAccess.Root, call => AnswerAsync(call, new TakeoverCommand(TakeoverAction.Begin))),
-        RestRoute.Post(AbortPath, RequiredAccess.Root, call => AnswerAsync(call, new TakeoverCommand(TakeoverAction.Abort))),
-        RestRoute.Post(ForcePath, RequiredAccess.Root, call => AnswerAsync(call, new TakeoverCommand(TakeoverAction.Force))),
+        RestRoute.Get(OperatorPaths.Follow, RequiredAccess.Root, call => AnswerAsync(call, command: null)) with { IsNodeStatus = true },
+        Step(OperatorPaths.FollowCompare, new RequestComparisonCommand()),
+        Step(OperatorPaths.FollowTakeover, new TakeoverCommand(TakeoverAction.Begin)),
+        Step(OperatorPaths.FollowAbort, new TakeoverCommand(TakeoverAction.Abort)),
+        Step(OperatorPaths.FollowForce, new TakeoverCommand(TakeoverAction.Force)),
     ];
+
+    private static RestRoute Step(string path, FollowCommand command) =>
+        RestRoute.Post(path, RequiredAccess.Root, call => AnswerAsync(call, command));
 
     private static async Task AnswerAsync(RestCall call, FollowCommand? command)
     {

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Lutra.Cli.Bench.Kubernetes.Results;
 using Lutra.Cli.Client;
 using Lutra.Client.Grpc;
+using Lutra.Client.Login;
 using Lutra.Protocol.Etcd;
 
 namespace Lutra.Cli.Bench.Kubernetes.Store;
@@ -21,7 +22,7 @@ internal sealed class StoreClient(StoreAccess access, TimeSpan patience, Measure
     private readonly Lazy<GrpcChannel>[] channels =
     [
         .. access.Endpoints.Select(endpoint =>
-            new Lazy<GrpcChannel>(() => new GrpcChannel(endpoint, access.Tls, ClientTlsFlags.Names, () => access.Login.Token))),
+            new Lazy<GrpcChannel>(() => GrpcTransport.OpenChannel(endpoint, access.Tls, ClientTlsFlags.Names, access.Login))),
     ];
     private int current = first % access.Endpoints.Count;
 
@@ -60,18 +61,16 @@ internal sealed class StoreClient(StoreAccess access, TimeSpan patience, Measure
     {
         var started = Stopwatch.GetTimestamp();
         var timeout = isLong && patience > access.Timeout ? patience : access.Timeout;
-        var needsLogin = false;
         for (var pause = FirstPause; ; pause = pause < LongestPause ? 2 * pause : pause)
         {
             var at = Volatile.Read(ref current);
+            var login = access.Login?.LoginAt(access.Endpoints[at]);
             LutraException failure;
             using (var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken))
             {
                 ending.CancelAfter(timeout);
                 try
                 {
-                    if (needsLogin)
-                        await access.Login.RenewAsync(cancellationToken);
                     return await attempt(channels[at].Value, ending.Token);
                 }
                 catch (Exception failed) when (failed is GrpcException or LutraException or OperationCanceledException)
@@ -81,7 +80,9 @@ internal sealed class StoreClient(StoreAccess access, TimeSpan patience, Measure
                 }
             }
 
-            needsLogin = failure.Error is LutraError.InvalidToken or LutraError.AuthRevisionOld;
+            var needsLogin = access.Login is not null && LoginSession.IsOver(failure.Error);
+            if (needsLogin)
+                access.Login!.Forget(access.Endpoints[at], login);
             var isDown = failure.Error is LutraError.Unavailable or LutraError.OutcomeUnknown or LutraError.Stopped;
             if (!(isDown || needsLogin || failure.Error == LutraError.Overloaded) || Stopwatch.GetElapsedTime(started) > patience)
                 throw failure;

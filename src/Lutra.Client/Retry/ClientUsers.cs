@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Lutra.Client.Retry;
 
-namespace Lutra.Client.Login;
+namespace Lutra.Client.Retry;
 
 /// <summary>Users and roles, with the retries of <see cref="CallLoop"/>.</summary>
 internal sealed class ClientUsers(CallLoop calls) : ILutraUsers

@@ -25,10 +25,16 @@ public sealed class RestTransport : IClientTransport
         (connections, this.session) = (HttpConnections.Handler(tls, names), session);
 
     /// <inheritdoc/>
-    public ILutraClient Open(Uri endpoint)
+    public ILutraClient Open(Uri endpoint) => Open(endpoint, AnswerSizeBytesMax);
+
+    internal RestEndpoint Open(Uri endpoint, int answerSizeBytesMax)
     {
         HttpMessageHandler handler = session is null ? connections : new TokenHandler(connections, session, restRoot: LoginSession.ServerOf(endpoint));
-        var http = new HttpClient(handler, disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = AnswerSizeBytesMax };
+        var http = new HttpClient(handler, disposeHandler: false)
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+            MaxResponseContentBufferSize = answerSizeBytesMax,
+        };
         return new RestEndpoint(http, endpoint);
     }
 

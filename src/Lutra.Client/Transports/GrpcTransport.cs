@@ -33,9 +33,7 @@ public sealed class GrpcTransport : IClientTransport
     {
         this.token = token;
         hasUser = session is not null;
-        HttpMessageHandler handler = HttpConnections.Handler(tls, names);
-        if (session is not null)
-            handler = new TokenHandler(handler, session, restRoot: null);
+        var handler = WithLogin(HttpConnections.Handler(tls, names), session);
         calls = new HttpMessageInvoker(handler);
         http = new HttpClient(new Http2Only(handler), disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = AnswerSizeBytesMax };
         plain = new Lazy<RestTransport>(() => new RestTransport(tls, names, session));
@@ -58,6 +56,15 @@ public sealed class GrpcTransport : IClientTransport
         if (plain.IsValueCreated)
             await plain.Value.DisposeAsync().ConfigureAwait(false);
     }
+
+    /// <summary>Creates a channel with a connection of its own, for callers that send etcd's messages themselves.</summary>
+    /// <exception cref="TlsException">A certificate or key file is invalid.</exception>
+    internal static GrpcChannel OpenChannel(
+        Uri endpoint, ClientTlsOptions? tls, TlsOptionNames names, LoginSession? session, bool sendsLutraHeaders = false) =>
+        new(WithLogin(HttpConnections.Handler(tls, names, isSingle: true), session), endpoint, sendsLutraHeaders);
+
+    private static HttpMessageHandler WithLogin(HttpMessageHandler connections, LoginSession? session) =>
+        session is null ? connections : new TokenHandler(connections, session, restRoot: null);
 
     /// <summary>Sends REST requests over the gRPC connection.</summary>
     private sealed class Http2Only(HttpMessageHandler inner) : DelegatingHandler(inner)

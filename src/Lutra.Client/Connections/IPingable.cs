@@ -1,4 +1,4 @@
-namespace Lutra.Client.Retry;
+namespace Lutra.Client.Connections;
 
 /// <summary>A server whose liveness can be checked without changing anything and without a user.</summary>
 internal interface IPingable

@@ -1,0 +1,52 @@
+using Lutra.Cli.Tests.BadInput;
+using Lutra.Hosting.Following;
+
+namespace Lutra.Cli.Tests;
+
+/// <summary>Everything that calls a server logs in alike.</summary>
+[Collection(nameof(CommandSweepTests))]
+public sealed class LoginTests : IAsyncLifetime
+{
+    private ServedNode served = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        served = await ServedNode.StartAsync();
+        await served.Node.Users.ChangeAsync(new AddUser("root", "secret"));
+        await served.Node.Users.ChangeAsync(new GrantRole("root", "root"));
+    }
+
+    public ValueTask DisposeAsync() => served.DisposeAsync();
+
+    [Theory]
+    [InlineData("doctor", "")]
+    [InlineData("doctor", " --user root:typo")]
+    [InlineData("follow status", " --user root:typo")]
+    [InlineData("backup acknowledge", " --user root:typo")]
+    [InlineData("bench put", " --user root:typo")]
+    public async Task A_failed_login_is_explained_as_by_get(string command, string user)
+    {
+        await served.Node.Users.ChangeAsync(new EnableAuth());
+        var (get, other) = (await RunAsync("get a" + user), await RunAsync(command + user));
+        Assert.NotEqual(0, get.Exit);
+        Assert.Equal(get.Exit, other.Exit);
+        Assert.Contains(get.Errors, other.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_standby_logs_in_again_when_its_source_enables_authentication()
+    {
+        var settings = new FollowSettings(
+            [new Uri($"http://{served.Address}")], Tls: null, new("root", "secret"), TimeSpan.FromHours(1), Node.OptionNames.Serve);
+        using var member = new SourceMember(settings.Endpoints[0], settings);
+        await ReadAsync();
+        Assert.Equal(1, member.Logins);
+        await served.Node.Users.ChangeAsync(new EnableAuth());
+        await Task.WhenAll(ReadAsync(), ReadAsync(), ReadAsync());
+        Assert.Equal(2, member.Logins);
+
+        Task ReadAsync() => member.RangeAsync(new() { Key = SourceMember.FirstKey }, TestContext.Current.CancellationToken);
+    }
+
+    private Task<CommandRun> RunAsync(string line) => CommandRun.OfAsync([.. line.Split(' '), "-s", served.Address, "--timeout", "50"]);
+}
