@@ -1,3 +1,4 @@
+using Lutra.Hosting;
 using Lutra.Node;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -14,7 +15,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
     private readonly ILogger logger;
     private readonly Task starting;
     private readonly Lazy<Task> stopping;
-    private IAsyncDisposable? server;
+    private readonly LutraHost host;
     private Task watching = Task.CompletedTask;
 
     /// <param name="lifetime">Null in a service provider without a host.</param>
@@ -22,9 +23,8 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
     {
         this.lifetime = lifetime;
         logger = logging.CreateLogger("Lutra.Node");
-        var names = settings.ClientAddress is null ? OptionNames.Embedded : OptionNames.Hosted;
-        var options = settings.ToOptions() with { Names = names };
-        Node = LutraNode.Create(settings.InMemory ? options.WithLeaseTime(time) : options, logger.Event);
+        var options = settings.ToOptions() with { Mode = settings.ClientAddress is null ? NodeMode.Embedded : NodeMode.Hosted };
+        host = new LutraHost(settings.InMemory ? options.WithLeaseTime(time) : options, logger.Event);
         lifetime?.ApplicationStopping.Register(() =>
         {
             if (!lifetime.ApplicationStarted.IsCancellationRequested)
@@ -37,7 +37,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
             starting = Task.Run(() => StartNodeAsync(settings, logging));
     }
 
-    public LutraNode Node { get; }
+    public LutraNode Node => host.Node;
 
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -57,6 +57,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
     /// <summary>Throws the failure of a node that stopped by itself, so that the program does not end as if all were well.</summary>
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
+        await host.WaitUntilMayStopAsync(cancellationToken).ConfigureAwait(false);
         await stopping.Value.ConfigureAwait(false);
         await Node.Stopped.ConfigureAwait(false);
     }
@@ -69,12 +70,12 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
     {
         try
         {
-            // The server starts first, because a refused start must not leave a new cluster in the directory.
             if (settings.InMemory)
                 logger.InMemory();
-            else if (settings.ClientAddress is not null)
-                server = await StartServerAsync(settings, logging).ConfigureAwait(false);
-            await Node.StartAsync(CancellationToken.None).ConfigureAwait(false);
+            var api = Node.Options is { Mode: NodeMode.Hosted, InMemory: false } options
+                ? ServerSettings.ToOptions(settings, options, logging)
+                : null;
+            await host.StartAsync(api, CancellationToken.None).ConfigureAwait(false);
             watching = StopHostOnFailureAsync();
         }
         catch (Exception failure) when (!Node.Lifecycle.IsEnding)
@@ -85,19 +86,10 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
         }
     }
 
-    // The package does not require ASP.NET Core, so that workers still run on the base runtime.
-    private async Task<IAsyncDisposable> StartServerAsync(LutraNodeSettings settings, ILoggerFactory logging) =>
-        Type.GetType("Microsoft.AspNetCore.Builder.WebApplication, Microsoft.AspNetCore") is not null
-            ? await NodeServer.StartAsync(Node, settings, logging).ConfigureAwait(false)
-            : throw new InvalidOperationException(
-                $"{nameof(settings.ClientAddress)} needs ASP.NET Core. Add <FrameworkReference Include=\"Microsoft.AspNetCore.App\" /> to the project.");
-
     private async Task StopNodeAsync()
     {
         await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (server is not null)
-            await server.DisposeAsync().ConfigureAwait(false);
-        await Node.StopAsync().ConfigureAwait(false);
+        await host.StopAsync().ConfigureAwait(false);
         await watching.ConfigureAwait(false);
     }
 

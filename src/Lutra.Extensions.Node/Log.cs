@@ -18,7 +18,8 @@ internal static partial class Log
     [LoggerMessage(1, LogLevel.Critical, "The Lutra node failed; stopping the application.")]
     public static partial void NodeFailed(this ILogger logger, Exception failure);
 
-    [LoggerMessage(3, LogLevel.Warning, "InMemory is set: the node has no peers, serves no clients, writes no backup, and loses its data when it stops.")]
+    [LoggerMessage(3, LogLevel.Warning,
+        "InMemory is set: the node has no peers or source, serves no clients, writes no backup, and loses its data when it stops.")]
     public static partial void InMemory(this ILogger logger);
 
     [LoggerMessage(EventId = 2, Message = "{Line}")]

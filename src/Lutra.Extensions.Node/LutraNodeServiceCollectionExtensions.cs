@@ -57,6 +57,10 @@ public static class LutraNodeServiceCollectionExtensions
         section.Bind(settings, static binder => binder.ErrorOnUnknownConfiguration = true);
         settings.Peers = CommaSeparated(section[nameof(settings.Peers)]) ?? settings.Peers;
         settings.AllowedHosts = CommaSeparated(section[nameof(settings.AllowedHosts)]) ?? settings.AllowedHosts;
+        settings.Follow.Endpoints = CommaSeparated(section["Follow:Endpoints"]) ?? settings.Follow.Endpoints;
+        settings.Follow.TakeoverAddresses = CommaSeparated(section["Follow:TakeoverAddresses"]) ?? settings.Follow.TakeoverAddresses;
+        if (section[nameof(settings.Follow)] is { Length: > 0 })
+            throw new InvalidOperationException("Lutra node: Follow is a section, not a value. Set Follow:Endpoints.");
         if (section[nameof(settings.Backup)] is { Length: > 0 })
             throw new InvalidOperationException("Lutra node: Backup is a section, not a value. Set Backup:Destination.");
 

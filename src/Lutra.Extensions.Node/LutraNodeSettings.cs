@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Lutra.Node;
 using Lutra.Tls;
 using NodeAddress = Lutra.Node.PeerAddress;
 
@@ -7,7 +8,7 @@ namespace Lutra;
 /// <summary>The settings of a node in a host: <see cref="LutraNodeOptions"/> with setters, for configuration files.</summary>
 public sealed class LutraNodeSettings
 {
-    private static readonly LutraNodeOptions Defaults = new();
+    private LutraNodeOptions node = new();
 
     /// <summary>
     /// This replica's id in the cluster, which no other one has: an integer, or a name of letters, digits, '.', '_' and '-'. Null: 1.
@@ -15,19 +16,22 @@ public sealed class LutraNodeSettings
     public string? Label { get; set; }
 
     /// <inheritdoc cref="LutraNodeOptions.ClusterName"/>
-    public string ClusterName { get; set; } = Defaults.ClusterName;
+    public string ClusterName { get => node.ClusterName; set => node = node with { ClusterName = value }; }
 
     /// <summary>Contains one folder per replica.</summary>
-    public string Directory { get; set; } = Defaults.Directory;
+    public string Directory { get => node.Directory; set => node = node with { Directory = value }; }
 
-    /// <summary>For tests: a cluster of one that uses no files or ports. Overrides the settings of the directory, of peers, of clients and of the backup.</summary>
+    /// <summary>
+    /// For tests: a cluster of one that uses no files or ports. Overrides the settings of directories, peers, clients, following
+    /// and backup.
+    /// </summary>
     public bool InMemory { get; set; }
 
     /// <summary>Where the other replicas reach this one, as <c>host:port</c>.</summary>
-    public string Address { get; set; } = Defaults.Address;
+    public string Address { get => node.Address; set => node = node with { Address = value }; }
 
     /// <summary>Where the other replicas reach this one, if a server of this program serves clients at <see cref="Address"/>.</summary>
-    public string? PeerAddress { get; set; }
+    public string? PeerAddress { get => node.PeerAddress; set => node = node with { PeerAddress = value }; }
 
     /// <summary>
     /// Serves the command line, the console, REST and etcd's API at this <c>host:port</c>; null: nowhere. A host name other than localhost
@@ -36,7 +40,7 @@ public sealed class LutraNodeSettings
     public string? ClientAddress { get; set; }
 
     /// <summary>Allows a <see cref="ClientAddress"/> beyond loopback without TLS. Anyone on the network can then read and write everything.</summary>
-    public bool InsecureListen { get; set; }
+    public bool InsecureListen { get => node.Get(OptionTable.InsecureListen); set => Set(OptionTable.InsecureListen, value); }
 
     /// <summary>
     /// Host names that browsers may use for <see cref="ClientAddress"/> without TLS, besides localhost, IP addresses and the node's own
@@ -60,13 +64,13 @@ public sealed class LutraNodeSettings
     public IList<string> Peers { get; set; } = [];
 
     /// <inheritdoc cref="LutraNodeOptions.Join"/>
-    public bool Join { get; set; }
+    public bool Join { get => node.Join; set => node = node with { Join = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.CreateCluster"/>
-    public bool CreateCluster { get; set; }
+    public bool CreateCluster { get => node.CreateCluster; set => node = node with { CreateCluster = value }; }
 
     /// <summary>Where this node listens for the others, if that differs from the address that it tells them.</summary>
-    public string? PeerListenAddress { get; set; }
+    public string? PeerListenAddress { get => node.PeerListenAddress; set => node = node with { PeerListenAddress = value }; }
 
     /// <summary>
     /// Whether the node listens for the others itself. Default: if there are <see cref="Peers"/>, or it joins a cluster.
@@ -83,144 +87,148 @@ public sealed class LutraNodeSettings
     public string? PeerCaFile { get; set; }
 
     /// <inheritdoc cref="LutraNodeOptions.PeerSecret"/>
-    public string? PeerSecret { get; set; }
+    public string? PeerSecret { get => node.PeerSecret; set => node = node with { PeerSecret = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.InsecurePeers"/>
-    public bool InsecurePeers { get; set; }
+    public bool InsecurePeers { get => node.InsecurePeers; set => node = node with { InsecurePeers = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.AutoMembership"/>
-    public bool AutoMembership { get; set; }
+    public bool AutoMembership { get => node.AutoMembership; set => node = node with { AutoMembership = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.LeaderPriority"/>
-    public int LeaderPriority { get; set; }
+    public int LeaderPriority { get => node.LeaderPriority; set => node = node with { LeaderPriority = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.HeartbeatIntervalMillis"/>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public int HeartbeatIntervalMillis { get; set; } = Defaults.HeartbeatIntervalMillis;
+    public int HeartbeatIntervalMillis { get => node.HeartbeatIntervalMillis; set => node = node with { HeartbeatIntervalMillis = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.HeartbeatInterval"/>
-    public TimeSpan HeartbeatInterval
-    {
-        get => TimeSpan.FromMilliseconds(HeartbeatIntervalMillis);
-        set => HeartbeatIntervalMillis = (int)Math.Clamp(Math.Ceiling(value.TotalMilliseconds), int.MinValue, int.MaxValue);
-    }
+    public TimeSpan HeartbeatInterval { get => node.HeartbeatInterval; set => node = node with { HeartbeatInterval = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.ElectionTimeoutMillis"/>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public int ElectionTimeoutMillis { get; set; } = Defaults.ElectionTimeoutMillis;
+    public int ElectionTimeoutMillis { get => node.ElectionTimeoutMillis; set => node = node with { ElectionTimeoutMillis = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.ElectionTimeout"/>
-    public TimeSpan ElectionTimeout
-    {
-        get => TimeSpan.FromMilliseconds(ElectionTimeoutMillis);
-        set => ElectionTimeoutMillis = (int)Math.Clamp(Math.Ceiling(value.TotalMilliseconds), int.MinValue, int.MaxValue);
-    }
+    public TimeSpan ElectionTimeout { get => node.ElectionTimeout; set => node = node with { ElectionTimeout = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.RequestTimeoutMillis"/>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public int RequestTimeoutMillis { get; set; } = Defaults.RequestTimeoutMillis;
+    public int RequestTimeoutMillis { get => node.RequestTimeoutMillis; set => node = node with { RequestTimeoutMillis = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.RequestTimeout"/>
-    public TimeSpan RequestTimeout
-    {
-        get => TimeSpan.FromMilliseconds(RequestTimeoutMillis);
-        set => RequestTimeoutMillis = (int)Math.Clamp(Math.Ceiling(value.TotalMilliseconds), int.MinValue, int.MaxValue);
-    }
+    public TimeSpan RequestTimeout { get => node.RequestTimeout; set => node = node with { RequestTimeout = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.QuotaBytes"/>
-    public long QuotaBytes { get; set; } = Defaults.QuotaBytes;
+    public long QuotaBytes { get => node.QuotaBytes; set => node = node with { QuotaBytes = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.HistoryRetention"/>
-    public TimeSpan? HistoryRetention { get; set; }
+    public TimeSpan? HistoryRetention { get => node.HistoryRetention; set => node = node with { HistoryRetention = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.HistoryRetentionRevisions"/>
-    public long HistoryRetentionRevisions { get; set; }
+    public long HistoryRetentionRevisions
+    {
+        get => node.HistoryRetentionRevisions;
+        set => node = node with { HistoryRetentionRevisions = value };
+    }
 
     /// <inheritdoc cref="LutraNodeOptions.MemoryLimitBytes"/>
-    public long MemoryLimitBytes { get; set; } = Defaults.MemoryLimitBytes;
+    public long MemoryLimitBytes { get => node.MemoryLimitBytes; set => node = node with { MemoryLimitBytes = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.MemtableBytes"/>
-    public int MemtableBytes { get; set; } = Defaults.MemtableBytes;
+    public int MemtableBytes { get => node.MemtableBytes; set => node = node with { MemtableBytes = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.SegmentSizeBytes"/>
-    public int SegmentSizeBytes { get; set; } = Defaults.SegmentSizeBytes;
+    public int SegmentSizeBytes { get => node.SegmentSizeBytes; set => node = node with { SegmentSizeBytes = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.RequestsMax"/>
-    public int RequestsMax { get; set; } = Defaults.RequestsMax;
+    public int RequestsMax { get => node.RequestsMax; set => node = node with { RequestsMax = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.RequestBytesMax"/>
-    public long RequestBytesMax { get; set; } = Defaults.RequestBytesMax;
+    public long RequestBytesMax { get => node.RequestBytesMax; set => node = node with { RequestBytesMax = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.RequestSizeBytesMax"/>
-    public int RequestSizeBytesMax { get; set; } = Defaults.RequestSizeBytesMax;
+    public int RequestSizeBytesMax { get => node.RequestSizeBytesMax; set => node = node with { RequestSizeBytesMax = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.TransactionOperationsMax"/>
-    public int TransactionOperationsMax { get; set; } = Defaults.TransactionOperationsMax;
+    public int TransactionOperationsMax
+    {
+        get => node.TransactionOperationsMax;
+        set => node = node with { TransactionOperationsMax = value };
+    }
 
     /// <inheritdoc cref="LutraNodeOptions.WatchesMax"/>
-    public int WatchesMax { get; set; } = Defaults.WatchesMax;
+    public int WatchesMax { get => node.WatchesMax; set => node = node with { WatchesMax = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.ApplyBacklogBytesMax"/>
-    public long ApplyBacklogBytesMax { get; set; } = Defaults.ApplyBacklogBytesMax;
+    public long ApplyBacklogBytesMax { get => node.ApplyBacklogBytesMax; set => node = node with { ApplyBacklogBytesMax = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.BcryptCost"/>
-    public int BcryptCost { get; set; } = Defaults.BcryptCost;
+    public int BcryptCost { get => node.BcryptCost; set => node = node with { BcryptCost = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.TokenTtlSeconds"/>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public int TokenTtlSeconds { get; set; } = Defaults.TokenTtlSeconds;
+    public int TokenTtlSeconds { get => node.TokenTtlSeconds; set => node = node with { TokenTtlSeconds = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.TokenTtl"/>
-    public TimeSpan TokenTtl
-    {
-        get => TimeSpan.FromSeconds(TokenTtlSeconds);
-        set => TokenTtlSeconds = (int)Math.Clamp(Math.Ceiling(value.TotalSeconds), int.MinValue, int.MaxValue);
-    }
+    public TimeSpan TokenTtl { get => node.TokenTtl; set => node = node with { TokenTtl = value }; }
 
     /// <summary>Continuous backup, which is off without a destination.</summary>
     public LutraBackupSettings Backup { get; } = new();
 
-    /// <summary>The options of the node.</summary>
-    /// <exception cref="ArgumentException"><see cref="Backup"/> names no usable destination.</exception>
-    public LutraNodeOptions ToOptions() => InMemory
-        ? Configured() with { InMemory = true, Peers = [], Join = false, ListenForPeers = false, AutoMembership = false, PeerTls = null, PeerSecret = null }
-        : Configured() with { Backup = Backup.ToOptions() };
+    /// <summary>Makes the cluster a read-only standby of another store. Off without endpoints.</summary>
+    public LutraFollowSettings Follow { get; } = new();
 
-    private LutraNodeOptions Configured() => new()
+    /// <summary>
+    /// When the host stops, the node keeps running for as long as the other replicas need it for a majority, at most until the host's
+    /// <c>ShutdownTimeout</c>.
+    /// </summary>
+    public bool KeepMajority { get => node.Get(OptionTable.KeepMajority); set => Set(OptionTable.KeepMajority, value); }
+
+    /// <summary>If authentication is disabled at the start, the user root gets this password and authentication is enabled.</summary>
+    public string? InitialRootPassword
     {
-        Label = Label ?? Defaults.Label,
+        get => node.Get(OptionTable.InitialRootPassword);
+        set => Set(OptionTable.InitialRootPassword, value);
+    }
+
+    /// <summary>This replica's directory for the replicated log, for example on a dedicated disk. Set it at the first start.</summary>
+    public string? LogDirectory { get => node.Get(OptionTable.LogDir); set => Set(OptionTable.LogDir, value); }
+
+    /// <summary>
+    /// The options of the node. <see cref="ClientAddress"/>, <see cref="Follow"/>, <see cref="KeepMajority"/>,
+    /// <see cref="InitialRootPassword"/> and <see cref="LogDirectory"/> take effect only in a host.
+    /// </summary>
+    /// <exception cref="ArgumentException"><see cref="Backup"/> names no usable destination.</exception>
+    public LutraNodeOptions ToOptions()
+    {
+        if (!InMemory)
+            return Configured(Follow.AddTo(node.Values).With(OptionTable.AllowedHosts, [.. AllowedHosts]), Backup.ToOptions());
+        return Configured(node.Values.Without(OptionTable.LogDir), backup: null) with
+        {
+            InMemory = true,
+            Peers = [],
+            Join = false,
+            ListenForPeers = false,
+            AutoMembership = false,
+            PeerTls = null,
+            PeerSecret = null,
+        };
+    }
+
+    private void Set<T>(OptionInfo<T> option, T value) => node = node with { Values = node.Values.With(option, value) };
+
+    private LutraNodeOptions Configured(OptionValues values, BackupOptions? backup) => node with
+    {
+        Values = values,
+        Backup = backup,
+        Label = Label ?? node.Label,
         LabelGiven = Label is not null,
-        ClusterName = ClusterName,
-        Directory = Directory,
         Address = AdvertisedClientAddress() ?? Address,
         PeerAddress = PeerAddress ?? (ClientAddress is null ? null : Address),
         Peers = [.. Peers],
-        Join = Join,
-        CreateCluster = CreateCluster,
-        PeerListenAddress = PeerListenAddress,
         ListenForPeers = ListenForPeers ?? (Peers.Count > 0 || Join),
         PeerTls = (PeerCertFile ?? PeerKeyFile ?? PeerCaFile) is null ? null : new PeerTlsOptions { Files = new TlsFiles(PeerCertFile, PeerKeyFile, PeerCaFile) },
-        PeerSecret = PeerSecret,
-        InsecurePeers = InsecurePeers,
-        AutoMembership = AutoMembership,
-        LeaderPriority = LeaderPriority,
-        HeartbeatIntervalMillis = HeartbeatIntervalMillis,
-        ElectionTimeoutMillis = ElectionTimeoutMillis,
-        RequestTimeoutMillis = RequestTimeoutMillis,
-        QuotaBytes = QuotaBytes,
-        HistoryRetention = HistoryRetention,
-        HistoryRetentionRevisions = HistoryRetentionRevisions,
-        MemoryLimitBytes = MemoryLimitBytes,
-        MemtableBytes = MemtableBytes,
-        SegmentSizeBytes = SegmentSizeBytes,
-        RequestsMax = RequestsMax,
-        RequestBytesMax = RequestBytesMax,
-        RequestSizeBytesMax = RequestSizeBytesMax,
-        TransactionOperationsMax = TransactionOperationsMax,
-        WatchesMax = WatchesMax,
-        ApplyBacklogBytesMax = ApplyBacklogBytesMax,
-        BcryptCost = BcryptCost,
-        TokenTtlSeconds = TokenTtlSeconds,
     };
 
     // Clients cannot connect to "all interfaces".

@@ -1,3 +1,4 @@
+using Lutra.Hosting;
 using Lutra.Node;
 using Microsoft.Extensions.Options;
 
@@ -21,8 +22,8 @@ internal sealed class NodeSettingsValidation : IValidateOptions<LutraNodeSetting
     private static ValidateOptionsResult Validate(LutraNodeSettings options)
     {
         // With the addresses as they were set, so that errors name the right setting.
-        var node = options.ToOptions() with { Address = options.Address, PeerAddress = options.PeerAddress };
-        List<string> errors = [.. node.Errors(), .. options.InMemory ? [] : ServerErrors(options, node)];
+        var node = options.ToOptions() with { Mode = NodeMode.Hosted, Address = options.Address, PeerAddress = options.PeerAddress };
+        List<string> errors = [.. HostRules.Errors(node), .. options.InMemory ? [] : ServerErrors(options, node)];
 
         // Replicas that all kept the default would wait for each other for ever.
         if (options.Label is null && node.Peers.Count > 1)
@@ -40,13 +41,13 @@ internal sealed class NodeSettingsValidation : IValidateOptions<LutraNodeSetting
                 yield return "InsecureListen and CertFile apply to ClientAddress, which is not set.";
             if (settings.AllowedHosts.Count > 0)
                 yield return "AllowedHosts applies to ClientAddress, which is not set.";
+            if (settings.Follow.TakeoverAddresses.Count > 0)
+                yield return "Follow.TakeoverAddresses needs ClientAddress, which is not set.";
         }
         else if (PeerAddress.TryParse(address, out var fault) is not { } parsed)
             yield return $"ClientAddress is \"{address}\": {fault}.";
         else if (node.ListenForPeers && parsed == PeerAddress.TryParse(node.EffectivePeerAddress, out _))
             yield return $"ClientAddress is \"{address}\", where the node listens for its peers. Choose another port.";
-        foreach (var error in AllowedHostList.Errors(settings.AllowedHosts, nameof(settings.AllowedHosts)))
-            yield return error;
         if ((settings.CertFile ?? settings.KeyFile ?? settings.TrustedCaFile) is not null && (settings.CertFile is null || settings.KeyFile is null))
             yield return "TLS for clients needs both CertFile and KeyFile.";
         if (settings.ClientCertAuth && settings.TrustedCaFile is null)

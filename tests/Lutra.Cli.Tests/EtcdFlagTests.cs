@@ -115,14 +115,14 @@ public sealed class EtcdFlagTests : IDisposable
         Assert.Equal("a=10.0.0.1:2380 b=10.0.0.2:2380 c=10.0.0.3:2380", string.Join(' ', node.Peers));
         Assert.True(node is { Join: false, ListenForPeers: true, PeerListenAddress: "10.0.0.2:2380", HeartbeatIntervalMillis: 200, ElectionTimeoutMillis: 2000 });
         Assert.Equal((8_589_934_592, 0, 0), (node.QuotaBytes, Options("--quota-backend-bytes=0").Node.QuotaBytes, Options("--quota-backend-bytes=-1").Node.QuotaBytes));
-        Assert.Equal("10.0.0.2:2379", options.ListenAddress);
+        Assert.Equal("10.0.0.2:2379", options.Api.Address);
         Assert.Equal("127.0.0.1:2379", options.Api.MoreAddresses.Single());
         Assert.Equal("127.0.0.1:2381", options.Api.MetricsAddresses.Single());
         Assert.Equal((TimeSpan.FromHours(8), 0), (options.Node.HistoryRetention, options.Node.HistoryRetentionRevisions));
         Assert.Equal(
             (64, 1_048_576, TimeSpan.FromSeconds(5)),
             (options.Node.TransactionOperationsMax, options.Node.RequestSizeBytesMax, options.Api.Etcd.WatchProgressInterval));
-        Assert.Equal((LogLevel.Warning, true, true), (options.Api.LogLevel, options.LogJson, options.InsecureListen));
+        Assert.Equal((LogLevel.Warning, true, true), (options.Log.Level, options.Log.IsJson, options.Api.InsecureListen));
     }
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class EtcdFlagTests : IDisposable
     {
         var options = Options("--listen-client-urls=http://localhost:0 --advertise-client-urls=http://localhost:0/");
         Assert.Matches("^localhost:[1-9][0-9]+$", options.Node.Address);
-        Assert.Equal(options.Node.Address, options.ListenAddress);
+        Assert.Equal(options.Node.Address, options.Api.Address);
     }
 
     [Fact]
@@ -220,9 +220,10 @@ public sealed class EtcdFlagTests : IDisposable
     public void Folders_and_outputs_of_the_log_can_be_set()
     {
         var options = Options("--wal-dir=/fast --log-outputs=stdout,/var/log/etcd.log --debug --heartbeat-interval=50");
-        Assert.Equal(("/fast", "stdout /var/log/etcd.log"), (options.LogFolder, string.Join(' ', options.Api.LogOutputs)));
-        Assert.Equal((LogLevel.Debug, 50, false), (options.Api.LogLevel, options.Node.HeartbeatIntervalMillis, options.Interactive));
-        Assert.Equal(["stderr"], Options("--log-outputs=default,systemd/journal").Api.LogOutputs);
+        Assert.Equal(
+            ("/fast", "stdout /var/log/etcd.log"), (options.Node.Get(Node.OptionTable.LogDir), string.Join(' ', options.Log.Outputs)));
+        Assert.Equal((LogLevel.Debug, 50, false), (options.Log.Level, options.Node.HeartbeatIntervalMillis, options.Interactive));
+        Assert.Equal(["stderr"], Options("--log-outputs=default,systemd/journal").Log.Outputs);
     }
 
     [Fact]

@@ -19,8 +19,9 @@ public sealed class EtcdMeaningTests : IDisposable
     {
         var options = Parse(string.Join(' ', EtcdFlags.All.Where(flag => !flag.IsSwitch).Select(flag => $"--{flag.Name}=")));
         Assert.Empty(options.Notes);
-        Assert.Equal(("default", "default.etcd", "localhost:2379"), (options.Node.Label, options.Node.Directory, options.ListenAddress));
-        Assert.True(options is { LogFolder: null, Tls: { Server: null, Peers: null }, Api.MetricsAddresses: [] });
+        Assert.Equal(("default", "default.etcd", "localhost:2379"), (options.Node.Label, options.Node.Directory, options.Api.Address));
+        Assert.Null(options.Node.Get(Node.OptionTable.LogDir));
+        Assert.True(options is { Tls: { Server: null, Peers: null }, Api.MetricsAddresses: [] });
     }
 
     [Theory]
@@ -32,7 +33,7 @@ public sealed class EtcdMeaningTests : IDisposable
     public void The_scheme_of_each_client_URL_decides_about_TLS(string urls, string expected)
     {
         var options = Parse($"--listen-client-urls={urls} --advertise-client-urls=https://proxy:443" + Certificate);
-        Assert.Equal(expected, string.Join(' ', options.Api.MoreAddresses.Prepend(options.ListenAddress)));
+        Assert.Equal(expected, string.Join(' ', options.Api.MoreAddresses.Prepend(options.Api.Address)));
         Assert.Equal(urls.Contains("https", StringComparison.Ordinal), options.Tls.Server is not null);
     }
 
@@ -41,7 +42,7 @@ public sealed class EtcdMeaningTests : IDisposable
     {
         var options = Parse("--listen-client-urls=http://0.0.0.0:1 --advertise-client-urls=http://a:1 --listen-peer-urls=http://0.0.0.0:2");
         var all = System.Net.Sockets.Socket.OSSupportsIPv6 ? "[::]" : "0.0.0.0";
-        Assert.Equal(($"{all}:1", $"{all}:2"), (options.ListenAddress, options.Node.PeerListenAddress));
+        Assert.Equal(($"{all}:1", $"{all}:2"), (options.Api.Address, options.Node.PeerListenAddress));
     }
 
     [Fact]
@@ -93,7 +94,7 @@ public sealed class EtcdMeaningTests : IDisposable
         var (etcd, node) = (options.Api.Etcd, options.Node);
         Assert.Equal((TimeSpan.FromMinutes(10), TimeSpan.FromHours(2)), (etcd.WatchProgressInterval, etcd.KeepAliveInterval));
         Assert.Equal((null, 300, 10), (node.HistoryRetention, node.TokenTtlSeconds, node.BcryptCost));
-        Assert.Equal((LogLevel.Warning, 2, 3), (options.Api.LogLevel, options.Api.LogOutputs.Count, etcd.LearnersMax));
+        Assert.Equal((LogLevel.Warning, 2, 3), (options.Log.Level, options.Log.Outputs.Count, etcd.LearnersMax));
 
         options = Parse("--watch-progress-notify-interval=1ms --heartbeat-interval=1 --election-timeout=10");
         Assert.Equal((100, 10, 50), (options.Api.Etcd.WatchProgressInterval.TotalMilliseconds, options.Node.HeartbeatIntervalMillis,
@@ -105,7 +106,7 @@ public sealed class EtcdMeaningTests : IDisposable
     public void Retired_options_are_ignored_whatever_their_value()
     {
         var options = Parse("--v=2 --debug=no --force=x --snapshot=x --max-result-buffer=x --peer-heartbeat-interval=500");
-        Assert.Equal((LogLevel.Information, 100), (options.Api.LogLevel, options.Node.HeartbeatIntervalMillis));
+        Assert.Equal((LogLevel.Information, 100), (options.Log.Level, options.Node.HeartbeatIntervalMillis));
         Assert.Equal(6, options.Notes.Count);
     }
 
@@ -114,7 +115,7 @@ public sealed class EtcdMeaningTests : IDisposable
     {
         var key = Path.Combine(folder, "key");
         File.WriteAllText(key, new string('k', 32));
-        Assert.Equal(TimeSpan.FromMinutes(5), Parse($"--auth-token=jwt,priv-key={key},sign-method=HS256,ttl=0s").Auth.Jwt!.Ttl);
+        Assert.Equal(TimeSpan.FromMinutes(5), Parse($"--auth-token=jwt,priv-key={key},sign-method=HS256,ttl=0s").Api.Auth.Jwt!.Ttl);
     }
 
     [Fact]

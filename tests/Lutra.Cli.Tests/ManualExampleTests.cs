@@ -52,6 +52,15 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     public Task The_examples_work(string page) => RunExamplesAsync(page, line => line);
 
     [Fact]
+    public async Task The_node_of_the_migration_guide_can_start()
+    {
+        await File.WriteAllTextAsync("etcd-root", "root:secret");
+        var text = await File.ReadAllTextAsync(Path.Combine(Repository.Root(), "docs/etcd/migration.md"));
+        var examples = Example().Matches(ManualTests.Continuation().Replace(text, ""));
+        ValidateServe(examples.First(found => found.Value.Contains(" --follow ", StringComparison.Ordinal)).Value);
+    }
+
+    [Fact]
     public async Task The_examples_of_continuous_backup_work()
     {
         await File.WriteAllTextAsync("backup.key", new string('k', 32));
@@ -101,7 +110,8 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
         var file = flags.Remove("config", out var path) ? SettingsFile.Read(path, ServeOptions.Names, errors) : null;
         var options = ServeOptions.From(new SettingSource(flags, _ => null, file, errors), errors);
         Assert.True(errors.Count == 0, $"{line}: {string.Join(' ', errors)}");
-        Assert.True(ListenAddress.Parse(options.ListenAddress).IsLoopback || options.Tls.Server is not null || options.InsecureListen, line);
+        Assert.True(
+            ListenAddress.Parse(options.Api.Address).IsLoopback || options.Tls.Server is not null || options.Api.InsecureListen, line);
     }
 
     private async Task LutraAsync(string[] words)

@@ -13,7 +13,9 @@ public sealed class ServeOptionsTests
     {
         var options = From([], []);
         Assert.Empty(errors);
-        Assert.Equal(("1", false, "localhost:2379", "lutra-data", 0), (options.Node.Label, options.Node.LabelGiven, options.ListenAddress, options.Node.Directory, options.Node.Peers.Count));
+        Assert.Equal(
+            ("1", false, "localhost:2379", "lutra-data", 0),
+            (options.Node.Label, options.Node.LabelGiven, options.Api.Address, options.Node.Directory, options.Node.Peers.Count));
     }
 
     [Fact]
@@ -123,7 +125,7 @@ public sealed class ServeOptionsTests
 
     [Fact]
     public void An_address_without_a_host_means_localhost() =>
-        Assert.Equal("localhost:8080", From(new() { ["addr"] = ":8080" }, []).ListenAddress);
+        Assert.Equal("localhost:8080", From(new() { ["addr"] = ":8080" }, []).Api.Address);
 
     [Theory]
     [InlineData("", true)]

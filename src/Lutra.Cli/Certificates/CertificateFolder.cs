@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Lutra.Cli.Output;
-using Lutra.Cli.Serve;
+using Lutra.Hosting;
 using Lutra.Tls;
 
 namespace Lutra.Cli.Certificates;
@@ -29,7 +29,7 @@ internal sealed class CertificateFolder(string folder, DateTimeOffset now, TimeS
         foreach (var client in clients)
             Save(client, ca.Issue(client, [], isServer: false, isClient: true, now, validity));
         var address = new HostAndPort(nodes[0].Hosts[0].Replace("*", "HOST", StringComparison.Ordinal), 2379).ToString();
-        var listen = ServeOptions.FaultOfListening(address) is null ? "" : " --listen 0.0.0.0:2379";
+        var listen = HostRules.FaultOfListening(address) is null ? "" : " --listen 0.0.0.0:2379";
         Console.Out.WriteLine();
         Console.Out.WriteLine($"A node:    lutra serve --config {Path.Combine(folder, $"{nodes[0].Id}.conf")} --addr {address}{listen} --peers ...");
         Console.Out.WriteLine($"A client:  lutra get KEY --server https://{address} --cacert {In("ca.crt")} --cert {In($"{clients[0]}.crt")} --key {In($"{clients[0]}.key")}");

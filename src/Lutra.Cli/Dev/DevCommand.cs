@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Lutra.Cli.Output;
-using Lutra.Cli.Serve;
 using Lutra.Cli.Settings;
 using Lutra.Node;
 
@@ -57,6 +56,10 @@ internal static class DevCommand
     private static string[] AllowedHostsOf(string? given, List<string> errors)
     {
         Dictionary<string, string> flags = given is null ? [] : new() { [OptionTable.AllowedHosts.Key] = given };
-        return ServeApi.AllowedHostsOf(new SettingSource(flags, Environment.GetEnvironmentVariable, null, errors), errors);
+        var values = new SettingSource(flags, Environment.GetEnvironmentVariable, null, errors).Read(OptionTable.AllowedHosts);
+        string[] hosts = [.. values.Get(OptionTable.AllowedHosts)];
+        if (values.OriginOf(OptionTable.AllowedHosts) is { } origin)
+            errors.AddRange(AllowedHostList.Errors(hosts, origin));
+        return hosts;
     }
 }

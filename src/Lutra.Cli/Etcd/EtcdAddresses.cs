@@ -1,5 +1,6 @@
 using Lutra.Cli.Serve;
 using Lutra.Cli.Settings;
+using Lutra.Hosting;
 using Lutra.Node;
 
 namespace Lutra.Cli.Etcd;
@@ -56,7 +57,7 @@ internal sealed class EtcdAddresses
         if (!hasOneAddress)
             SetPeerAddresses();
         if (clients.Concat(node.PeerListeners).Any(url => !url.IsTls))
-            settings.Set(OptionTable.InsecureListen, new Setting("true", "http://"));
+            settings.Set(OptionTable.InsecureListen, true);
         Check(own);
     }
 
@@ -73,30 +74,31 @@ internal sealed class EtcdAddresses
     public ServeOptions Complete(ServeOptions options) => options with
     {
         Node = options.Node with { Urls = node, Address = advertised is null ? node.Own.PeerAddress : options.Node.Address },
-        ListenAddress = clients is [{ IsTls: false }, ..] && options.Tls.Server is not null
-            ? $"http://{options.ListenAddress}"
-            : options.ListenAddress,
-        Sockets = sockets,
-        HasOnlySockets = clients.Length == 0,
+        Api = options.Api with
+        {
+            Address = (clients is [{ IsTls: false }, ..] && options.Tls.Server is not null ? "http://" : "") + options.Api.Address,
+            Sockets = sockets,
+            HasOnlySockets = clients.Length == 0,
+        },
     };
 
     private void SetClientAddresses()
     {
         // The options of lutra serve need both addresses even if clients use only Unix sockets.
         const string Unused = "localhost:1";
-        settings.Set(OptionTable.Addr, new Setting(advertised?.Address ?? Unused, urls.OriginOf(AdvertiseClients)));
-        settings.Set(OptionTable.Listen, new Setting(clients.FirstOrDefault()?.Address ?? Unused, urls.OriginOf(ListenClients)));
+        settings.Set(OptionTable.Addr, advertised?.Address ?? Unused, urls.OriginOf(AdvertiseClients));
+        settings.Set(OptionTable.Listen, clients.FirstOrDefault()?.Address ?? Unused, urls.OriginOf(ListenClients));
         if (clients.Length > 1)
-            settings.Set(OptionTable.ListenMore, Join(ListenClients, clients[1..], isTlsDefault: SecureForClients is not null));
+            SetListeners(OptionTable.ListenMore, ListenClients, clients[1..], isTlsDefault: SecureForClients is not null);
         if (metrics.Length > 0)
-            settings.Set(OptionTable.ListenMetrics, Join(ListenMetrics, metrics, isTlsDefault: false));
+            SetListeners(OptionTable.ListenMetrics, ListenMetrics, metrics, isTlsDefault: false);
     }
 
     private void SetPeerAddresses()
     {
-        settings.Set(OptionTable.PeerAddr, new Setting(node.Own.PeerAddress, urls.OriginOf(OptionTable.PeerAddr.Etcd)));
-        settings.Set(OptionTable.PeerListen, new Setting(node.PeerListeners[0].Address, urls.OriginOf(ListenPeers)));
-        foreach (var fault in node.PeerListeners.Skip(1).Select(url => ServeOptions.FaultOfListening(url.Address)).OfType<string>())
+        settings.Set(OptionTable.PeerAddr, node.Own.PeerAddress, urls.OriginOf(OptionTable.PeerAddr.Etcd));
+        settings.Set(OptionTable.PeerListen, node.PeerListeners[0].Address, urls.OriginOf(ListenPeers));
+        foreach (var fault in node.PeerListeners.Skip(1).Select(url => HostRules.FaultOfListening(url.Address)).OfType<string>())
             settings.Refuse($"{urls.OriginOf(ListenPeers)}: {fault}");
     }
 
@@ -113,6 +115,6 @@ internal sealed class EtcdAddresses
     private Setting? FirstSecure(string flag, IEnumerable<HttpUrl> listeners) =>
         listeners.FirstOrDefault(url => url.IsTls) is { } secure ? new Setting(secure.ToString(), urls.OriginOf(flag)) : null;
 
-    private Setting Join(string flag, HttpUrl[] listeners, bool isTlsDefault) =>
-        new(string.Join(',', listeners.Select(url => url.IsTls == isTlsDefault ? url.Address : url.ToString())), urls.OriginOf(flag));
+    private void SetListeners(ListOption option, string flag, HttpUrl[] listeners, bool isTlsDefault) =>
+        settings.Set(option, [.. listeners.Select(url => url.IsTls == isTlsDefault ? url.Address : url.ToString())], urls.OriginOf(flag));
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Lutra.Node;
 
 namespace Lutra.Cli.Etcd;
@@ -12,22 +11,26 @@ internal sealed class EtcdBounds(EtcdSettings settings)
     public void Apply()
     {
         // Without both of these, etcd leaves both at the defaults of gRPC, which are also its own.
-        OptionInfo[] keepalive = [OptionTable.GrpcKeepaliveInterval, OptionTable.GrpcKeepaliveTimeout];
+        DurationOption[] keepalive = [OptionTable.GrpcKeepaliveInterval, OptionTable.GrpcKeepaliveTimeout];
         if (keepalive.Any(option => DurationOf(option) <= TimeSpan.Zero))
-            Array.ForEach(keepalive, option => settings.Options.Remove(option));
+            Array.ForEach(keepalive, option => settings.Texts.Remove(option));
         foreach (var option in keepalive.Append(OptionTable.WatchProgressInterval))
-            BoundDuration(option);
+        {
+            if (TakeDuration(option) is { } duration)
+                settings.Set(option, duration);
+        }
+
         BoundRetention();
         BoundBcryptCost();
         BoundTokenLifetime();
-        foreach (var option in new[] { OptionTable.AuthTokenTtl, OptionTable.SelfSignedCertValidity })
+        Clamp(OptionTable.AuthTokenTtl);
+        Clamp(OptionTable.SelfSignedCertValidity);
+        foreach (var option in new[] { OptionTable.HeartbeatInterval, OptionTable.ElectionTimeout })
         {
-            DefaultIfZero(option);
-            Clamp(option, Math.Min(option.Bounds!.Max, int.MaxValue));
+            if (NumberOf(option) is > 0 and var millis && millis < option.Accepted.Min)
+                Clamp(option);
         }
 
-        Clamp(OptionTable.HeartbeatInterval, long.MaxValue);
-        Clamp(OptionTable.ElectionTimeout, long.MaxValue);
         BoundRequests(RequestLimitCost.Size);
         BoundRequests(RequestLimitCost.Operations);
     }
@@ -38,90 +41,94 @@ internal sealed class EtcdBounds(EtcdSettings settings)
         DefaultIfZero(option);
 
         // etcd takes a duration as so many revisions as it has nanoseconds.
-        if (settings.Options.GetValueOrDefault(OptionTable.AutoCompactionMode) is { Text: "revision" }
+        if (settings.Texts.GetValueOrDefault(OptionTable.AutoCompactionMode) is { Text: "revision" }
             && DurationOf(option) is { Ticks: > 0 } duration)
         {
-            Replace(option, duration.Ticks * TimeSpan.NanosecondsPerTick, " revisions.");
+            settings.Node = settings.Node with { HistoryRetentionRevisions = duration.Ticks * TimeSpan.NanosecondsPerTick };
+            Note(option, $"{settings.Node.HistoryRetentionRevisions} revisions.");
+            settings.Texts.Remove(option);
         }
 
-        BoundDuration(option);
+        settings.Node = settings.Node with { HistoryRetention = TakeDuration(option) };
     }
 
     private void BoundBcryptCost()
     {
         var option = OptionTable.BcryptCost;
-        if (NumberOf(option) is >= 0 and var cost && !option.Bounds!.Contains(cost) && settings.Options.Remove(option, out var given))
+        if (NumberOf(option) is >= 0 and var cost && !option.Bounds!.Contains(cost) && settings.Texts.Remove(option, out var given))
             settings.Note($"{given.Origin} is {cost}, but must be {option.Bounds}. The default is used, as in etcd.");
     }
 
     private void BoundTokenLifetime()
     {
-        if (!settings.Options.TryGetValue(OptionTable.AuthToken, out var given))
+        if (!settings.Texts.Remove(OptionTable.AuthToken, out var given))
             return;
         var parts = given.Text.Split(',')
             .Where(part => !(part.Split('=') is ["ttl", var ttl] && EtcdFlag.ParseDuration(ttl) == TimeSpan.Zero));
-        Set(OptionTable.AuthToken, string.Join(',', parts));
+        settings.Set(OptionTable.AuthToken, string.Join(',', parts), given.Origin);
     }
 
     /// <summary>A limit that contradicts an explicit memory limit is left for the node to refuse.</summary>
     private void BoundRequests(RequestLimitCost cost)
     {
         var option = cost.Option;
-        var isMemoryDerived = settings.Options.GetValueOrDefault(OptionTable.MemoryLimit) is null or { Text: "0" };
+        var isMemoryDerived = settings.Texts.GetValueOrDefault(OptionTable.MemoryLimit) is null or { Text: "0" };
         var possible = Math.Min(NumberOf(option) ?? 0, option.Bounds!.Max);
-        DefaultIfZero(option);
-        if (isMemoryDerived && cost.MaxWithin(MemoryBudget.Of(new LutraNodeOptions())) is var affordable && affordable < possible)
-            Replace(option, affordable, $". {possible} needs {OptionTable.MemoryLimit.Flag} of at least {cost.MemoryFor(possible)}.");
+        if (isMemoryDerived && cost.MaxWithin(MemoryBudget.Of(settings.Node)) is var affordable && affordable < possible)
+        {
+            Note(option, $"{affordable}. {possible} needs {OptionTable.MemoryLimit.Flag} of at least {cost.MemoryFor(possible)}.");
+            Set(option, affordable);
+        }
         else
-            Clamp(option, option.Bounds.Max);
+        {
+            Clamp(option);
+        }
     }
 
-    /// <summary>No time means the default.</summary>
-    private void BoundDuration(OptionInfo option)
+    /// <summary>Null for no time, which means the default, and for a text that is not a duration.</summary>
+    private TimeSpan? TakeDuration(OptionInfo option)
     {
         if (DurationOf(option) is not { } duration)
-            return;
-        if (duration <= TimeSpan.Zero)
+            return null;
+        if (duration > TimeSpan.Zero && !option.Bounds!.Contains(duration))
         {
-            settings.Options.Remove(option);
-            return;
+            Note(option, $"{option.Bounds.Min}ms.");
+            duration = TimeSpan.FromMilliseconds(option.Bounds.Min);
         }
 
-        var millis = duration.Ticks / TimeSpan.TicksPerMillisecond;
-        if (millis < option.Bounds!.Min)
-            Note(option, $"{option.Bounds.Min}ms.");
-        Set(option, $"{Math.Max(millis, option.Bounds.Min)}ms");
+        settings.Texts.Remove(option);
+        return duration > TimeSpan.Zero ? duration : null;
     }
 
     private void DefaultIfZero(OptionInfo option)
     {
         if (NumberOf(option) == 0)
-            settings.Options.Remove(option);
+            settings.Texts.Remove(option);
     }
 
-    private void Clamp(OptionInfo option, long max)
+    private void Clamp(NumberOption<int> option)
     {
-        var min = option.Bounds!.OnCommandLine.Min;
-        if (NumberOf(option) is > 0 and var number && (number < min || number > max))
-            Replace(option, Math.Clamp(number, min, max), ".");
-    }
-
-    /// <param name="ending">The rest of the line for the log.</param>
-    private void Replace(OptionInfo option, long value, string ending)
-    {
-        var text = value.ToString(CultureInfo.InvariantCulture);
-        Note(option, text + ending);
-        Set(option, text);
+        DefaultIfZero(option);
+        if (NumberOf(option) is not (> 0 and var number))
+            return;
+        var bounded = Math.Clamp(number, option.Accepted.Min, option.Accepted.Max);
+        if (bounded != number)
+            Note(option, $"{bounded}.");
+        Set(option, bounded);
     }
 
     private void Note(OptionInfo option, string meaning) =>
-        settings.Note($"{settings.Options[option].Origin} is {settings.Options[option].Text}, which counts as {meaning}");
+        settings.Note($"{settings.Texts[option].Origin} is {settings.Texts[option].Text}, which counts as {meaning}");
 
-    private void Set(OptionInfo option, string text) => settings.Set(option, settings.Options[option] with { Text = text });
+    private void Set(NumberOption<int> option, long value)
+    {
+        settings.Set(option, (int)value, settings.Texts[option].Origin);
+        settings.Texts.Remove(option);
+    }
 
     private TimeSpan? DurationOf(OptionInfo option) =>
-        settings.Options.TryGetValue(option, out var given) ? EtcdFlag.ParseDuration(given.Text) : null;
+        settings.Texts.TryGetValue(option, out var given) ? EtcdFlag.ParseDuration(given.Text) : null;
 
     private long? NumberOf(OptionInfo option) =>
-        settings.Options.TryGetValue(option, out var given) && SettingNumber.TryParse(given.Text, out var number) ? number : null;
+        settings.Texts.TryGetValue(option, out var given) ? EtcdFlag.ParseNumber(given.Text) : null;
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Lutra.Cli.Output;
 using Lutra.Cli.Serve;
 using Lutra.Cli.Settings;
+using Lutra.Hosting;
 using Lutra.Node;
 using Lutra.Node.Hosting;
 
@@ -33,7 +34,7 @@ internal static class EtcdCommand
         var errors = new List<string>();
         var options = Parse(arguments, Variables(), errors);
         if (errors.Count == 0)
-            return await NodeProcess.RunAsync(options, untilInputEnds: false, EtcdLifecycle.RunAsync, cancellationToken);
+            return await NodeProcess.RunAsync(options, untilInputEnds: false, cancellationToken);
         foreach (var error in errors)
             ErrorOutput.Write(error);
         ErrorOutput.Hint("All options of etcd and what they do here: docs/etcd/options.md");
@@ -48,26 +49,28 @@ internal static class EtcdCommand
     public static ServeOptions Parse(IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, List<string> errors)
     {
         var settings = new EtcdSettings(errors);
-        settings.Set(OptionTable.Id, new Setting("default", "--name"));
-        settings.Set(OptionTable.Cluster, new Setting("etcd-cluster", "--initial-cluster-token"));
-        settings.Set(OptionTable.LogFormat, new Setting("json", "--log-format"));
-        settings.Set(OptionTable.Interactive, new Setting("false", "lutra etcd"));
+        settings.Set(OptionTable.Id, "default");
+        settings.Set(OptionTable.Cluster, "etcd-cluster");
+        settings.Set(OptionTable.LogFormat, "json");
+        settings.Set(OptionTable.Interactive, false);
         foreach (var (flag, value) in EtcdArguments.Read(arguments, environment, settings.Notes, errors))
             Take(EtcdFlags.Find(flag)!, settings, value);
         TakeOwnVariables(environment, settings);
         new EtcdBounds(settings).Apply();
+        settings.ParseTexts();
 
-        var (name, token) = (settings.Options[OptionTable.Id], settings.Options[OptionTable.Cluster]);
-        settings.Options.TryAdd(OptionTable.Dir, new Setting(EtcdNames.DirectoryOf(name.Text), "--data-dir"));
-        settings.Set(OptionTable.Id, name with { Text = EtcdNames.LabelOf(name.Text) });
-        settings.Set(OptionTable.Cluster, token with { Text = EtcdNames.ClusterNameOf(token.Text) });
+        var name = settings.Node.Label;
+        if (!settings.Has(OptionTable.Dir))
+            settings.Set(OptionTable.Dir, EtcdNames.DirectoryOf(name));
+        settings.Set(OptionTable.Id, EtcdNames.LabelOf(name));
+        settings.Set(OptionTable.Cluster, EtcdNames.ClusterNameOf(settings.Node.ClusterName));
         var stored = ContinueStoredNode(settings);
         if (stored is { IsRestored: true, HasCluster: false })
-            RestoredStart.Apply(settings, stored.Label, name.Text);
-        var addresses = new EtcdAddresses(settings, name.Text, isMember: stored is { HasCluster: true });
+            RestoredStart.Apply(settings, stored.Label, name);
+        var addresses = new EtcdAddresses(settings, name, isMember: stored is { HasCluster: true });
         var tls = new EtcdTls(settings, addresses, environment);
-        var options = ServeOptions.From(new SettingSource(settings.Options, errors), errors, OptionNames.Etcd);
-        return addresses.Complete(tls.Complete(options)) with
+        var options = addresses.Complete(tls.Complete(ServeOptions.From(settings.Node, errors)));
+        return options with
         {
             Notes = settings.Notes,
             Api = options.Api with { Etcd = options.Api.Etcd with { LearnersMax = settings.LearnersMax } },
@@ -80,35 +83,33 @@ internal static class EtcdCommand
     /// <returns>Null if the node starts empty.</returns>
     private static StoredNode? ContinueStoredNode(EtcdSettings settings)
     {
-        var label = settings.Options[OptionTable.Id].Text;
-        var folder = settings.Options[OptionTable.Dir];
-        var cluster = settings.Options[OptionTable.Cluster];
-        if ((DataFolder.Find(folder.Text, label) ?? DataFolder.FindOnlyNode(folder.Text, label)) is not { } stored)
+        var (label, folder, cluster) = (settings.Node.Label, settings.Node.Directory, settings.Node.ClusterName);
+        if ((StoredNodes.Find(folder, label) ?? StoredNodes.FindOnlyNode(folder, label)) is not { } stored)
         {
-            if (DataFolder.FindMistake(folder.Text, folder.Origin, label, cluster.Text) is { } mistake)
+            if (DataFolder.FindMistake(folder, settings.Node.OriginOf(OptionTable.Dir), label, cluster) is { } mistake)
                 settings.Refuse(mistake);
             return null;
         }
 
         if (stored.Label != label)
         {
-            settings.Note($"{folder.Text} holds the data of the node {stored.Label}. It keeps that id; only etcd's API shows --name.");
-            settings.Set(OptionTable.Id, new Setting(stored.Label, folder.Origin));
+            settings.Note($"{folder} holds the data of the node {stored.Label}. It keeps that id; only etcd's API shows --name.");
+            settings.Set(OptionTable.Id, stored.Label);
         }
 
-        if ((stored.HasCluster || stored.IsRestored) && stored.ClusterName is { } name && name != cluster.Text)
-            settings.Set(OptionTable.Cluster, new Setting(name, folder.Origin));
+        if ((stored.HasCluster || stored.IsRestored) && stored.ClusterName is { } name && name != cluster)
+            settings.Set(OptionTable.Cluster, name);
         return stored;
     }
 
     /// <summary>These also work beside a configuration file that another program writes.</summary>
     private static void TakeOwnVariables(IReadOnlyDictionary<string, string> environment, EtcdSettings settings)
     {
-        foreach (var option in ServeBackup.All.Concat(ServeFollow.All))
+        foreach (var option in OptionTable.All.Where(option => option.ExtendsEtcd))
         {
             var variable = SettingSource.EnvironmentName(option.Key);
             if (environment.GetValueOrDefault(variable) is { Length: > 0 } value)
-                settings.Options.TryAdd(option, new Setting(value, variable));
+                settings.Texts.TryAdd(option, new Setting(value, variable));
         }
     }
 
@@ -118,7 +119,7 @@ internal static class EtcdCommand
         if (!flag.IsSwitch && given.Text.Length == 0)
             return;
         if (!flag.IsSwitch)
-            flag.Take(settings, flag.Kind == EtcdValue.Number ? given with { Text = EtcdFlag.NormalNumber(given.Text) } : given);
+            flag.Take(settings, given);
         else if (EtcdFlag.ParseSwitch(given.Text) is { } isOn)
             flag.Take(settings, given with { Text = isOn ? "true" : "false" });
         else if (flag.IsRetired)

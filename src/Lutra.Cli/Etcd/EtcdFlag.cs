@@ -34,7 +34,7 @@ internal sealed record EtcdFlag(string Name, EtcdValue Kind, string Meaning, Act
 
     /// <summary>Another name of an option of <c>lutra serve</c>.</summary>
     public static EtcdFlag As(string name, OptionInfo option, string here, EtcdValue kind = EtcdValue.Text) =>
-        new(name, kind, here, (settings, given) => settings.Set(option, given));
+        new(name, kind, here, (settings, given) => settings.Texts[option] = given);
 
     /// <summary>An option that is applied together with others, such as a URL.</summary>
     public static EtcdFlag Url(string name, string here, EtcdValue kind = EtcdValue.Text) =>
@@ -75,13 +75,13 @@ internal sealed record EtcdFlag(string Name, EtcdValue Kind, string Meaning, Act
         _ => null,
     };
 
-    /// <summary>Rewrites the numbers that only Go reads: hexadecimal ones, and unsigned ones beyond 63 bits, which mean no limit.</summary>
-    public static string NormalNumber(string text)
+    /// <summary>Also reads hexadecimal numbers, and unsigned ones beyond 63 bits, which mean no limit; null for other texts.</summary>
+    public static long? ParseNumber(string text)
     {
         var (digits, style) = text is ['0', 'x' or 'X', .. var rest] ? (rest, NumberStyles.AllowHexSpecifier) : (text, NumberStyles.None);
-        return ulong.TryParse(digits, style, CultureInfo.InvariantCulture, out var number)
-            ? Math.Min(number, long.MaxValue).ToString(CultureInfo.InvariantCulture)
-            : text;
+        if (ulong.TryParse(digits, style, CultureInfo.InvariantCulture, out var unsigned))
+            return (long)Math.Min(unsigned, long.MaxValue);
+        return SettingNumber.TryParse(text, out var number) ? number : null;
     }
 
     /// <summary>Reads a duration as Go does, with a sign and with 0 for no time; null for other texts.</summary>
@@ -96,7 +96,7 @@ internal sealed record EtcdFlag(string Name, EtcdValue Kind, string Meaning, Act
     private static string? Fault(EtcdValue kind, string text) => kind switch
     {
         EtcdValue.Switch when text is not ("true" or "false") => "true or false",
-        EtcdValue.Number when !SettingNumber.TryParse(text, out _) => "a number",
+        EtcdValue.Number when ParseNumber(text) is null => "a number",
         EtcdValue.Duration when ParseDuration(text) is null => "a duration, such as 5s",
         _ => null,
     };

@@ -1,5 +1,3 @@
-using System.Globalization;
-using Lutra.Cli.Serve;
 using Lutra.Cli.Settings;
 using Lutra.Node;
 using static Lutra.Cli.Etcd.EtcdFlag;
@@ -88,7 +86,7 @@ internal static class EtcdFlags
         NoEffect("bootstrap-defrag-threshold-megabytes", Number, "there is nothing to defragment", "0"),
 
         // TLS.
-        .. new[]
+        .. new OptionInfo[]
         {
             OptionTable.CertFile, OptionTable.KeyFile, OptionTable.TrustedCaFile, OptionTable.ClientCrlFile,
             OptionTable.ClientCertAllowedHostname, OptionTable.PeerCertFile, OptionTable.PeerKeyFile, OptionTable.PeerTrustedCaFile,
@@ -105,7 +103,8 @@ internal static class EtcdFlags
         NoEffect("client-key-file", Text, OneConnection),
 
         // Users.
-        .. new[] { OptionTable.AuthToken, OptionTable.AuthTokenTtl, OptionTable.BcryptCost }.Select(option => As(option, "the same")),
+        .. new OptionInfo[] { OptionTable.AuthToken, OptionTable.AuthTokenTtl, OptionTable.BcryptCost }
+            .Select(option => As(option, "the same")),
 
         // HTTP.
         NoEffect("enable-grpc-gateway", Switch, "the JSON gateway is always on", "true"),
@@ -119,7 +118,7 @@ internal static class EtcdFlags
         NoEffect("logger", Text, "there is only one logger", "zap"),
         As(OptionTable.LogLevel, "`debug`, `info`, `warn`, `error` [`info`]"),
         new("log-format", Text, "`json`, or `console` for plain lines [`json`]", (settings, given) =>
-            settings.Set(OptionTable.LogFormat, given with { Text = given.Text == "console" ? "plain" : given.Text })),
+            settings.Texts[OptionTable.LogFormat] = given.Text == "console" ? given with { Text = "plain" } : given),
         new("log-outputs", Text, "`default`, `stderr`, `stdout`, `systemd/journal` (the same as `stderr`) or paths of files [`default`]", Outputs),
         NoEffect("enable-log-rotation", Switch, "a log file is replaced at 16 MiB, and the previous one is kept", "false"),
         NoEffect("log-rotation-config-json", Text, "a log file is replaced at 16 MiB, and the previous one is kept"),
@@ -161,8 +160,8 @@ internal static class EtcdFlags
 
     // etcd has no options for continuous backup, for following and against a second cluster, so those of lutra serve are added.
     private static readonly Dictionary<string, EtcdFlag> byName = All
-        .Concat(ServeBackup.All.Concat(ServeFollow.All).Select(option => As(option, option.Help)))
-        .Append(As(OptionTable.CreateCluster, OptionTable.CreateCluster.Help, Switch))
+        .Concat(OptionTable.All.Where(option => option.ExtendsEtcd).Append(OptionTable.CreateCluster)
+            .Select(option => As(option, option.Help, option is SwitchOption ? Switch : Text)))
         .ToDictionary(flag => flag.Name, StringComparer.Ordinal);
 
     public static EtcdFlag? Find(string name) => byName.GetValueOrDefault(name);
@@ -200,21 +199,21 @@ internal static class EtcdFlags
     // Every unit file and manifest has one of these, so a line in the log would only be noise.
     private static void Silently(EtcdSettings settings, Setting given)
     {
-        if (!SettingNumber.TryParse(given.Text, out _))
+        if (ParseNumber(given.Text) is null)
             settings.Refuse($"{given.Origin} is \"{given.Text}\", but must be a number.");
     }
 
     private static void Quota(EtcdSettings settings, Setting given)
     {
-        if (!SettingNumber.TryParse(given.Text, out var bytes))
+        if (ParseNumber(given.Text) is not { } bytes)
             settings.Refuse($"{given.Origin} is \"{given.Text}\", but must be a number of bytes.");
         else if (bytes > 0)
-            settings.Set(OptionTable.Quota, given with { Text = bytes.ToString(CultureInfo.InvariantCulture) });
+            settings.Set(OptionTable.Quota, bytes, given.Origin);
     }
 
     private static EtcdFlag Learners(string name) => new(name, Number, "the same [1]", (settings, given) =>
     {
-        if (SettingNumber.TryParse(given.Text, out var count))
+        if (ParseNumber(given.Text) is { } count)
             settings.LearnersMax = (int)Math.Clamp(count, 0, int.MaxValue);
         else
             settings.Refuse($"{given.Origin} is \"{given.Text}\", but must be a number.");
@@ -223,23 +222,22 @@ internal static class EtcdFlags
     // etcd compares the entries with host names, so others match nothing there either.
     private static void Hosts(EtcdSettings settings, Setting given)
     {
-        var hosts = given.Text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-            .ToLookup(AllowedHostList.IsValid);
+        var hosts = ListOption.Split(given.Text).ToLookup(AllowedHostList.IsValid);
         if (hosts[false].FirstOrDefault() is { } invalid)
             settings.Note($"{given.Origin} has \"{invalid}\". Entries that are not host names have no effect.");
-        settings.Set(OptionTable.AllowedHosts, given with { Text = string.Join(',', hosts[true]) });
+        settings.Set(OptionTable.AllowedHosts, [.. hosts[true]], given.Origin);
     }
 
     private static void Debug(EtcdSettings settings, Setting given)
     {
         if (given.Text == "true")
-            settings.Set(OptionTable.LogLevel, given with { Text = "debug" });
+            settings.Texts[OptionTable.LogLevel] = given with { Text = "debug" };
     }
 
     private static void Outputs(EtcdSettings settings, Setting given)
     {
-        var outputs = given.Text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+        var outputs = ListOption.Split(given.Text)
             .Select(output => output is "default" or "systemd/journal" ? "stderr" : output).Distinct(StringComparer.Ordinal);
-        settings.Set(OptionTable.LogOutputs, given with { Text = string.Join(',', outputs) });
+        settings.Set(OptionTable.LogOutputs, [.. outputs], given.Origin);
     }
 }

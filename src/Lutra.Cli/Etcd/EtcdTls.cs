@@ -56,7 +56,12 @@ internal sealed class EtcdTls
                 Peers = clients.Peers is null ? null : peers,
             }
             : null;
-        return options with { Tls = options.Tls with { Server = server, Peers = peers }, Node = options.Node with { PeerTls = peers } };
+        return options with
+        {
+            Tls = options.Tls with { Server = server, Peers = peers },
+            Node = options.Node with { PeerTls = peers },
+            Api = options.Api with { Tls = server },
+        };
     }
 
     private void AdjustClients(Setting? secure)
@@ -68,12 +73,12 @@ internal sealed class EtcdTls
         }
 
         if (Has(OptionTable.CertFile))
-            settings.Options.Remove(OptionTable.AutoTls);
-        else if (!settings.IsOn(OptionTable.AutoTls))
+            settings.Remove(OptionTable.AutoTls);
+        else if (!settings.Node.Get(OptionTable.AutoTls))
             settings.Refuse($"{secure.Origin} has {secure.Text}, but there is no certificate. Add --cert-file or --auto-tls.");
         if (Has(OptionTable.TrustedCaFile))
             return;
-        if (settings.IsOn(OptionTable.ClientCertAuth))
+        if (settings.Node.Get(OptionTable.ClientCertAuth))
             TrustSystem(OptionTable.TrustedCaFile, OptionTable.CertFile);
         else
             Ignore([OptionTable.ClientCrlFile], "clients are not asked for certificates");
@@ -82,8 +87,8 @@ internal sealed class EtcdTls
     private void AdjustPeers(Setting? secure, bool isShared)
     {
         var asked = settings.Related.GetValueOrDefault(PeerClientCertAuth);
-        var isAutomatic = settings.IsOn(OptionTable.PeerAutoTls) && !Has(OptionTable.PeerCertFile);
-        settings.Set(OptionTable.PeerAutoTls, new Setting(isAutomatic ? "true" : "false", OptionTable.PeerAutoTls.Flag));
+        var isAutomatic = settings.Node.Get(OptionTable.PeerAutoTls) && !Has(OptionTable.PeerCertFile);
+        settings.Set(OptionTable.PeerAutoTls, isAutomatic);
         if (!Has(OptionTable.PeerCertFile))
         {
             // At the address of the clients, a node without peers needs no certificate for them.
@@ -112,22 +117,23 @@ internal sealed class EtcdTls
     }
 
     /// <summary>On a system without CAs, only the node's own certificate is trusted.</summary>
-    private void TrustSystem(OptionInfo authorities, OptionInfo certificate)
+    private void TrustSystem(TextOption authorities, TextOption certificate)
     {
-        if ((systemCaFile ?? settings.Options.GetValueOrDefault(certificate)?.Text) is not { } file)
+        if ((systemCaFile ?? settings.Node.Get(certificate)) is not { } file)
             return;
-        settings.Set(authorities, new Setting(file, authorities.Flag));
+        settings.Set(authorities, file);
         settings.Note($"Without {authorities.Flag}, the CAs in {file} are trusted.");
     }
 
     private void Ignore(OptionInfo[] options, string reason)
     {
-        foreach (var option in options)
+        foreach (var option in options.Where(Has))
         {
-            if (settings.Options.Remove(option, out var given) && given.Text != "false")
-                settings.Note($"{given.Origin} has no effect, as in etcd: {reason}.");
+            if (option is not SwitchOption toggle || settings.Node.Get(toggle))
+                settings.Note($"{settings.Node.OriginOf(option)} has no effect, as in etcd: {reason}.");
+            settings.Remove(option);
         }
     }
 
-    private bool Has(OptionInfo option) => settings.Options.ContainsKey(option);
+    private bool Has(OptionInfo option) => settings.Has(option);
 }

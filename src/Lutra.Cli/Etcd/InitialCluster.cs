@@ -1,5 +1,4 @@
 using System.Net;
-using Lutra.Cli.Settings;
 using Lutra.Client;
 using Lutra.Node;
 
@@ -23,7 +22,7 @@ internal sealed record InitialCluster(IReadOnlyList<HttpUrl> Own, IReadOnlyList<
         var state = settings.Related.GetValueOrDefault("initial-cluster-state");
         var joins = state is { Text: "existing" };
         if (joins)
-            settings.Set(OptionTable.Join, state! with { Text = "true" });
+            settings.Set(OptionTable.Join, true);
         else if (state is not null and not { Text: "new" })
             settings.Refuse($"{state.Origin} is \"{state.Text}\", but must be new or existing.");
 
@@ -36,7 +35,7 @@ internal sealed record InitialCluster(IReadOnlyList<HttpUrl> Own, IReadOnlyList<
             settings.Refuse($"The URL of {name} in --{List} differs from --{Advertise} ({string.Join(',', advertised)}).");
 
         var others = nodes.Where(node => node.Key != name).ToArray();
-        var (label, ownAddress) = (settings.Options[OptionTable.Id].Text, AddressOf(own));
+        var (label, ownAddress) = (settings.Node.Label, AddressOf(own));
         var peers = isMember || joins
             ? others.SelectMany(node => AddressesOf(node).Select(address => (Name: node.Key, Address: address)))
                 .DistinctBy(peer => peer.Address).Where(peer => peer.Address != ownAddress && IsValid(peer.Address))
@@ -44,7 +43,7 @@ internal sealed record InitialCluster(IReadOnlyList<HttpUrl> Own, IReadOnlyList<
                 .Take(PeerList.EntriesMax - 1).Append($"{label}={ownAddress}")
             : nodes.Select(node => $"{(node.Key == name ? label : EtcdNames.LabelOf(node.Key))}={AddressOf([.. node])}");
         if (others.Length > 0)
-            settings.Set(OptionTable.Peers, new Setting(string.Join(',', peers), $"--{List}"));
+            settings.Set(OptionTable.Peers, [.. peers]);
         return new InitialCluster(own, isMember ? [] : [.. others.SelectMany(node => node)]);
     }
 

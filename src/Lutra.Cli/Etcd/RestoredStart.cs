@@ -15,7 +15,7 @@ internal static class RestoredStart
     {
         try
         {
-            if (RestoredMembers.Read(Path.Combine(settings.Options[OptionTable.Dir].Text, label)) is not { } members)
+            if (RestoredMembers.Read(Path.Combine(settings.Node.Directory, label)) is not { } members)
             {
                 settings.Note($"The restore had no --{List}, so the options of this start decide about the members. A restored "
                     + $"node that lists only itself creates a cluster of its own. If that is not wanted, restore all with --{List}.");

@@ -1,4 +1,4 @@
-using Lutra.Node.Hosting;
+using Lutra.Hosting;
 
 namespace Lutra.Cli.Serve;
 
@@ -7,19 +7,12 @@ namespace Lutra.Cli.Serve;
 /// </summary>
 internal static class DataFolder
 {
-    /// <summary>The only node in a folder, if the node with the given id is not there and no process uses it; otherwise null.</summary>
-    public static StoredNode? FindOnlyNode(string directory, string label) =>
-        Read(directory) is [{ IsInUse: false } only] && (only.HasCluster || only.IsRestored) && only.Label != label ? only : null;
-
-    /// <summary>The node with this id in a folder, or null.</summary>
-    public static StoredNode? Find(string directory, string label) => Read(directory).FirstOrDefault(node => node.Label == label);
-
     /// <summary>Why a node with this id would start empty beside existing data, and what to do; null if it would not.</summary>
     /// <param name="option">The option that named the folder.</param>
     /// <param name="cluster">The name of the node's cluster.</param>
     public static string? FindMistake(string directory, string option, string label, string cluster)
     {
-        if (!Directory.Exists(directory) || Find(directory, label) is not null)
+        if (!Directory.Exists(directory) || StoredNodes.Find(directory, label) is not null)
             return null;
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
         if (File.Exists(Path.Combine(full, "identity")))
@@ -48,19 +41,6 @@ internal static class DataFolder
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
             return true;
-        }
-    }
-
-    // A folder that cannot be read is reported when the node opens it.
-    private static IReadOnlyList<StoredNode> Read(string directory)
-    {
-        try
-        {
-            return FolderTools.FindNodes(directory);
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
-        {
-            return [];
         }
     }
 }

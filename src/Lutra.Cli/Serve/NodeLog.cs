@@ -26,7 +26,7 @@ internal static partial class NodeLog
     public static partial void Said(this ILogger logger, string message);
 
     [LoggerMessage(201, LogLevel.Warning, "{Message}")]
-    public static partial void Warned(this ILogger logger, string message);
+    private static partial void Warned(this ILogger logger, string message);
 
     [LoggerMessage(202, LogLevel.Critical, "{Message}")]
     private static partial void Failed(this ILogger logger, string message);

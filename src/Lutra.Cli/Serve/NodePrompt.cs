@@ -26,7 +26,7 @@ internal sealed class NodePrompt
         var prompt = new NodePrompt();
         var setup = new ShellSession.Setup(
             node, ShellWording.Node, server => Connect(server, options),
-            Banner(options, address), options.WaitsForWrites);
+            Banner(options, address), options.Node.Get(OptionTable.Sync));
 
         // A thread of its own, because it may block in a read until the process ends.
         new Thread(() =>
@@ -61,7 +61,7 @@ internal sealed class NodePrompt
         $"  Address:         {address}{(options.Node.PeerAddress is { } peers ? $", peers at {peers}" : "")}",
         .. options.Api.Console ? new[] { $"  Console:         {(options.Tls.Server is null ? "http" : "https")}://{address}/console" } : [],
         $"  Data directory:  {Path.GetFullPath(Path.Combine(options.Node.Directory, options.Node.Label))}",
-        $"  Sync mode:       {(options.WaitsForWrites ? "true" : "false")}",
+        $"  Sync mode:       {(options.Node.Get(OptionTable.Sync) ? "true" : "false")}",
         $"  Cluster members: {(options.Node.Peers.Count > 0 ? string.Join(", ", options.Node.Peers) : "this node alone")}",
         $"  Log:             {LogPath(options)}",
         "Type help for the commands, exit to stop the node.",

@@ -1,5 +1,4 @@
 using System.Net.NetworkInformation;
-using Lutra.Cli.Settings;
 using Lutra.Node;
 
 namespace Lutra.Cli.Serve;
@@ -16,24 +15,22 @@ internal sealed record ServeAddress(string Client, string? Peer, string Origin, 
     private const int RestPort = 8080;
     private const int PortsTried = 100;
 
-    public static ServeAddress From(SettingSource source, string otherwise, List<string> errors)
+    public static ServeAddress From(OptionValues values, List<string> errors)
     {
-        var address = source.Find(OptionTable.Addr);
-        var port = source.Find(OptionTable.Port);
-        var peer = source.Find(OptionTable.PeerAddr);
-        var raft = source.Find(OptionTable.RaftAddr);
+        var (address, port) = (values.OriginOf(OptionTable.Addr), values.OriginOf(OptionTable.Port));
         if (address is not null && port is not null)
-            errors.Add($"{address.Origin} and {port.Origin} both set the node's address. Use only one of them.");
-        if (peer is not null && raft is not null)
-            errors.Add($"{peer.Origin} and {raft.Origin} both set the peer address. Use only one of them.");
-        if (raft is not null && address is null && port is null)
-            return FindRestPort(WithHost(raft.Text));
-        var client = address is not null ? WithHost(address.Text)
-            : port is not null ? $"localhost:{source.Number(OptionTable.Port, RestPort)}"
-            : otherwise;
-        var peers = (peer ?? raft) is { } separate ? WithHost(separate.Text) : null;
-        return new ServeAddress(client, peers == client ? null : peers, (address ?? port)?.Origin ?? "--addr", null);
+            errors.Add($"{address} and {port} both set the node's address. Use only one of them.");
+        if (values.OriginOf(OptionTable.PeerAddr) is { } peer && values.OriginOf(OptionTable.RaftAddr) is { } raft)
+            errors.Add($"{peer} and {raft} both set the peer address. Use only one of them.");
+        var peers = Find(values, OptionTable.PeerAddr) ?? Find(values, OptionTable.RaftAddr);
+        if (values.Has(OptionTable.RaftAddr) && address is null && port is null)
+            return FindRestPort(peers!);
+        var client = port is null ? Find(values, OptionTable.Addr)! : $"localhost:{values.Get(OptionTable.Port)}";
+        return new ServeAddress(client, peers == client ? null : peers, address ?? port ?? "--addr", null);
     }
+
+    /// <summary>The address that an option has, with a host; or null.</summary>
+    public static string? Find(OptionValues values, TextOption option) => values.Get(option) is { } address ? WithHost(address) : null;
 
     /// <summary>Adds "localhost" to an address without a host. All interfaces are 0.0.0.0 or [::].</summary>
     public static string WithHost(string address) => address.StartsWith(':') ? "localhost" + address : address;

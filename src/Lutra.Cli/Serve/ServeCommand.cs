@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
+using Lutra.Hosting;
 using Lutra.Node;
 
 namespace Lutra.Cli.Serve;
@@ -31,7 +32,7 @@ internal static class ServeCommand
             var file = parsed.GetValue(config) is { } path ? SettingsFile.Read(path, ServeOptions.Names, errors) : null;
             var serve = Resolve(given, file, errors);
             if (errors.Count == 0)
-                return NodeProcess.RunAsync(serve, parsed.GetValue(untilInputEnds), whileRunning: null, cancellationToken);
+                return NodeProcess.RunAsync(serve, parsed.GetValue(untilInputEnds), cancellationToken);
             foreach (var error in errors)
                 ErrorOutput.Write(error);
             return Task.FromResult((int)ExitCode.Usage);
@@ -47,7 +48,7 @@ internal static class ServeCommand
         var node = options.Node;
         if (errors.Count > 0)
             return options;
-        if (!node.LabelGiven && DataFolder.FindOnlyNode(node.Directory, node.Label) is { } stored)
+        if (!node.LabelGiven && StoredNodes.FindOnlyNode(node.Directory, node.Label) is { } stored)
         {
             given[OptionTable.Id.Key] = stored.Label;
             return ServeOptions.From(new SettingSource(given, Environment.GetEnvironmentVariable, file, errors), errors) with
@@ -56,10 +57,10 @@ internal static class ServeCommand
             };
         }
 
-        var origin = source.Find(OptionTable.Dir)?.Origin ?? OptionTable.Dir.Flag;
+        var origin = node.OriginOf(OptionTable.Dir);
         if (DataFolder.FindMistake(node.Directory, origin, node.Label, node.ClusterName) is { } mistake)
             errors.Add(mistake);
-        return DataFolder.FindOnlyNode(node.Directory, node.Label) is { AwaitsFirstStart: true } restored
+        return StoredNodes.FindOnlyNode(node.Directory, node.Label) is { AwaitsFirstStart: true } restored
             ? options with { Notes = [$"Node {node.Label} starts empty: the snapshot in {node.Directory} was restored for --id {restored.Label}."] }
             : options;
     }

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Security.Authentication;
-using Lutra.Cli.Settings;
 using Lutra.Node;
 using Lutra.Server.Tls;
 using Lutra.Tls;
@@ -13,88 +12,77 @@ namespace Lutra.Cli.Serve;
 /// <param name="Peers">For peers. Null: no certificates.</param>
 internal sealed record ServeTls(ServerTlsOptions? Server, PeerTlsOptions? Peers)
 {
-    private static readonly OptionInfo[] needPeerCertificate =
-    [
-        OptionTable.PeerTrustedCaFile, OptionTable.PeerCrlFile, OptionTable.PeerCertAllowedCn, OptionTable.PeerCertAllowedHostname,
-        OptionTable.PeerClientCertFile,
-    ];
-
     /// <summary>The certificate that <c>--auto-tls</c> or <c>--peer-auto-tls</c> creates before the start, or null.</summary>
     public AutoTls? Generated { get; private init; }
 
     /// <summary>Clients are served with a generated certificate, which nobody can verify.</summary>
     public bool IsServerAutomatic { get; private init; }
 
-    /// <summary>The peers' shared secret, or null.</summary>
-    internal string? PeerSecret { get; private init; }
-
     public TlsProtocols AcceptedProtocols { get; private init; } = new();
 
     /// <param name="address">The address for clients.</param>
     /// <param name="isShared">Clients and peers use the same address.</param>
-    /// <param name="hasPeers">The cluster has, or may get, other members.</param>
-    public static ServeTls From(SettingSource source, string address, bool isShared, bool hasPeers, string folder, string label, List<string> errors)
+    public static ServeTls From(OptionValues values, string address, bool isShared, List<string> errors)
     {
-        var server = Files(source, OptionTable.CertFile, OptionTable.KeyFile, errors) with
+        var server = Files(values, OptionTable.CertFile, OptionTable.KeyFile, errors) with
         {
-            TrustedCaFile = source.Find(OptionTable.TrustedCaFile)?.Text,
-            RevocationListFile = source.Find(OptionTable.ClientCrlFile)?.Text,
+            TrustedCaFile = values.Get(OptionTable.TrustedCaFile),
+            RevocationListFile = values.Get(OptionTable.ClientCrlFile),
         };
-        var peer = Files(source, OptionTable.PeerCertFile, OptionTable.PeerKeyFile, errors) with
+        var peer = Files(values, OptionTable.PeerCertFile, OptionTable.PeerKeyFile, errors) with
         {
-            TrustedCaFile = source.Find(OptionTable.PeerTrustedCaFile)?.Text,
-            RevocationListFile = source.Find(OptionTable.PeerCrlFile)?.Text,
+            TrustedCaFile = values.Get(OptionTable.PeerTrustedCaFile),
+            RevocationListFile = values.Get(OptionTable.PeerCrlFile),
         };
-        if (source.Flag(OptionTable.ClientCertAuth, false))
-            Needs(source, OptionTable.ClientCertAuth, OptionTable.TrustedCaFile, errors);
-        Needs(source, OptionTable.ClientCrlFile, OptionTable.TrustedCaFile, errors);
-        Needs(source, OptionTable.ClientCertAllowedHostname, OptionTable.TrustedCaFile, errors);
-        Needs(source, OptionTable.PeerCertFile, OptionTable.PeerTrustedCaFile, errors);
-        foreach (var option in needPeerCertificate)
-            Needs(source, option, OptionTable.PeerCertFile, errors);
-        var peerClient = Files(source, OptionTable.PeerClientCertFile, OptionTable.PeerClientKeyFile, errors);
+        if (values.Get(OptionTable.ClientCertAuth))
+            Needs(values, OptionTable.ClientCertAuth, OptionTable.TrustedCaFile, errors);
+        Needs(values, OptionTable.PeerCertFile, OptionTable.PeerTrustedCaFile, errors);
+        var peerClient = Files(values, OptionTable.PeerClientCertFile, OptionTable.PeerClientKeyFile, errors);
 
-        var secret = SecretSetting.Read(source, OptionTable.PeerSecret, OptionTable.PeerSecretFile, errors);
-        var isServerAutomatic = source.Flag(OptionTable.AutoTls, false);
-        var arePeersAutomatic = source.Flag(OptionTable.PeerAutoTls, isServerAutomatic && peer.CertificateFile is null && secret is null);
+        var secret = values.Get(OptionTable.PeerSecret);
+        var isServerAutomatic = values.Get(OptionTable.AutoTls);
+        var arePeersAutomatic = values.Find(OptionTable.PeerAutoTls)
+            ?? (isServerAutomatic && peer.CertificateFile is null && secret is null);
         if (!isServerAutomatic)
-            Needs(source, OptionTable.TrustedCaFile, OptionTable.CertFile, errors);
-        else if (source.Find(OptionTable.CertFile) is { } given)
-            errors.Add($"{given.Origin} and --auto-tls cannot be combined.");
-        if (arePeersAutomatic && source.Find(OptionTable.PeerCertFile) is { } givenForPeers)
-            errors.Add($"{givenForPeers.Origin} and --peer-auto-tls cannot be combined.");
-        var validityYears = source.Number(OptionTable.SelfSignedCertValidity, 1);
-        var generated = isServerAutomatic || arePeersAutomatic ? new AutoTls(AutoTls.FileOf(folder, label), address, validityYears) : null;
+            Needs(values, OptionTable.TrustedCaFile, OptionTable.CertFile, errors);
+        else if (values.OriginOf(OptionTable.CertFile) is { } given)
+            errors.Add($"{given} and --auto-tls cannot be combined.");
+        if (arePeersAutomatic && values.OriginOf(OptionTable.PeerCertFile) is { } givenForPeers)
+            errors.Add($"{givenForPeers} and --peer-auto-tls cannot be combined.");
+        var validityYears = values.Get(OptionTable.SelfSignedCertValidity);
+        var file = AutoTls.FileOf(values.Get(OptionTable.Dir)!, values.Get(OptionTable.Id)!);
+        var generated = isServerAutomatic || arePeersAutomatic ? new AutoTls(file, address, validityYears) : null;
         if (isServerAutomatic)
             server = server with { CertificateFile = generated!.File, KeyFile = generated.File };
         if (arePeersAutomatic)
             peer = peer with { CertificateFile = generated!.File, KeyFile = generated.File };
+        var hasPeers = values.Get(OptionTable.Peers).Count > 0 || values.Get(OptionTable.Join);
         if (isShared && secret is null)
             CheckSharedAddress(server, peer, hasPeers, isServerAutomatic != arePeersAutomatic, errors);
 
-        var protocols = Protocols(source, errors);
+        var protocols = Protocols(values, errors);
         var peers = peer.CertificateFile is null ? null : new PeerTlsOptions
         {
             Files = peer,
             ClientFiles = peerClient.CertificateFile is null ? null : peerClient,
             ServerCaFile = isShared ? server.TrustedCaFile : null,
-            AllowedCommonNames = source.List(OptionTable.PeerCertAllowedCn),
+            AllowedCommonNames = values.Get(OptionTable.PeerCertAllowedCn),
             AllowedCommonNamesOption = OptionTable.PeerCertAllowedCn.Flag,
-            AllowedHosts = source.List(OptionTable.PeerCertAllowedHostname),
+            AllowedHosts = values.Get(OptionTable.PeerCertAllowedHostname),
             AllowedHostsOption = OptionTable.PeerCertAllowedHostname.Flag,
-            AcceptsAnyHost = source.Flag(OptionTable.PeerSkipClientSanVerification, false),
+            AcceptsAnyHost = values.Get(OptionTable.PeerSkipClientSanVerification),
             SkipVerification = arePeersAutomatic,
             Protocols = protocols,
         };
         var clients = server.CertificateFile is null ? null : new ServerTlsOptions
         {
             Files = server,
-            ClientCertificateRequired = source.Flag(OptionTable.ClientCertAuth, false),
-            AllowedClientHosts = source.List(OptionTable.ClientCertAllowedHostname),
+            ClientCertificateRequired = values.Get(OptionTable.ClientCertAuth),
+            AllowedClientHosts = values.Get(OptionTable.ClientCertAllowedHostname),
             Peers = isShared ? peers : null,
             Protocols = protocols,
         };
-        return new ServeTls(clients, peers) { Generated = generated, IsServerAutomatic = isServerAutomatic, PeerSecret = secret, AcceptedProtocols = protocols };
+        return new ServeTls(clients, peers) { Generated = generated, IsServerAutomatic = isServerAutomatic, AcceptedProtocols = protocols };
     }
 
     private static void CheckSharedAddress(TlsFiles server, TlsFiles peer, bool hasPeers, bool onlyOneIsGenerated, List<string> errors)
@@ -116,25 +104,25 @@ internal sealed record ServeTls(ServerTlsOptions? Server, PeerTlsOptions? Peers)
     }
 
     [SuppressMessage("Security", "CA5397", Justification = "The user names the versions.")]
-    private static TlsProtocols Protocols(SettingSource source, List<string> errors)
+    private static TlsProtocols Protocols(OptionValues values, List<string> errors)
     {
-        var min = Version(source, OptionTable.TlsMinVersion, 12, errors);
-        var max = Version(source, OptionTable.TlsMaxVersion, 13, errors);
+        var min = Version(values, OptionTable.TlsMinVersion, 12, errors);
+        var max = Version(values, OptionTable.TlsMaxVersion, 13, errors);
         if (min > max)
             errors.Add("--tls-min-version is higher than --tls-max-version.");
         var suites = new List<TlsCipherSuite>();
-        foreach (var name in source.List(OptionTable.CipherSuites))
+        foreach (var name in values.Get(OptionTable.CipherSuites))
         {
             // Go has a short name for two of them.
             if (Enum.TryParse<TlsCipherSuite>(name.EndsWith("_CHACHA20_POLY1305", StringComparison.Ordinal) ? $"{name}_SHA256" : name, out var suite) && name.StartsWith("TLS_", StringComparison.Ordinal))
                 suites.Add(suite);
             else
-                errors.Add($"{source.Find(OptionTable.CipherSuites)!.Origin} has \"{name}\", "
+                errors.Add($"{values.OriginOf(OptionTable.CipherSuites)} has \"{name}\", "
                     + "but must be a list of names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256.");
         }
 
         var versions = (min <= 12 && max >= 12 ? SslProtocols.Tls12 : 0) | (max >= 13 ? SslProtocols.Tls13 : 0);
-        var isLimited = (source.Find(OptionTable.TlsMinVersion) ?? source.Find(OptionTable.TlsMaxVersion)) is not null;
+        var isLimited = values.Has(OptionTable.TlsMinVersion) || values.Has(OptionTable.TlsMaxVersion);
         return new TlsProtocols
         {
             Versions = isLimited ? versions : SslProtocols.None,
@@ -143,32 +131,32 @@ internal sealed record ServeTls(ServerTlsOptions? Server, PeerTlsOptions? Peers)
         };
     }
 
-    private static int Version(SettingSource source, OptionInfo option, int otherwise, List<string> errors)
+    private static int Version(OptionValues values, TextOption option, int otherwise, List<string> errors)
     {
-        switch (source.Find(option))
+        switch (values.Get(option))
         {
-            case null or { Text: "" }:
+            case null or "":
                 return otherwise;
-            case { Text: "TLS1.2" }:
+            case "TLS1.2":
                 return 12;
-            case { Text: "TLS1.3" }:
+            case "TLS1.3":
                 return 13;
             case var given:
-                errors.Add($"{given.Origin} is \"{given.Text}\", but must be TLS1.2 or TLS1.3.");
+                errors.Add($"{values.OriginOf(option)} is \"{given}\", but must be TLS1.2 or TLS1.3.");
                 return otherwise;
         }
     }
 
-    private static TlsFiles Files(SettingSource source, OptionInfo certificate, OptionInfo key, List<string> errors)
+    private static TlsFiles Files(OptionValues values, TextOption certificate, TextOption key, List<string> errors)
     {
-        Needs(source, certificate, key, errors);
-        Needs(source, key, certificate, errors);
-        return new TlsFiles(source.Find(certificate)?.Text, source.Find(key)?.Text, null);
+        Needs(values, certificate, key, errors);
+        Needs(values, key, certificate, errors);
+        return new TlsFiles(values.Get(certificate), values.Get(key), null);
     }
 
-    private static void Needs(SettingSource source, OptionInfo option, OptionInfo other, List<string> errors)
+    private static void Needs(OptionValues values, OptionInfo option, OptionInfo other, List<string> errors)
     {
-        if (source.Find(option) is { } given && source.Find(other) is null)
-            errors.Add($"{given.Origin} needs {other.Flag}.");
+        if (values.OriginOf(option) is { } given && !values.Has(other))
+            errors.Add($"{given} needs {other.Flag}.");
     }
 }

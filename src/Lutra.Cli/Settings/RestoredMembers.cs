@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Hosting.Etcd;
 using Lutra.Node;
 using Lutra.Storage.Files;
 
@@ -56,15 +57,7 @@ internal sealed class RestoredMembers
     /// <exception cref="DiskException">The disk failed.</exception>
     public void Write(string nodeDirectory)
     {
-        var files = new OsFiles(nodeDirectory);
-        using (var file = files.Create(FileName + ".new"))
-        {
-            file.Write(Encoding.UTF8.GetBytes(ToString()), 0);
-            file.Sync();
-        }
-
-        files.Rename(FileName + ".new", FileName);
-        files.SyncDirectory("");
+        FileReplacement.WriteText(Path.Combine(nodeDirectory, FileName), ToString());
         MemberMarkers.Create(Path.GetDirectoryName(Path.GetFullPath(nodeDirectory))!);
     }
 

@@ -5,14 +5,25 @@ namespace Lutra.Cli.Settings;
 /// <summary>A secret that is given directly, or in a file that another option names.</summary>
 internal static class SecretSetting
 {
-    public static string? Read(SettingSource source, OptionInfo option, OptionInfo fileOption, List<string> errors)
+    private const int FileCharactersMax = 64 * 1024;
+
+    /// <summary>Replaces each option that names such a file by the option that the file contains.</summary>
+    public static OptionValues ReadFiles(OptionValues values, List<string> errors)
     {
-        const int FileCharactersMax = 64 * 1024;
-        var given = source.Find(option);
-        if (source.Find(fileOption) is not { } file)
-            return given?.Text;
-        if (given is not null)
-            errors.Add($"{given.Origin} and {file.Origin} cannot be combined.");
+        foreach (var option in OptionTable.All.OfType<TextOption>())
+        {
+            if (option.FileOf is not { } secret || values.OriginOf(option) is not { } origin)
+                continue;
+            if (values.OriginOf(secret) is { } direct)
+                errors.Add($"{direct} and {origin} cannot be combined.");
+            values = values.With(secret, Read(new Setting(values.Get(option)!, origin), errors), origin).Without(option);
+        }
+
+        return values;
+    }
+
+    private static string? Read(Setting file, List<string> errors)
+    {
         try
         {
             using var reader = new StreamReader(file.Text);

@@ -1,4 +1,6 @@
+using System.Text;
 using Lutra.Client;
+using Lutra.Keyspace.Following;
 using Lutra.Node;
 using Lutra.Tls;
 
@@ -10,4 +12,51 @@ internal sealed record FollowSettings(
     IReadOnlyList<Uri> Endpoints, ClientTlsOptions? Tls, ClientCredentials? User, TimeSpan CompareInterval, OptionNames Names)
 {
     public string Source => string.Join(',', Endpoints.Select(endpoint => endpoint.ToString().TrimEnd('/')));
+
+    /// <summary>Null without a source.</summary>
+    public static FollowSettings? From(LutraNodeOptions options, List<string> errors)
+    {
+        if (!options.Values.Has(OptionTable.Follow))
+            return null;
+        var origin = options.OriginOf(OptionTable.Follow);
+        try
+        {
+            var tls = TlsOf(options, errors);
+            var scheme = tls is null ? "http" : "https";
+            var settings = new FollowSettings(
+                [.. options.Get(OptionTable.Follow).Select(endpoint => Client.Endpoints.Parse(endpoint, scheme)).Distinct()],
+                tls, UserOf(options, errors), options.Get(OptionTable.FollowCompareInterval), options.Names);
+            if (settings.Endpoints.Count == 0)
+                errors.Add($"{origin} is empty. Specify the endpoints of the source, such as https://etcd1:2379,https://etcd2:2379.");
+            if (Encoding.UTF8.GetByteCount(settings.Source) > FollowRules.TextBytesMax)
+                errors.Add($"{origin} has more than {FollowRules.TextBytesMax} bytes.");
+            if (tls is not null && settings.Endpoints.FirstOrDefault(endpoint => endpoint.Scheme == "http") is { } cleartext)
+                errors.Add($"{origin}: {cleartext.Authority} has the scheme http, but certificates for the source are given. Use https.");
+            return settings;
+        }
+        catch (LutraException invalid)
+        {
+            errors.Add($"{origin}: {invalid.Message}");
+            return null;
+        }
+    }
+
+    private static ClientTlsOptions? TlsOf(LutraNodeOptions options, List<string> errors)
+    {
+        var files = new TlsFiles(
+            options.Get(OptionTable.FollowCert), options.Get(OptionTable.FollowKey), options.Get(OptionTable.FollowCaCert));
+        if (files.CertificateFile is null != files.KeyFile is null)
+            errors.Add($"{options.Names[OptionTable.FollowCert]} and {options.Names[OptionTable.FollowKey]} must be given together.");
+        return files is { CertificateFile: null, TrustedCaFile: null } ? null : new ClientTlsOptions { Files = files };
+    }
+
+    private static ClientCredentials? UserOf(LutraNodeOptions options, List<string> errors)
+    {
+        if (options.Get(OptionTable.FollowUser) is not { } login)
+            return null;
+        if (login.IndexOf(':', StringComparison.Ordinal) is > 0 and var colon)
+            return new ClientCredentials(login[..colon], login[(colon + 1)..]);
+        errors.Add($"{options.OriginOf(OptionTable.FollowUser)} must be NAME:PASSWORD.");
+        return null;
+    }
 }

@@ -389,7 +389,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
         using var clock = testClock;
 
         // The program lutra takes no locks through its own node.
-        if (Options.Names == OptionNames.Embedded || Options.Names == OptionNames.Hosted)
+        if (Options.IsEmbedded)
             _ = processLeases.RevokeEarlierAsync();
         await Lifecycle.Stopped.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         processLeases.End();

@@ -70,7 +70,7 @@ internal sealed class HttpReports : IDisposable
     // Servers without a secret may be of a release that reports only to clients. But another machine's loopback address never reaches them.
     private bool UsesPeerAddress(ClusterMember member) => node()?.Options is { } options
         && (PeerSecurity.RequiresSecret(options)
-            || options is { ListenForPeers: true, Names.IsEmbedded: true }
+            || options is { ListenForPeers: true, IsEmbedded: true }
             || (UriOf(member.ClientAddress) is { IsLoopback: true } && UriOf(member.PeerAddress) is { IsLoopback: false }));
 
     private SslClientAuthenticationOptions? PeerTlsFor(string host)

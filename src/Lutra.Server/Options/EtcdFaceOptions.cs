@@ -1,3 +1,5 @@
+using Lutra.Node;
+
 namespace Lutra.Server.Etcd;
 
 /// <summary>Limits and intervals of etcd's API.</summary>
@@ -16,13 +18,13 @@ public sealed record EtcdFaceOptions
     public int TransactionOperationsMax { get => GivenOperations ?? LutraLimits.TransactionOperationsMax; init => GivenOperations = value; }
 
     /// <summary>How often an idle watch gets a progress notification, if it asked for them.</summary>
-    public TimeSpan WatchProgressInterval { get; init; } = TimeSpan.FromMinutes(10);
+    public TimeSpan WatchProgressInterval { get; init; } = OptionTable.WatchProgressInterval.Default;
 
     /// <summary>How long a connection may be silent before the server checks whether the client is still there.</summary>
-    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromHours(2);
+    public TimeSpan KeepAliveInterval { get; init; } = OptionTable.GrpcKeepaliveInterval.Default;
 
     /// <summary>How long the client may take to answer that check.</summary>
-    public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(20);
+    public TimeSpan KeepAliveTimeout { get; init; } = OptionTable.GrpcKeepaliveTimeout.Default;
 
     /// <summary>How many members may wait for a promotion at a time.</summary>
     internal int LearnersMax { get; init; } = 1;

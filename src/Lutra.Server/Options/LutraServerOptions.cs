@@ -1,3 +1,4 @@
+using Lutra.Node;
 using Lutra.Server.Auth;
 using Lutra.Server.Diagnostics;
 using Lutra.Server.Etcd;
@@ -14,7 +15,7 @@ public sealed record LutraServerOptions
     public const int PortDefault = 2379;
 
     /// <summary><c>host:port</c>, as <see cref="Port.ListenAddress"/> parses it. Port 0 means any free port.</summary>
-    public string Address { get; init; } = "localhost:2379";
+    public string Address { get; init; } = OptionTable.Addr.Default!;
 
     /// <summary>More addresses for clients. One that begins with <c>http://</c> has no TLS and asks for no certificate.</summary>
     public IReadOnlyList<string> MoreAddresses { get; init; } = [];
@@ -26,7 +27,7 @@ public sealed record LutraServerOptions
     public IReadOnlyList<string> MetricsAddresses { get; init; } = [];
 
     /// <summary>Unix sockets for clients.</summary>
-    internal IReadOnlyList<Node.HttpUrl> Sockets { get; init; } = [];
+    internal IReadOnlyList<HttpUrl> Sockets { get; init; } = [];
 
     /// <summary>Clients are served only at <see cref="Sockets"/>, and <see cref="Address"/> is not bound.</summary>
     internal bool HasOnlySockets { get; init; }
@@ -89,7 +90,7 @@ public sealed record LutraServerOptions
     /// <summary>
     /// Whether browsers get a console at <c>/console</c>. Where other machines can connect, it needs TLS and authentication.
     /// </summary>
-    public bool Console { get; init; } = true;
+    public bool Console { get; init; } = OptionTable.Console.Default;
 
     /// <summary>The folder of the lab, which <c>./pack lab</c> makes, to serve at <c>/lab</c> wherever the console is open. Null: none.</summary>
     public string? LabDirectory { get; init; }
@@ -101,4 +102,21 @@ public sealed record LutraServerOptions
 
     /// <summary>The node behind etcd's API and authentication. Null: the served store, if it is a node of this process.</summary>
     public Func<LutraNode?>? EtcdNode { get; init; }
+
+    /// <summary>The options that are rows of <see cref="OptionTable"/> and depend on no others.</summary>
+    internal static LutraServerOptions Of(OptionValues values) => new()
+    {
+        MoreAddresses = values.Get(OptionTable.ListenMore),
+        TakeoverAddresses = values.Get(OptionTable.TakeoverListen),
+        MetricsAddresses = values.Get(OptionTable.ListenMetrics),
+        InsecureListen = values.Get(OptionTable.InsecureListen),
+        AllowedHosts = values.Get(OptionTable.AllowedHosts),
+        Console = values.Get(OptionTable.Console),
+        Etcd = new()
+        {
+            WatchProgressInterval = values.Get(OptionTable.WatchProgressInterval),
+            KeepAliveInterval = values.Get(OptionTable.GrpcKeepaliveInterval),
+            KeepAliveTimeout = values.Get(OptionTable.GrpcKeepaliveTimeout),
+        },
+    };
 }

@@ -8,6 +8,7 @@ public sealed class LayerTests
     [Theory]
     [InlineData("Node", "Lutra.Node")]
     [InlineData("Server", "Lutra.Server")]
+    [InlineData("Hosting", "Lutra.Hosting")]
     [InlineData("Cli", "lutra")]
     public void No_reference_between_folders_points_up(string project, string assembly)
     {

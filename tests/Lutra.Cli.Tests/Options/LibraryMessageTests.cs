@@ -17,8 +17,8 @@ public sealed partial class LibraryMessageTests
         // A whole command line of lutra serve.
         "JoinAdvice.cs",
 
-        // Concerns only members that run lutra etcd, and has a whole command of etcdctl.
-        "AddressCheck.cs",
+        // Concern only members that run lutra etcd, and have a whole command of etcdctl.
+        "AddressCheck.cs", "PeerUrlCheck.cs",
 
         // The name of the CA that lutra serve generates.
         "CertificateInUse.cs",
@@ -59,7 +59,7 @@ public sealed partial class LibraryMessageTests
         var named = lines.SelectMany(line => Lookup().Matches(line.Text)).Select(found => found.Groups[1].Value).Distinct().ToArray();
         Assert.Contains(nameof(OptionTable.Quota), named);
         var rows = named.Select(name => typeof(OptionTable).GetField(name, BindingFlags.Public | BindingFlags.Static)?.GetValue(null));
-        Assert.Empty(rows.OfType<OptionInfo>().Where(option => option.Property is null).Select(option => option.Key));
+        Assert.Empty(rows.OfType<OptionInfo>().Where(option => (option.Property ?? option.Setting) is null).Select(option => option.Key));
     }
 
     private static bool SpellsFlag(string line) => Flag().IsMatch(Command().Replace(line, "\""));
@@ -71,6 +71,7 @@ public sealed partial class LibraryMessageTests
     [GeneratedRegex("""(".*|\w(?<!return) )(?<!-)--[a-z][a-z-]*\b|OptionTable\.\w+\.Flag|OptionNames\.(Serve|Etcd)\[""")]
     private static partial Regex Flag();
 
-    [GeneratedRegex(@"OptionTable\.(\w+)")]
+    // Reading the value does not name the option.
+    [GeneratedRegex(@"(?<!\b(?:Get|Find|Has)\()OptionTable\.(\w+)")]
     private static partial Regex Lookup();
 }

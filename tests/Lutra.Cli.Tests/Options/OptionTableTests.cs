@@ -25,12 +25,19 @@ public sealed class OptionTableTests
     }
 
     [Fact]
-    public void Every_setting_exists()
+    public void Every_setting_exists() => Assert.All(rows.Select(option => option.Setting).OfType<string>(), setting =>
     {
-        var settings = File.ReadAllText(Path.Combine(Repository.Root(), "src", "Lutra.Extensions.Node", "LutraNodeSettings.cs"));
-        Assert.All(
-            rows.Select(option => option.Setting).OfType<string>(),
-            setting => Assert.Contains($" {setting} {{ get; set; }}", settings, StringComparison.Ordinal));
+        var (section, name) = setting.Split('.') is [var first, var second] ? (first, second) : ("Node", setting);
+        var source = File.ReadAllText(Path.Combine(Repository.Root(), "src", "Lutra.Extensions.Node", $"Lutra{section}Settings.cs"));
+        Assert.Matches($@"public \S+ {name}\s+{{\s+get", source);
+    });
+
+    [Fact]
+    public void Options_are_equal_if_their_values_are()
+    {
+        var (defaults, spelled) = (new LutraNodeOptions(), new LutraNodeOptions { BcryptCost = 10, PeerAddress = null });
+        Assert.Equal((defaults, defaults.GetHashCode()), (spelled, spelled.GetHashCode()));
+        Assert.NotEqual(defaults, defaults with { BcryptCost = 11 });
     }
 
     [Fact]
@@ -94,6 +101,7 @@ public sealed class OptionTableTests
     public void The_help_states_the_bounds()
     {
         Assert.EndsWith("from 10 to 10000 milliseconds [default: 100]", OptionTable.HeartbeatInterval.Help, StringComparison.Ordinal);
+        Assert.EndsWith("from 1s to 30d [default: 1h]", OptionTable.FollowCompareInterval.Help, StringComparison.Ordinal);
         Assert.Contains("Must be at least 4MiB and a multiple of 512", OptionTable.SegmentSize.Help, StringComparison.Ordinal);
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Lutra.Cli.Serve;
 using Lutra.Cli.Settings;
+using Lutra.Hosting;
 using Lutra.Server;
 
 namespace Lutra.Cli.Tests.Serve;

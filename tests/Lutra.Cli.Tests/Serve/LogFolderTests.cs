@@ -1,5 +1,5 @@
-using Lutra.Cli.Serve;
 using Lutra.Cli.Tests.BadInput;
+using Lutra.Hosting;
 
 namespace Lutra.Cli.Tests.Serve;
 

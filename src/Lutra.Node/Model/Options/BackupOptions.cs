@@ -4,7 +4,7 @@ namespace Lutra;
 /// <param name="Destination">Option: --backup-to.</param>
 public sealed record BackupOptions(IBackupDestination Destination)
 {
-    internal static readonly TimeSpan RetentionDefault = TimeSpan.FromDays(7);
+    internal static readonly TimeSpan RetentionDefault = Node.OptionTable.BackupRetention.Default;
 
     /// <summary>Backs up to a directory, which is created if it does not exist.</summary>
     public BackupOptions(string directory)

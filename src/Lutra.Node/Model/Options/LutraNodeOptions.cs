@@ -8,62 +8,62 @@ namespace Lutra;
 /// <summary>The settings of a node.</summary>
 public sealed record LutraNodeOptions
 {
-    internal const int MemtableBytesDefault = 16 * 1024 * 1024;
+    private OptionValues values = OptionValues.Empty;
 
     /// <summary>
     /// The node's id: an integer, or a name of letters, digits, '.', '_' and '-'. Names its folder below <see cref="Directory"/>. Option:
     /// --id.
     /// </summary>
-    public string Label { get; init; } = "1";
+    public string Label { get => Get(OptionTable.Id)!; init => Set(OptionTable.Id, value); }
 
     /// <summary>Whether the id was set by the user. Only then is it compared with what other nodes expect.</summary>
     public bool LabelGiven { get; init; }
 
     /// <summary>A name that all members share, so that nodes of two clusters do not connect by mistake. Option: --cluster.</summary>
-    public string ClusterName { get; init; } = "1";
+    public string ClusterName { get => Get(OptionTable.Cluster)!; init => Set(OptionTable.Cluster, value); }
 
     /// <summary>Contains one folder per node id. Option: --dir.</summary>
-    public string Directory { get; init; } = "lutra-data";
+    public string Directory { get => Get(OptionTable.Dir)!; init => Set(OptionTable.Dir, value); }
 
     /// <summary>Keeps the data in memory instead of <see cref="Directory"/>, until the node stops. For tests, and only without peers.</summary>
     public bool InMemory { get; init; }
 
     /// <summary>Where clients reach this node, as host:port. Option: --addr.</summary>
-    public string Address { get; init; } = "localhost:2379";
+    public string Address { get => Get(OptionTable.Addr)!; init => Set(OptionTable.Addr, value); }
 
     /// <summary>Where peers reach this node, as host:port; null: <see cref="Address"/>. Option: --peer-addr.</summary>
-    public string? PeerAddress { get; init; }
+    public string? PeerAddress { get => Get(OptionTable.PeerAddr); init => Set(OptionTable.PeerAddr, value); }
 
     /// <summary>The nodes of the cluster: id=host:port, host:port, or ids alone. Empty: a cluster of one node. Option: --peers.</summary>
-    public IReadOnlyList<string> Peers { get; init; } = [];
+    public IReadOnlyList<string> Peers { get => Get(OptionTable.Peers); init => Set(OptionTable.Peers, value); }
 
     /// <summary>Join an existing cluster. Option: --join.</summary>
-    public bool Join { get; init; }
+    public bool Join { get => Get(OptionTable.Join); init => Set(OptionTable.Join, value); }
 
     /// <summary>
     /// An empty node creates a cluster even if members of an existing one dial its address. Only for the first start: a node that keeps
     /// this setting and loses its directory serves a second, empty cluster. Option: --create-cluster.
     /// </summary>
-    public bool CreateCluster { get; init; }
+    public bool CreateCluster { get => Get(OptionTable.CreateCluster); init => Set(OptionTable.CreateCluster, value); }
 
     /// <summary>
     /// The members follow the running nodes: a node with an empty directory joins or replaces its predecessor, a removed one discards its
     /// data and joins again, and a member that is down and no longer in <see cref="Peers"/> is removed. Requires <see cref="PeerSecret"/> or
     /// <see cref="PeerTls"/>. Option: --auto-membership.
     /// </summary>
-    public bool AutoMembership { get; init; }
+    public bool AutoMembership { get => Get(OptionTable.AutoMembership); init => Set(OptionTable.AutoMembership, value); }
 
     /// <summary>
     /// From -100 to 100. A leader transfers leadership to a healthy voter with a higher priority. Option: --leader-priority.
     /// </summary>
-    public int LeaderPriority { get; init; }
+    public int LeaderPriority { get => Get(OptionTable.LeaderPriority); init => Set(OptionTable.LeaderPriority, value); }
 
     /// <summary>
     /// Milliseconds between a leader's heartbeats; also the length of a tick. Lower detects failures sooner and costs more. Option:
     /// --heartbeat-interval.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public int HeartbeatIntervalMillis { get; init; } = 100;
+    public int HeartbeatIntervalMillis { get => Get(OptionTable.HeartbeatInterval); init => Set(OptionTable.HeartbeatInterval, value); }
 
     /// <summary>The time between a leader's heartbeats. Default: 100 milliseconds.</summary>
     public TimeSpan HeartbeatInterval
@@ -77,7 +77,7 @@ public sealed record LutraNodeOptions
     /// Option: --election-timeout.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public int ElectionTimeoutMillis { get; init; } = 1000;
+    public int ElectionTimeoutMillis { get => Get(OptionTable.ElectionTimeout); init => Set(OptionTable.ElectionTimeout, value); }
 
     /// <summary>The time without a leader after which a node starts an election. At least 5 heartbeats. Default: 1 second.</summary>
     public TimeSpan ElectionTimeout
@@ -90,7 +90,7 @@ public sealed record LutraNodeOptions
     /// After this many milliseconds an unanswered write ends as unknown and an unanswered read as unavailable. Option: --request-timeout.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public int RequestTimeoutMillis { get; init; } = 7000;
+    public int RequestTimeoutMillis { get => Get(OptionTable.RequestTimeout); init => Set(OptionTable.RequestTimeout, value); }
 
     /// <summary>After this time an unanswered write ends as unknown, and a read as unavailable. Default: 7 seconds.</summary>
     public TimeSpan RequestTimeout
@@ -109,39 +109,37 @@ public sealed record LutraNodeOptions
     /// The maximum size of one request, in bytes: at most 15 MiB, and what <see cref="MemoryLimitBytes"/> allows. A value below the default
     /// limits only the clients of the node's server. Option: --max-request-bytes.
     /// </summary>
-    public int RequestSizeBytesMax { get; init; } = LutraLimits.RequestSizeBytesMax;
+    public int RequestSizeBytesMax { get => Get(OptionTable.MaxRequestBytes); init => Set(OptionTable.MaxRequestBytes, value); }
 
     /// <summary>
     /// The maximum number of compares, and of operations in each branch, of a transaction: at most 32,768, and what
     /// <see cref="MemoryLimitBytes"/> allows. A value below the default limits only clients of etcd's API. Option: --max-txn-ops.
     /// </summary>
-    public int TransactionOperationsMax { get; init; } = LutraLimits.TransactionOperationsMax;
+    public int TransactionOperationsMax { get => Get(OptionTable.MaxTxnOps); init => Set(OptionTable.MaxTxnOps, value); }
 
     /// <summary>The maximum number of watches on this node.</summary>
     public int WatchesMax { get; init; } = 100_000;
 
     /// <summary>The size of each file of the log.</summary>
-    public int SegmentSizeBytes { get; init; } = 64 * 1024 * 1024;
+    public int SegmentSizeBytes { get => Get(OptionTable.SegmentSize); init => Set(OptionTable.SegmentSize, value); }
 
     /// <summary>
     /// The memory for which caches, memtables, requests and queues are sized, in bytes. 0: half of a container's memory, or two thirds of
     /// the machine's, at most 4 GiB. The limits of requests become smaller where their defaults do not fit. Option: --memory-limit.
     /// </summary>
-    public long MemoryLimitBytes { get; init; }
+    public long MemoryLimitBytes { get => Get(OptionTable.MemoryLimit); init => Set(OptionTable.MemoryLimit, value); }
 
     /// <summary>
     /// The size at which a memtable is flushed, in bytes; also roughly the most that a restart replays. The default is 16 MiB, falling to
     /// 8 MiB at the lowest memory limit.
     /// </summary>
-    public int MemtableBytes { get => GivenMemtableBytes ?? MemtableBytesDefault; init => GivenMemtableBytes = value; }
-
-    internal int? GivenMemtableBytes { get; init; }
+    public int MemtableBytes { get => Get(OptionTable.MemtableSize); init => Set(OptionTable.MemtableSize, value); }
 
     /// <summary>
     /// The approximate maximum size of tables and memtables, in bytes. A leader refuses writes that need space beyond it until enough was
     /// deleted and compacted. 0: no limit. Must be the same on every node. Option: --quota.
     /// </summary>
-    public long QuotaBytes { get; init; }
+    public long QuotaBytes { get => Get(OptionTable.Quota); init => Set(OptionTable.Quota, value); }
 
     /// <summary>
     /// How long overwritten and deleted values are kept for watches and reads of past revisions; at least a second. Null: forever, so the
@@ -164,7 +162,7 @@ public sealed record LutraNodeOptions
     public bool ListenForPeers { get; init; }
 
     /// <summary>Where the node listens for peers, if that differs from the address that it advertises. Option: --peer-listen.</summary>
-    public string? PeerListenAddress { get; init; }
+    public string? PeerListenAddress { get => Get(OptionTable.PeerListen); init => Set(OptionTable.PeerListen, value); }
 
     /// <summary>
     /// Certificates for connections between peers; null: no TLS. If a web server passes peer connections on, that server verifies the peers
@@ -177,7 +175,7 @@ public sealed record LutraNodeOptions
     /// restart the nodes one by one with "OLD,NEW", then with "NEW"; in a cluster without TLS, OLD is "cleartext". Peers must connect to the
     /// node's own listener or to a <c>LutraServer</c>. Option: --peer-secret.
     /// </summary>
-    public string? PeerSecret { get; init; }
+    public string? PeerSecret { get => Get(OptionTable.PeerSecret); init => Set(OptionTable.PeerSecret, value); }
 
     /// <summary>The network is trusted: do not warn that other machines can connect as peers without TLS. Option: --insecure-listen.</summary>
     public bool InsecurePeers { get; init; }
@@ -185,11 +183,11 @@ public sealed record LutraNodeOptions
     /// <summary>
     /// The cost of password hashes as a power of two, from 4 to 31. At 10 a check takes some tens of milliseconds. Option: --bcrypt-cost.
     /// </summary>
-    public int BcryptCost { get; init; } = 10;
+    public int BcryptCost { get => Get(OptionTable.BcryptCost); init => Set(OptionTable.BcryptCost, value); }
 
     /// <summary>Seconds after which a token that was not used at this node expires there. Option: --auth-token-ttl.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public int TokenTtlSeconds { get; init; } = 300;
+    public int TokenTtlSeconds { get => Get(OptionTable.AuthTokenTtl); init => Set(OptionTable.AuthTokenTtl, value); }
 
     /// <summary>The time after which a token that was not used at this node expires there. Default: 5 minutes.</summary>
     public TimeSpan TokenTtl
@@ -201,6 +199,14 @@ public sealed record LutraNodeOptions
     /// <summary>Backs up every write continuously; null: no backup.</summary>
     public BackupOptions? Backup { get; init; }
 
+    /// <summary>The values of all rows of <see cref="OptionTable"/>, also of those that have no property here.</summary>
+    internal OptionValues Values { get => values; init => values = value; }
+
+    internal NodeMode Mode { get; init; }
+
+    /// <summary>The node shares its process with an application.</summary>
+    internal bool IsEmbedded => Mode is NodeMode.Embedded or NodeMode.Hosted;
+
     internal bool HasRetention => HistoryRetention is not null || HistoryRetentionRevisions > 0;
 
     /// <summary>The limit for all callers. The node's own writes, such as an undo, need the default.</summary>
@@ -209,9 +215,9 @@ public sealed record LutraNodeOptions
     internal TlsProtocols PeerSecretProtocols { get; init; } = new();
 
     /// <summary>Peers can reach the node even without <see cref="ListenForPeers"/>, through the port of its server.</summary>
-    internal bool IsServedToPeers { get; init; }
+    internal bool IsServedToPeers => !IsEmbedded;
 
-    /// <summary>Null unless the node runs with etcd's options.</summary>
+    /// <summary>The URLs of <see cref="NodeMode.Etcd"/>; otherwise null.</summary>
     internal UrlOptions? Urls { get; init; }
 
     /// <summary>Null unless the cluster is to follow another store.</summary>
@@ -224,7 +230,7 @@ public sealed record LutraNodeOptions
         this with { Tuning = Tuning with { Leases = Tuning.Leases with { Time = time } } };
 
     /// <summary>What messages call these options.</summary>
-    internal OptionNames Names { get; init; } = OptionNames.Embedded;
+    internal OptionNames Names => OptionNames.Of(Mode);
 
     /// <summary>The address at which the other members reach this node.</summary>
     public string EffectivePeerAddress => PeerAddress ?? Address;
@@ -242,4 +248,13 @@ public sealed record LutraNodeOptions
 
     /// <summary>One line for each invalid setting, with its option and value.</summary>
     public IReadOnlyList<string> Errors() => new NodeOptionRules(this).Errors();
+
+    /// <summary>The value of an option, or its default.</summary>
+    internal T Get<T>(OptionInfo<T> option) => values.Get(option);
+
+    /// <summary>Where an option was set, or else its name.</summary>
+    internal string OriginOf(OptionInfo option) => values.OriginOf(option) ?? Names[option];
+
+    // Only for init accessors.
+    private void Set<T>(OptionInfo<T> option, T value) => values = values.With(option, value);
 }

@@ -58,7 +58,7 @@ internal readonly record struct MemoryBudget(long LimitBytes)
         return options with
         {
             MemoryLimitBytes = LimitBytes,
-            MemtableBytes = options.GivenMemtableBytes ?? Math.Min(defaults.MemtableBytes, MemtableBytes / 2),
+            MemtableBytes = options.Values.Find(OptionTable.MemtableSize) ?? Math.Min(defaults.MemtableBytes, MemtableBytes / 2),
             RequestBytesMax = Fit(options.RequestBytesMax, defaults.RequestBytesMax, RequestBytes),
             ApplyBacklogBytesMax = Fit(options.ApplyBacklogBytesMax, defaults.ApplyBacklogBytesMax, QueueBytes),
             SegmentSizeBytes = options.InMemory ? (int)Fit(options.SegmentSizeBytes, defaults.SegmentSizeBytes, InMemorySegmentBytes) : options.SegmentSizeBytes,

@@ -10,8 +10,9 @@ internal sealed class NodeOptionRules(LutraNodeOptions options)
     {
         CheckIdentity();
         CheckPeerSecurity();
-        CheckBounds();
-        CheckSizes();
+        CheckRows();
+        CheckHeartbeatsPerElection();
+        CheckMemtable();
         CheckRequestLimits();
         CheckRetention();
         if (options.Backup is { } backup)
@@ -30,7 +31,6 @@ internal sealed class NodeOptionRules(LutraNodeOptions options)
             errors.Add($"{names[OptionTable.PeerAddr]} is \"{options.PeerAddress}\": {fault}.");
         if (label is { } own && PeerAddress.TryParse(options.EffectivePeerAddress, out _) is { } address)
             PeerListParser.Parse(options.Peers, names, own, address, errors);
-        Add(OptionTable.Cluster.ErrorOf(options.ClusterName, names));
         if (options.Directory.Length == 0)
             errors.Add($"{names[OptionTable.Dir]} is empty, but must name a directory.");
         if (options is { CreateCluster: true, Join: true })
@@ -55,33 +55,31 @@ internal sealed class NodeOptionRules(LutraNodeOptions options)
             errors.Add($"{automatic} needs {names[OptionTable.Peers]} with all nodes, even if there is only one.");
     }
 
-    private void CheckBounds()
+    private void CheckRows()
     {
-        Add(OptionTable.LeaderPriority.ErrorOf(options.LeaderPriority, names));
-        Add(OptionTable.HeartbeatInterval.ErrorOf(options.HeartbeatIntervalMillis, names));
-        Add(OptionTable.ElectionTimeout.ErrorOf(options.ElectionTimeoutMillis, names) ?? ErrorOfHeartbeatsPerElection());
-        Add(OptionTable.RequestTimeout.ErrorOf(options.RequestTimeoutMillis, names));
-        Add(OptionTable.BcryptCost.ErrorOf(options.BcryptCost, names));
-        Add(OptionTable.AuthTokenTtl.ErrorOf(options.TokenTtlSeconds, names));
-        if (options.RequestsMax < 1)
-            errors.Add($"{nameof(options.RequestsMax)} is {options.RequestsMax}, but must be at least 1.");
+        foreach (var option in OptionTable.All.Where(options.Values.Has))
+        {
+            Add(option.ErrorIn(options.Values, names));
+            if (option.Needs is { } needed && !options.Values.Has(needed))
+                errors.Add($"{options.OriginOf(option)} needs {names[needed]}.");
+        }
     }
 
-    private string? ErrorOfHeartbeatsPerElection() =>
-        options.ElectionTimeoutMillis >= (long)OptionTable.ElectionHeartbeatsMin * options.HeartbeatIntervalMillis
-            ? null
-            : $"{names[OptionTable.ElectionTimeout]} is {options.ElectionTimeoutMillis}, but must be at least "
-                + $"{OptionTable.ElectionHeartbeatsMin} times {names[OptionTable.HeartbeatInterval]} ({options.HeartbeatIntervalMillis}).";
-
-    private void CheckSizes()
+    private void CheckHeartbeatsPerElection()
     {
-        Add(OptionTable.MemoryLimit.ErrorOf(options.MemoryLimitBytes, names));
-        Add(OptionTable.MemtableSize.ErrorOf(options.MemtableBytes, names));
-        Add(OptionTable.SegmentSize.ErrorOf(options.SegmentSizeBytes, names));
-        Add(OptionTable.Quota.ErrorOf(options.QuotaBytes, names));
+        var (election, heartbeat) = (options.ElectionTimeoutMillis, options.HeartbeatIntervalMillis);
+        if (OptionTable.ElectionTimeout.Bounds!.Contains(election) && election < (long)OptionTable.ElectionHeartbeatsMin * heartbeat)
+        {
+            errors.Add($"{names[OptionTable.ElectionTimeout]} is {election}, but must be at least "
+                + $"{OptionTable.ElectionHeartbeatsMin} times {names[OptionTable.HeartbeatInterval]} ({heartbeat}).");
+        }
+    }
+
+    private void CheckMemtable()
+    {
         if (options.MemoryLimitBytes < MemoryBudget.LimitBytesMin)
             return;
-        var memtableBytesMax = Math.Max(LutraNodeOptions.MemtableBytesDefault, new MemoryBudget(options.MemoryLimitBytes).MemtableBytes);
+        var memtableBytesMax = Math.Max(OptionTable.MemtableSize.Default, new MemoryBudget(options.MemoryLimitBytes).MemtableBytes);
         if (options.MemtableBytes > memtableBytesMax)
         {
             errors.Add($"{names[OptionTable.MemtableSize]} is {options.MemtableBytes}, but must be at most {memtableBytesMax} "
@@ -91,6 +89,8 @@ internal sealed class NodeOptionRules(LutraNodeOptions options)
 
     private void CheckRequestLimits()
     {
+        if (options.RequestsMax < 1)
+            errors.Add($"{nameof(options.RequestsMax)} is {options.RequestsMax}, but must be at least 1.");
         var budget = MemoryBudget.Of(options);
         Add(RequestLimitCost.Size.ErrorOf(options.RequestSizeBytesMax, budget, names));
         Add(RequestLimitCost.Operations.ErrorOf(options.TransactionOperationsMax, budget, names));

@@ -48,11 +48,15 @@ internal sealed record OptionBounds(long Min, long Max = long.MaxValue, OptionUn
             + (ZeroMeans is null ? "" : $", or 0 {ZeroMeans}");
     }
 
-    private string Text(long bound) => Unit switch
+    /// <summary>A value as the command line takes it.</summary>
+    public string Text(long bound) => Unit switch
     {
         OptionUnit.Bytes when bound > 0 && bound % (1 << 20) == 0 => $"{bound >> 20}MiB",
         OptionUnit.Bytes when bound > 0 && bound % (1 << 10) == 0 => $"{bound >> 10}KiB",
         OptionUnit.Bytes => bound == 1 ? "1 byte" : $"{bound} bytes",
+        OptionUnit.Duration when bound > 0 && bound % TimeSpan.MillisecondsPerDay == 0 => $"{bound / TimeSpan.MillisecondsPerDay}d",
+        OptionUnit.Duration when bound > 0 && bound % TimeSpan.MillisecondsPerHour == 0 => $"{bound / TimeSpan.MillisecondsPerHour}h",
+        OptionUnit.Duration when bound > 0 && bound % TimeSpan.MillisecondsPerMinute == 0 => $"{bound / TimeSpan.MillisecondsPerMinute}m",
         OptionUnit.Duration => bound % 1000 == 0 ? $"{bound / 1000}s" : $"{bound}ms",
         _ => bound.ToString(CultureInfo.InvariantCulture),
     };

@@ -17,7 +17,7 @@ internal sealed class OptionNames
     public static OptionNames Etcd { get; } = new(option => $"--{option.Etcd}");
 
     /// <summary>The properties of the libraries' options.</summary>
-    public static OptionNames Embedded { get; } = new(option => option.Property ?? option.Key);
+    public static OptionNames Embedded { get; } = new(option => option.Property ?? option.Setting ?? option.Key);
 
     /// <summary>The settings of an embedded node whose .NET host also configures its server.</summary>
     public static OptionNames Hosted { get; } = new(option => option.Setting ?? Embedded[option]);
@@ -25,4 +25,12 @@ internal sealed class OptionNames
     public bool IsEmbedded => this == Embedded || this == Hosted;
 
     public string this[OptionInfo option] => nameOf(option);
+
+    public static OptionNames Of(NodeMode mode) => mode switch
+    {
+        NodeMode.Serve => Serve,
+        NodeMode.Etcd => Etcd,
+        NodeMode.Hosted => Hosted,
+        _ => Embedded,
+    };
 }

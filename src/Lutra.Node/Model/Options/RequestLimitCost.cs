@@ -2,7 +2,7 @@ namespace Lutra.Node;
 
 /// <summary>The memory that an option for the size of requests needs.</summary>
 /// <param name="BytesEach">For each byte or operation that it allows.</param>
-internal sealed record RequestLimitCost(OptionInfo Option, int BytesEach)
+internal sealed record RequestLimitCost(NumberOption<int> Option, int BytesEach)
 {
     private const long MiB = 1024 * 1024;
 
@@ -17,10 +17,10 @@ internal sealed record RequestLimitCost(OptionInfo Option, int BytesEach)
     /// <summary>The least memory limit that allows a value, such as "496MiB".</summary>
     public string MemoryFor(long value) => $"{(MemoryBudget.FixedBytes + (value * BytesEach) + MiB - 1) / MiB}MiB";
 
-    /// <summary>The error for a value outside of the option's bounds or beyond the memory limit, or null.</summary>
+    /// <summary>The error for a value within the option's bounds but beyond the memory limit, or null.</summary>
     public string? ErrorOf(long value, MemoryBudget budget, OptionNames names) =>
-        Option.ErrorOf(value, names) ?? (value <= MaxWithin(budget)
+        !Option.Bounds!.Contains(value) || value <= MaxWithin(budget)
             ? null
             : $"{names[Option]} is {value}, but must be at most {MaxWithin(budget)} with a memory limit of {budget.LimitBytes / MiB}MiB. "
-                + $"It needs {names[OptionTable.MemoryLimit]} of at least {MemoryFor(value)}.");
+                + $"It needs {names[OptionTable.MemoryLimit]} of at least {MemoryFor(value)}.";
 }

@@ -1,16 +1,15 @@
-using Lutra.Cli.Serve;
 using Lutra.Node;
 using Lutra.Node.Peers;
-using Microsoft.Extensions.Logging;
+using Lutra.Storage.Files;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Hosting.Etcd;
 
 /// <summary>
 /// Compares a member's options with the peer URLs that its cluster has recorded. etcd ignores <c>--initial-advertise-peer-urls</c> once it
 /// has data, whereas Lutra 0.3.0 followed it. So a change of it moves the member only where etcd would be left at an address that it has
 /// given up, and never undoes <c>member update</c>.
 /// </summary>
-internal sealed class PeerUrlCheck(LutraNode node, ILogger log)
+internal sealed class PeerUrlCheck(LutraNode node, Action<NodeEvent> log)
 {
     private readonly UrlOptions options = node.Options.Urls!;
 
@@ -39,7 +38,7 @@ internal sealed class PeerUrlCheck(LutraNode node, ILogger log)
         catch (Exception failure)
             when (failure is LutraException { Error: not LutraError.Stopped } or IOException or UnauthorizedAccessException)
         {
-            log.Warned($"The peer URLs of this member could not be checked or updated: {failure.Message}");
+            log(new(NodeEventLevel.Warning, $"The peer URLs of this member could not be checked or updated: {failure.Message}"));
             return false;
         }
     }
@@ -52,13 +51,12 @@ internal sealed class PeerUrlCheck(LutraNode node, ILogger log)
     {
         if (options.HasPeerUrls && options.Own.PeerAddress != own.PeerAddress)
         {
-            log.Warned($"Peers look for this member at {own.PeerAddress}, not at --initial-advertise-peer-urls "
-                + $"({options.Own.PeerAddress}). To move it, run: etcdctl member update {own.Id} --peer-urls=URL");
+            log(new(NodeEventLevel.Warning, $"Peers look for this member at {own.PeerAddress}, not at --initial-advertise-peer-urls "
+                + $"({options.Own.PeerAddress}). To move it, run: etcdctl member update {own.Id} --peer-urls=URL"));
         }
         else if (options.HasPeerUrls && ReadAgreed() != own.PeerAddress)
         {
-            File.WriteAllText(agreedFile + ".new", own.PeerAddress);
-            File.Move(agreedFile + ".new", agreedFile, overwrite: true);
+            FileReplacement.WriteText(agreedFile, own.PeerAddress);
         }
     }
 
@@ -75,7 +73,7 @@ internal sealed class PeerUrlCheck(LutraNode node, ILogger log)
     private async Task<ClusterMember> UpdateAsync(
         ClusterMember own, IReadOnlyList<HttpUrl> peer, string reason, CancellationToken cancellationToken)
     {
-        log.Said($"Changing the peer URLs of this member to {string.Join(',', peer)}, because {reason}.");
+        log(new(NodeEventLevel.Information, $"Changing the peer URLs of this member to {string.Join(',', peer)}, because {reason}."));
         var urls = MemberUrls.OfPeer(peer);
         var change = new ChangeWithUrls(new MoveMember(own.Id, urls.PeerAddress), urls.ToString());
         return OwnIn((await node.ChangeMembersAsync(change, cancellationToken)).Members) ?? own;

@@ -1,4 +1,4 @@
-namespace Lutra.Cli.Settings;
+namespace Lutra.Hosting.Etcd;
 
 /// <summary>Empty directories without which k3s, RKE2 and OpenShift take a member for one that has no data.</summary>
 internal static class MemberMarkers

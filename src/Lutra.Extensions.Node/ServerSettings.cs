@@ -7,35 +7,29 @@ using Microsoft.Extensions.Logging;
 
 namespace Lutra.Extensions.Node;
 
-/// <summary>Serves a hosted node at <see cref="LutraNodeSettings.ClientAddress"/>. The only code here that needs ASP.NET Core.</summary>
-internal sealed class NodeServer(LutraNode node, LutraServer server) : IAsyncDisposable
+/// <summary>The options of the server at <see cref="LutraNodeSettings.ClientAddress"/>.</summary>
+internal static class ServerSettings
 {
-    public static async Task<NodeServer> StartAsync(LutraNode node, LutraNodeSettings settings, ILoggerFactory logging)
+    /// <exception cref="InvalidOperationException">The program runs without ASP.NET Core.</exception>
+    public static LutraServerOptions ToOptions(LutraNodeSettings settings, LutraNodeOptions node, ILoggerFactory logging)
     {
-        var options = new LutraServerOptions
+        // The package does not require it, so that workers still run on the base runtime.
+        if (Type.GetType("Microsoft.AspNetCore.Builder.WebApplication, Microsoft.AspNetCore") is null)
+        {
+            throw new InvalidOperationException(
+                "ClientAddress needs ASP.NET Core. Add <FrameworkReference Include=\"Microsoft.AspNetCore.App\" /> to the project.");
+        }
+
+        return LutraServerOptions.Of(node.Values) with
         {
             Address = ListenAddressOf(settings.ClientAddress!),
-            InsecureListen = settings.InsecureListen,
-            AllowedHosts = [.. settings.AllowedHosts],
             Tls = settings.CertFile is null ? null : new ServerTlsOptions
             {
                 Files = new TlsFiles(settings.CertFile, settings.KeyFile, settings.TrustedCaFile),
                 ClientCertificateRequired = settings.ClientCertAuth,
             },
             Logging = LoggerFactory.Create(builder => builder.SetLevels(LogLevel.Trace).AddProvider(new HostLogs(logging))),
-            NodeStarted = Task.WhenAny(node.Lifecycle.StartedOrStopped),
         };
-        return new NodeServer(node, await LutraServer.StartAsync(node, options).ConfigureAwait(false));
-    }
-
-    /// <summary>Also stops the node, after its clients have left.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        // The server's code would resume on the caller's synchronization context.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        if (!node.Lifecycle.IsEnding)
-            await server.StopWithAsync(node).ConfigureAwait(false);
-        await server.DisposeAsync().ConfigureAwait(false);
     }
 
     private static string ListenAddressOf(string address)

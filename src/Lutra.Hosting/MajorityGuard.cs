@@ -1,6 +1,6 @@
-using Microsoft.Extensions.Logging;
+using Lutra.Node;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Hosting;
 
 /// <summary>
 /// Delays the shutdown of a node while it would cost the cluster its majority (<c>--keep-majority</c>). A StatefulSet stops the next pod of
@@ -13,19 +13,19 @@ internal static class MajorityGuard
     // A node that does not answer is of no use to its peers.
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Passes a request to stop on to <paramref name="stop"/> once the node may stop. Does not throw.</summary>
-    public static async Task RunAsync(LutraNode node, Task request, TaskCompletionSource stop, ILogger log, CancellationToken ended)
+    /// <summary>Returns once the node may stop, or on cancellation. Does not throw.</summary>
+    public static async Task WaitAsync(LutraNode node, Action<NodeEvent> log, CancellationToken ended)
     {
         try
         {
-            await request.WaitAsync(ended);
-
             // Nodes that are stopped together hear of each other before they decide.
             await MayStopAsync();
             await Task.Delay(Interval, ended);
             if (!await MayStopAsync())
             {
-                log.Warned("Not stopping yet: without this node, the members that are running are no majority. SIGINT stops it anyway.");
+                var limit = node.Options.IsEmbedded ? "It stops anyway after the host's ShutdownTimeout." : "SIGINT stops it anyway.";
+                log(new(
+                    NodeEventLevel.Warning, $"Not stopping yet: without this node, the members that are running are no majority. {limit}"));
                 do
                 {
                     await Task.Delay(Interval, ended);
@@ -37,9 +37,6 @@ internal static class MajorityGuard
         {
             // The node is stopping already, or no longer takes part.
         }
-
-        if (!ended.IsCancellationRequested)
-            stop.TrySetResult();
 
         Task<bool> MayStopAsync() => node.Host.AskToStopAsync(ended).WaitAsync(AnswerTimeout, ended);
     }

@@ -1,8 +1,6 @@
-using Lutra.Cli.Serve;
-using Lutra.Cli.Settings;
-using Microsoft.Extensions.Logging;
+using Lutra.Node;
 
-namespace Lutra.Cli.Etcd;
+namespace Lutra.Hosting.Etcd;
 
 /// <summary>Runs beside a node with etcd's options, and gives the signs by which tools for etcd tell the state of a member.</summary>
 internal static class EtcdLifecycle
@@ -15,7 +13,7 @@ internal static class EtcdLifecycle
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>Ends when the node stops, or on cancellation. Does not throw.</summary>
-    public static async Task RunAsync(LutraNode node, ILogger log, CancellationToken cancellationToken)
+    public static async Task RunAsync(LutraNode node, Action<NodeEvent> log, CancellationToken cancellationToken)
     {
         try
         {
@@ -28,23 +26,23 @@ internal static class EtcdLifecycle
 
         await node.Stopped.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (node.Stopped.IsCompleted && node.Lifecycle.Running is { WasRemoved: true })
-            log.Warned(RemovedLine);
+            log(new(NodeEventLevel.Warning, RemovedLine));
     }
 
-    private static async Task StartAsync(LutraNode node, ILogger log, CancellationToken cancellationToken)
+    private static async Task StartAsync(LutraNode node, Action<NodeEvent> log, CancellationToken cancellationToken)
     {
         await node.WaitUntilReadyAsync(cancellationToken);
         MarkDirectory(node.Options.Directory, log);
         var urls = new PeerUrlCheck(node, log);
         var isChecked = await urls.TryRunAsync(cancellationToken);
         if (await node.Host.Ask(static (loop, _) => loop.Peers.Hellos.Any(), cancellationToken))
-            log.Said(ConnectedLine);
-        log.Said(ReadyLine);
+            log(new(NodeEventLevel.Information, ConnectedLine));
+        log(new(NodeEventLevel.Information, ReadyLine));
         for (; !isChecked; isChecked = await urls.TryRunAsync(cancellationToken))
             await Task.Delay(RetryInterval, cancellationToken);
     }
 
-    private static void MarkDirectory(string directory, ILogger log)
+    private static void MarkDirectory(string directory, Action<NodeEvent> log)
     {
         try
         {
@@ -52,7 +50,7 @@ internal static class EtcdLifecycle
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
-            log.Warned($"Tools for etcd may take this member for a new one: {fault.Message}");
+            log(new(NodeEventLevel.Warning, $"Tools for etcd may take this member for a new one: {fault.Message}"));
         }
     }
 }

@@ -1,7 +1,8 @@
 using Lutra.Keyspace.Auth;
+using Lutra.Node;
 using Lutra.Server.Rest.Health;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Hosting;
 
 /// <summary>Implements <c>--initial-root-password</c>: enables authentication if it is disabled when the node starts.</summary>
 internal sealed class AuthBootstrap(LutraNode node, string password, Action<string> log)
@@ -45,7 +46,7 @@ internal sealed class AuthBootstrap(LutraNode node, string password, Action<stri
             await users.ChangeAsync(node.Auth.Users.ContainsKey(AuthState.Root) ? new SetPassword(AuthState.Root, password) : new AddUser(AuthState.Root, password), cancellationToken);
             await users.ChangeAsync(new GrantRole(AuthState.Root, AuthState.Root), cancellationToken);
             await users.ChangeAsync(new EnableAuth(), cancellationToken);
-            log("Enabled authentication. The user root has the password from --initial-root-password.");
+            log($"Enabled authentication. The user root has the password from {node.Options.Names[OptionTable.InitialRootPassword]}.");
             return node.Auth.IsEnabled;
         }
         catch (LutraException refused)

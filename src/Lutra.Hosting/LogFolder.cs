@@ -1,6 +1,6 @@
 using Lutra.Node;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Hosting;
 
 /// <summary>
 /// Places a node's replicated log in another folder (<c>--log-dir</c>), such as one on a dedicated disk. The node's folder contains a
@@ -25,7 +25,7 @@ internal static class LogFolder
 
             // The mount point of a disk that is not mounted. A new log there would hide the writes in the real one.
             if (!Directory.EnumerateFileSystemEntries(target).Any()
-                && DataFolder.Find(node.Directory, node.Label) is { HasCluster: true, IsInUse: false, AwaitsFirstStart: false })
+                && StoredNodes.Find(node.Directory, node.Label) is { HasCluster: true, IsInUse: false, AwaitsFirstStart: false })
             {
                 throw new LutraException(
                     LutraError.InvalidArgument, $"{given}, which is empty. Mount its disk, or replace the member if its log is lost.");
@@ -42,8 +42,12 @@ internal static class LogFolder
                 + "with a symbolic link to that path, and start the node again.");
         }
 
-        if (File.Exists(Path.Combine(nodeFolder, "identity")) && DataFolder.Find(node.Directory, node.Label) is not { AwaitsFirstStart: true })
+        if (File.Exists(Path.Combine(nodeFolder, "identity"))
+            && StoredNodes.Find(node.Directory, node.Label) is not { AwaitsFirstStart: true })
+        {
             throw new LutraException(LutraError.InvalidArgument, $"The node in {nodeFolder} has lost its log: {link.FullName} is missing.");
+        }
+
         if (Directory.Exists(target) && Directory.EnumerateFileSystemEntries(target).Any())
             throw new LutraException(LutraError.InvalidArgument, $"{given}, which is not empty. A new or restored node needs an empty directory for its log.");
         CreatePrivate(target);

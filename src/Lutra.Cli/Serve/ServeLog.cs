@@ -1,0 +1,60 @@
+using Lutra.Node;
+using Lutra.Server.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
+
+namespace Lutra.Cli.Serve;
+
+/// <summary>The log of the process.</summary>
+/// <param name="Outputs">"stderr", "stdout" or paths of files.</param>
+internal sealed record ServeLog(LogLevel Level, bool IsJson, IReadOnlyList<string> Outputs)
+{
+    private const string StandardError = "stderr";
+    private const string StandardOutput = "stdout";
+
+    public static ServeLog From(OptionValues values, List<string> errors) =>
+        new(LevelOf(values, errors), values.Get(OptionTable.LogFormat) == "json", values.Get(OptionTable.LogOutputs));
+
+    /// <param name="promptLog">The file that replaces the terminal while that shows a prompt; null without a prompt.</param>
+    public ILoggerFactory Open(NodeMode mode, string? promptLog) => LoggerFactory.Create(builder =>
+    {
+        builder.SetLevels(Level);
+        var json = IsJson ? new JsonLog(hasEtcdFields: mode == NodeMode.Etcd) : null;
+        var outputs = promptLog is not null && Outputs is [StandardError or StandardOutput] ? [promptLog] : Outputs;
+        foreach (var output in outputs)
+        {
+            if (output is not (StandardError or StandardOutput))
+                builder.AddProvider(new FileLog(output, json));
+        }
+
+        var (toError, toOutput) = (outputs.Contains(StandardError), outputs.Contains(StandardOutput));
+        if (promptLog is not null || !(toError || toOutput))
+            return;
+        builder.AddLutraConsole(IsJson ? LogFormat.Json : LogFormat.Plain, Level);
+        if (mode == NodeMode.Etcd && json is not null)
+            builder.AddConsole(console => console.FormatterName = json.Name).Services.AddSingleton<ConsoleFormatter>(json);
+
+        // The console's logger writes to only one of the two streams.
+        if (toError && toOutput)
+            builder.AddProvider(new FileLog(Console.OpenStandardOutput(), json));
+        else if (toOutput)
+            builder.AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.None);
+    });
+
+    private static LogLevel LevelOf(OptionValues values, List<string> errors)
+    {
+        var text = values.Get(OptionTable.LogLevel)!;
+        LogLevel? level = text.ToLowerInvariant() switch
+        {
+            "debug" => LogLevel.Debug,
+            "info" => LogLevel.Information,
+            "warn" or "warning" => LogLevel.Warning,
+            "error" or "dpanic" or "panic" or "fatal" => LogLevel.Error,
+            _ => null,
+        };
+        if (level is null)
+            errors.Add($"{values.OriginOf(OptionTable.LogLevel)} is \"{text}\", but must be debug, info, warn or error.");
+        return level ?? LogLevel.Information;
+    }
+}
