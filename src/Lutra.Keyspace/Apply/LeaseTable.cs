@@ -9,8 +9,6 @@ namespace Lutra.Keyspace;
 /// </summary>
 internal sealed class LeaseTable(TableStore tables)
 {
-    private const byte Attached = 1, Detached = 2;
-
     private readonly ByteWriter tableKey = new();
     private readonly ByteWriter value = new();
 
@@ -21,12 +19,6 @@ internal sealed class LeaseTable(TableStore tables)
     private byte[] nextKey = [];
 
     private LeaseChanges changes = new();
-
-    public static ReadOnlyMemory<byte> AttachedRecord { get; } = new[] { Attached };
-
-    public static bool IsAttached(ReadOnlySpan<byte> value) => value is [Attached];
-
-    public static bool IsDetached(ReadOnlySpan<byte> value) => value is [Detached];
 
     public void BeginRequest() => detachedFrom.Clear();
 
@@ -155,11 +147,11 @@ internal sealed class LeaseTable(TableStore tables)
             page.ForEach(granted => changes.Add(new LeaseChange(granted.Lease, null)));
     }
 
-    public void Attach(long lease, ReadOnlySpan<byte> key, ulong index) => tables.Put(KeyOf(lease, key), index, [Attached]);
+    public void Attach(long lease, ReadOnlySpan<byte> key, ulong index) => tables.Put(KeyOf(lease, key), index, [AttachmentRecord.Attached]);
 
     public void Detach(long lease, ReadOnlySpan<byte> key, ulong index)
     {
-        tables.Put(KeyOf(lease, key), index, [Detached]);
+        tables.Put(KeyOf(lease, key), index, [AttachmentRecord.Detached]);
         detachedFrom.Add(lease);
     }
 

@@ -49,10 +49,19 @@ internal sealed class TransactionPath(KeyTable keys)
         {
             if (!compare.Range.IsSingleKey)
                 hasRanges = true;
-            else if (!CompareEvaluator.HoldsForKey(compare, keys))
+            else if (!HoldsForKey(compare))
                 return false;
         }
 
         return !hasRanges || (ranges ??= new RangeCompares(request, keys)).HoldFor(transaction);
+    }
+
+    private bool HoldsForKey(Compare compare)
+    {
+        var key = compare.Range.From.Span;
+        if (compare.Target == CompareTarget.Value)
+            return keys.TryFind(key, keys.Revision, out var found) && CompareEvaluator.HoldsFor(compare, found);
+        var live = keys.FindNewest(key);
+        return live.Exists ? CompareEvaluator.HoldsFor(compare, live, default) : CompareEvaluator.HoldsForAbsent(compare);
     }
 }

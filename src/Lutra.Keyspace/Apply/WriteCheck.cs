@@ -18,7 +18,7 @@ internal sealed class WriteCheck(KeyTable keys, TransactionPath path)
             case PutOperation put:
                 return CheckLease(put) ?? CheckKept(put);
             case RangeOperation range:
-                return CheckRevision(range.Revision.Value, keys.Revision, floor);
+                return ReadableRevisions.Check(range.Revision.Value, keys.Revision, floor);
             case TransactionOperation transaction:
                 if (CheckPuts(transaction) is { } refusal)
                     return refusal;
@@ -27,19 +27,6 @@ internal sealed class WriteCheck(KeyTable keys, TransactionPath path)
             default:
                 return null;
         }
-    }
-
-    /// <summary>Whether <paramref name="revision"/> can be read. 0 is the newest; a negative one is always compacted.</summary>
-    public static Refusal? CheckRevision(long revision, long current, long floor)
-    {
-        if (revision > current)
-        {
-            CoveragePoints.FutureRevisionRead.Hit();
-            return new Refusal(LutraError.FutureRevision, $"Revision {revision} is in the future; the current revision is {current}.");
-        }
-        return revision != 0 && revision < Math.Max(floor, 0)
-            ? new Refusal(LutraError.Compacted, $"Revision {revision} has been compacted; the oldest available revision is {floor}.")
-            : null;
     }
 
     private Refusal? CheckLease(PutOperation put)
@@ -82,7 +69,7 @@ internal sealed class WriteCheck(KeyTable keys, TransactionPath path)
         {
             var refusal = operation switch
             {
-                RangeOperation range => CheckRevision(range.Revision.Value, keys.Revision, floor),
+                RangeOperation range => ReadableRevisions.Check(range.Revision.Value, keys.Revision, floor),
                 TransactionOperation nested => CheckReads(nested, floor),
                 _ => null,
             };

@@ -8,7 +8,7 @@ namespace Lutra.Keyspace.Auth;
 public sealed class AuthState
 {
     /// <summary>The role that allows everything, and the user that must have it.</summary>
-    public const string Root = "root";
+    public const string Root = AccountRules.Root;
 
     public static readonly AuthState Initial = new(
         false, 1, ImmutableSortedDictionary.Create<string, UserAccount>(NameOrder.Instance), ImmutableSortedDictionary.Create<string, RoleAccount>(NameOrder.Instance));

@@ -32,13 +32,13 @@ internal sealed class CountBuild(int bucketKeys)
     /// <summary>False if the view lacks the state that is to be counted, or if an earlier slice has failed.</summary>
     /// <param name="unseen">The last entry whose changes may not have been noted.</param>
     public bool CanRead(TableView view, ulong unseen) =>
-        !isReading && (revision is null ? view.Applied.Index.Value >= unseen : KeyspaceView.StateOf(view).Floor <= revision);
+        !isReading && (revision is null ? view.Applied.Index.Value >= unseen : StateRecord.Load(view).Floor <= revision);
 
     /// <summary>Counts the next keys, at the revision of the first view. Returns null if more remain.</summary>
     public CountBuckets? Read(TableView view, ref long budget)
     {
         if (revision is null)
-            (revision, Position) = (KeyspaceView.StateOf(view).Revision, view.Applied);
+            (revision, Position) = (StateRecord.Load(view).Revision, view.Applied);
         isReading = true;
         var walk = new LiveKeyCursor(view, remaining, revision.Value) { Budget = budget };
         CountBuckets.Cut(walk, starts, counts, bucketKeys);

@@ -57,7 +57,7 @@ internal abstract class PageCursor<T> : ResultCursor
     {
         if (revision < 0)
             throw new LutraException(LutraError.InvalidArgument, $"A revision must not be negative, but is {revision}.");
-        if (WriteCheck.CheckRevision(revision, current, floor) is { } refusal)
+        if (ReadableRevisions.Check(revision, current, floor) is { } refusal)
             throw new LutraException(refusal.Error, refusal.Message);
     }
 

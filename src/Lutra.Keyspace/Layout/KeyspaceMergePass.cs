@@ -44,7 +44,7 @@ internal sealed class KeyspaceMergePass(bool includesOldest, long floorMax = lon
     public static bool IsEnded(byte space, ReadOnlySpan<byte> value) => space switch
     {
         TableKeys.Leases => LeaseRecord.IsEnded(value),
-        TableKeys.LeaseKeys => LeaseTable.IsDetached(value),
+        TableKeys.LeaseKeys => AttachmentRecord.IsDetached(value),
         TableKeys.Users or TableKeys.Roles => Auth.AuthRecords.IsGone(value),
         _ => false,
     };

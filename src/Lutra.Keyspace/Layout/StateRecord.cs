@@ -74,4 +74,7 @@ internal readonly record struct StateRecord(
         source.ExpectEnd();
         return record with { AwaitsJump = layout == LayoutAwaitingJump, ClearedAt = clearedAt };
     }
+
+    public static StateRecord Load(TableView tables) =>
+        tables.TryGet(TableKeys.State, ulong.MaxValue, out _, out var bytes) ? Read(bytes) : Initial;
 }

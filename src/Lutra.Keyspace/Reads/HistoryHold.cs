@@ -35,7 +35,7 @@ internal sealed class HistoryHold : IDisposable
         var view = tables.Pin();
         try
         {
-            if (floor.HasExpired || (tables.InstallationSteps != installations && !IsIn(KeyspaceView.StateOf(view))))
+            if (floor.HasExpired || (tables.InstallationSteps != installations && !IsIn(StateRecord.Load(view))))
                 throw new LutraException(LutraError.Unavailable, "The revision was compacted before the response had been read. Retry the request.");
             return view;
         }

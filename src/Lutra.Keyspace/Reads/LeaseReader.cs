@@ -20,7 +20,7 @@ internal static class LeaseReader
         var cursor = tables.OpenKeys();
         for (var found = cursor.Seek([.. head, .. from.Span]); found && cursor.Key.StartsWith(head); found = cursor.Next())
         {
-            if (cursor.TryGet(ulong.MaxValue, out _, out var value) && !LeaseTable.IsDetached(value.Span))
+            if (cursor.TryGet(ulong.MaxValue, out _, out var value) && !AttachmentRecord.IsDetached(value.Span))
                 yield return cursor.Key[TableKeys.LeaseBytes..].ToArray();
         }
     }

@@ -86,7 +86,7 @@ internal sealed class LiveKeyCursor
             return false;
         Version = KeyVersion.Read(version, value);
         Budget -= Version.ValueBytes / BytesPerCost;
-        if (Version.IsTombstone && ++Tombstones % TombstoneSample == 0 && Version.ModRevision < KeyspaceView.StateOf(view).Floor)
+        if (Version.IsTombstone && ++Tombstones % TombstoneSample == 0 && Version.ModRevision < StateRecord.Load(view).Floor)
             view.ReportSkipped(TombstoneSample);
         return true;
     }

@@ -38,7 +38,9 @@ internal sealed class SnapshotEntryRules(SnapshotHeader header)
                 Require(LeaseRecord.Read(value) is { TtlSeconds: > 0, RemainingSeconds: >= 0 }, "a lease has no time to live");
                 break;
             case TableKeys.LeaseKeys:
-                Require(key.Length > TableKeys.LeaseBytes && LeaseTable.IsAttached(value.Span), "a key attachment has an invalid lease ID");
+                Require(
+                    key.Length > TableKeys.LeaseBytes && AttachmentRecord.IsAttached(value.Span),
+                    "a key attachment has an invalid lease ID");
                 break;
             case TableKeys.Users:
                 Require(AuthRecords.ReadUser(AuthRecords.NameOf(key), value) is not null, "the snapshot contains a deleted user");
@@ -75,7 +77,7 @@ internal sealed class SnapshotEntryRules(SnapshotHeader header)
         }
         if (key.SequenceEqual(TableKeys.Alarms))
         {
-            AlarmCodec.ReadState(value);
+            AlarmRecord.Read(value);
             return;
         }
         Require(key.SequenceEqual(TableKeys.State), "unknown record type");

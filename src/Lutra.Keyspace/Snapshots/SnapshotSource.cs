@@ -41,7 +41,8 @@ public sealed class SnapshotSource : ISnapshotEntries, IDisposable
 
     public ulong Version => isAtState || isAtAttachment ? Header.Position.Index.Value : cursor.Version;
 
-    public ReadOnlyMemory<byte> Value => isAtState ? state.WrittenMemory : isAtAttachment ? LeaseTable.AttachedRecord : cursor.Value;
+    public ReadOnlyMemory<byte> Value =>
+        isAtState ? state.WrittenMemory : isAtAttachment ? AttachmentRecord.AttachedBytes : cursor.Value;
 
     public bool Next()
     {

@@ -13,13 +13,13 @@ namespace Lutra.Keyspace.Snapshots;
 public static class StateImport
 {
     /// <summary>The jump if no clock can be used: more than a cluster writes between a backup and its loss, by etcd's advice.</summary>
-    public const long RevisionJumpDefault = 1_000_000_000;
+    public const long RevisionJumpDefault = RevisionClock.JumpDefault;
 
     /// <summary>Keeps revisions exact in JSON after many restores.</summary>
     public const long RevisionJumpMax = 1L << 48;
 
     /// <summary>Leaves space for further jumps.</summary>
-    public const long RevisionMax = 1L << 62;
+    public const long RevisionMax = RevisionClock.RevisionMax;
 
     /// <summary>Creates the tables in a folder without any; they are durable on return.</summary>
     /// <param name="keyCountMax">At least the number of entries.</param>

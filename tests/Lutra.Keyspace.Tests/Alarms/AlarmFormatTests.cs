@@ -40,9 +40,9 @@ public sealed class AlarmFormatTests
     {
         var state = AlarmState.None.With(new Alarm(1, AlarmKind.Corrupt)).With(new Alarm(300, AlarmKind.NoSpace)).With(new Alarm(0, AlarmKind.NoSpace));
         var target = new ByteWriter();
-        AlarmCodec.Write(target, state);
+        AlarmRecord.Write(target, state);
         Assert.Equal("01" + "03" + "0100" + "01ac02" + "0201", Convert.ToHexStringLower(target.Written));
-        Assert.Equal(state.All, AlarmCodec.ReadState(target.WrittenMemory).All);
+        Assert.Equal(state.All, AlarmRecord.Read(target.WrittenMemory).All);
     }
 
     [Theory]
@@ -54,5 +54,5 @@ public sealed class AlarmFormatTests
     [InlineData("010201010101")]
     [InlineData("010202010101")]
     public void An_impossible_record_is_refused(string bytes) =>
-        Assert.Throws<FormatException>(() => AlarmCodec.ReadState(Convert.FromHexString(bytes)));
+        Assert.Throws<FormatException>(() => AlarmRecord.Read(Convert.FromHexString(bytes)));
 }

@@ -105,7 +105,7 @@ public sealed class CountTests
         var (range, walked) = (Range("k", "l"), new List<long>());
         for (var left = 50; left > 0; left -= 10)
         {
-            var counts = new RangeCounter(counter, view.Applied, range, at, KeyspaceView.StateOf(view), fixture.Tables.Pin);
+            var counts = new RangeCounter(counter, view.Applied, range, at, StateRecord.Load(view), fixture.Tables.Pin);
             var page = (RangeResult)DeferredKeys.OfRange(at + 1, new RangeCursor(new RangeOperation(range, Limit: 10), new ReadPoint(at), counts)).Read(view);
             Assert.Equal((left, 10, left > 10), (page.Count, page.KeyValues.Length, page.More));
             range = range with { From = (byte[])[.. page.KeyValues[^1].Key.Span, 0] };
@@ -122,7 +122,7 @@ public sealed class CountTests
         for (var number = 0; number < 50; number++)
             fixture.Put($"k{number:d2}");
         using var view = fixture.Tables.Pin();
-        var counts = new RangeCounter(new KeyCounter(bucketKeys: 1), view.Applied, KeyRange.All, fixture.Store.Revision.Value, KeyspaceView.StateOf(view), fixture.Tables.Pin);
+        var counts = new RangeCounter(new KeyCounter(bucketKeys: 1), view.Applied, KeyRange.All, fixture.Store.Revision.Value, StateRecord.Load(view), fixture.Tables.Pin);
         var cursor = new RangeCursor(new RangeOperation(KeyRange.All, CountOnly: true), new ReadPoint(fixture.Store.Revision.Value), counts);
         Assert.Equal(50, ((RangeResult)DeferredKeys.OfRange(0, cursor).Read(view)).Count);
         Assert.Equal(0, counts.Walked);

@@ -6,6 +6,8 @@ namespace Lutra.Keyspace.Following;
 /// <summary>The encoding of <see cref="FollowState"/> in the tables. See <c>docs/formats.md</c>.</summary>
 internal static class FollowRecord
 {
+    public const int TextBytesMax = 4096;
+
     private const byte Layout = 1;
 
     /// <summary>Null if the cluster has never followed a source.</summary>
@@ -47,10 +49,10 @@ internal static class FollowRecord
         if (source.Byte() != Layout
             || (FollowPhase)source.Byte() is not (>= FollowPhase.Copying and <= FollowPhase.TakenOver and var phase))
             throw new FormatException("The state of following has an unknown format or phase.");
-        var state = new FollowState(phase, source.Text(FollowRules.TextBytesMax), source.UInt64(), source.UInt64())
+        var state = new FollowState(phase, source.Text(TextBytesMax), source.UInt64(), source.UInt64())
         {
             Session = source.Varint(),
-            Reason = source.Text(FollowRules.TextBytesMax),
+            Reason = source.Text(TextBytesMax),
             HasCopy = source.Flag(),
             RaisedTo = source.VarintSigned(),
             FinalRevision = source.VarintSigned(),

@@ -7,7 +7,7 @@ namespace Lutra.Keyspace.Auth;
 /// <param name="Roles">Sorted by <see cref="NameOrder"/>. May contain <c>root</c> although no such role was added.</param>
 public sealed record UserAccount(string Name, string PasswordHash, bool NoPassword, ImmutableArray<string> Roles)
 {
-    public bool IsRoot => Has(AuthState.Root);
+    public bool IsRoot => Has(AccountRules.Root);
 
     public bool Has(string role) => Roles.BinarySearch(role, NameOrder.Instance) >= 0;
 

@@ -3,33 +3,15 @@ using System.Text.RegularExpressions;
 
 namespace Lutra.Keyspace.Auth;
 
-/// <summary>Checks of auth commands that need no state.</summary>
-public static partial class AuthRules
+/// <summary>What makes names, password hashes and permissions valid, in commands and in the tables.</summary>
+internal static partial class AccountRules
 {
+    /// <summary>The name of the user and of the role that may do everything.</summary>
+    public const string Root = "root";
+
     /// <summary>The bcrypt format: a cost of two digits, then 53 letters of bcrypt's base64.</summary>
     [GeneratedRegex(@"\A\$2[aby]\$(0[4-9]|[12][0-9]|3[01])\$[./A-Za-z0-9]{53}\z", RegexOptions.CultureInvariant)]
     private static partial Regex Hash { get; }
-
-    /// <summary>Null if the command is valid.</summary>
-    public static Refusal? Check(AuthCommand command) => command switch
-    {
-        AddUserCommand { NoPassword: true, PasswordHash.Length: > 0 } => Invalid(
-            "A user without a password must not have a password hash."),
-        AddUserCommand { NoPassword: false } add when !IsHash(add.PasswordHash) => Invalid("The password hash is not a valid bcrypt hash."),
-        AddUserCommand add => CheckName("user", add.Name),
-        DeleteUserCommand delete => CheckName("user", delete.Name),
-        SetPasswordCommand set when set.PasswordHash.Length > 0 && !IsHash(set.PasswordHash) => Invalid("The password hash is not a valid bcrypt hash."),
-        SetPasswordCommand set => CheckName("user", set.Name),
-        GrantRoleCommand grant => CheckName("user", grant.User) ?? CheckName("role", grant.Role),
-        RevokeRoleCommand revoke => CheckName("user", revoke.User) ?? CheckName("role", revoke.Role),
-        AddRoleCommand add => CheckName("role", add.Name),
-        DeleteRoleCommand delete => CheckName("role", delete.Name),
-        GrantPermissionCommand grant => CheckName("role", grant.Role) ?? CheckPermission(grant.Permission),
-        RevokePermissionCommand revoke => CheckName("role", revoke.Role) ?? CheckLengths(revoke.Range),
-        GrantTokenCommand grant => CheckName("user", grant.User)
-            ?? (grant.RandomPart.Length is >= 8 and <= 64 && grant.RandomPart.All(char.IsAsciiLetterOrDigit) ? null : Invalid("A token must consist of 8 to 64 letters and digits.")),
-        _ => null,
-    };
 
     /// <summary>Whether the text is a valid name of a user or role.</summary>
     public static bool IsName(string name) => CheckName("user", name) is null;
@@ -60,12 +42,12 @@ public static partial class AuthRules
     // etcd writes a single key without an end, and the end of the store as one zero byte, which can end no other range.
     private static ReadOnlySpan<byte> EndOf(KeyRange range) => range.End is not { } end ? [] : end.IsEmpty ? [0] : end.Span;
 
-    private static Refusal? CheckLengths(KeyRange range) =>
+    public static Refusal? CheckLengths(KeyRange range) =>
         range.From.Length <= KeyspaceLimits.KeyBytesMax && range.End is not { Length: > KeyspaceLimits.KeyBytesMax }
             ? null
             : new Refusal(LutraError.TooLarge, $"A key can have at most {KeyspaceLimits.KeyBytesMax} bytes.");
 
-    private static Refusal? CheckName(string what, string name)
+    public static Refusal? CheckName(string what, string name)
     {
         if (name.Length == 0)
             return Invalid($"The {what} name must not be empty.");
@@ -87,5 +69,5 @@ public static partial class AuthRules
         return true;
     }
 
-    private static Refusal Invalid(string message) => new(LutraError.InvalidArgument, message);
+    public static Refusal Invalid(string message) => new(LutraError.InvalidArgument, message);
 }

@@ -16,7 +16,7 @@ public sealed class KeyspaceMergeRule : IMergeRule
     public bool IsReadable(TableView view, ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
     {
         ArgumentNullException.ThrowIfNull(view);
-        var state = KeyspaceView.StateOf(view).WithFloorAtMost(Held.FloorMax);
+        var state = StateRecord.Load(view).WithFloorAtMost(Held.FloorMax);
         return key[0] switch
         {
             TableKeys.User => (long)version > state.Floor

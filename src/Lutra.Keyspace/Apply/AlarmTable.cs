@@ -3,15 +3,12 @@ using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Alarms;
 
-/// <summary>The raised alarms, in memory and in the tables. Applier only, except <see cref="Load"/>.</summary>
+/// <summary>The raised alarms, in memory and in the tables. Applier only.</summary>
 internal sealed class AlarmTable(TableStore tables)
 {
     private readonly ByteWriter value = new();
 
     public AlarmState State { get; private set; } = AlarmState.None;
-
-    public static AlarmState Load(TableView view) =>
-        view.TryGet(TableKeys.Alarms, ulong.MaxValue, out _, out var bytes) ? AlarmCodec.ReadState(bytes) : AlarmState.None;
 
     /// <summary>Sets the state that was loaded from the tables.</summary>
     public void Begin(AlarmState state) => State = state;
@@ -33,7 +30,7 @@ internal sealed class AlarmTable(TableStore tables)
     public static void Put(TableStore tables, ByteWriter value, AlarmState state, ulong index)
     {
         value.Clear();
-        AlarmCodec.Write(value, state);
+        AlarmRecord.Write(value, state);
         tables.Put(TableKeys.Alarms, index, value.Written);
     }
 }

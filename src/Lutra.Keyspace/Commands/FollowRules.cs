@@ -10,7 +10,7 @@ internal static class FollowRules
     public const int ItemsMax = 1000;
 
     /// <summary>For the endpoints of the source and for reasons.</summary>
-    public const int TextBytesMax = 4096;
+    public const int TextBytesMax = FollowRecord.TextBytesMax;
 
     /// <summary>Null if the command is valid.</summary>
     public static Refusal? Check(FollowCommand command) => command switch
@@ -59,7 +59,7 @@ internal static class FollowRules
         return null;
     }
 
-    private static bool IsRevision(long revision) => revision is >= 1 and <= StateImport.RevisionMax;
+    private static bool IsRevision(long revision) => revision is >= 1 and <= RevisionClock.RevisionMax;
 
     private static bool IsText(string text) => Encoding.UTF8.GetByteCount(text) <= TextBytesMax;
 

@@ -3,15 +3,6 @@ namespace Lutra.Keyspace;
 /// <summary>Evaluates a compare on the state before the transaction.</summary>
 internal static class CompareEvaluator
 {
-    public static bool HoldsForKey(Compare compare, KeyTable keys)
-    {
-        var key = compare.Range.From.Span;
-        if (compare.Target == CompareTarget.Value)
-            return keys.TryFind(key, keys.Revision, out var found) && HoldsFor(compare, found);
-        var live = keys.FindNewest(key);
-        return live.Exists ? HoldsFor(compare, live, default) : HoldsForAbsent(compare);
-    }
-
     public static bool HoldsFor(Compare compare, in KeyVersion version) =>
         HoldsFor(compare, version.Live, compare.Target == CompareTarget.Value ? version.Value.DecodeStart(BytesRead(compare)).Span : []);
 

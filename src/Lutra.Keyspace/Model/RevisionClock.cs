@@ -8,6 +8,12 @@ namespace Lutra.Keyspace.Snapshots;
 /// </summary>
 internal static class RevisionClock
 {
+    /// <inheritdoc cref="StateImport.RevisionJumpDefault"/>
+    public const long JumpDefault = 1_000_000_000;
+
+    /// <inheritdoc cref="StateImport.RevisionMax"/>
+    public const long RevisionMax = 1L << 62;
+
     // A restored cluster carries its creation time in the highest 48 bits of its id, on which all members agree.
     private const int RandomBits = 80;
 
@@ -29,5 +35,5 @@ internal static class RevisionClock
     /// The first revision of a cluster that is created at this time. Without a usable clock it is a fixed distance ahead.
     /// </summary>
     public static long FirstRevision(long unixMillis, long restoredRevision) =>
-        IsUsable(unixMillis, restoredRevision) ? unixMillis * 1000 : restoredRevision + StateImport.RevisionJumpDefault;
+        IsUsable(unixMillis, restoredRevision) ? unixMillis * 1000 : restoredRevision + JumpDefault;
 }

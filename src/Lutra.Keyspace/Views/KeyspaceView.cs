@@ -23,7 +23,7 @@ public sealed class KeyspaceView : IDisposable
         this.pinNewest = pinNewest;
         try
         {
-            State = StateOf(tables);
+            State = StateRecord.Load(tables);
         }
         catch
         {
@@ -43,7 +43,7 @@ public sealed class KeyspaceView : IDisposable
     public AuthState Auth => AuthTable.Load(tables);
 
     /// <summary>Each call reads the tables.</summary>
-    public AlarmState Alarms => AlarmTable.Load(tables);
+    public AlarmState Alarms => AlarmRecord.Load(tables);
 
     internal StateRecord State { get; }
 
@@ -162,7 +162,7 @@ public sealed class KeyspaceView : IDisposable
     /// <summary>The same in slices, which may use later views.</summary>
     internal RevisionHasher OpenHasher(Revision revision, long memoryBytes)
     {
-        Refusal.ThrowIf(WriteCheck.CheckRevision(Math.Max(revision.Value, 0), State.Revision, State.Floor));
+        Refusal.ThrowIf(ReadableRevisions.Check(Math.Max(revision.Value, 0), State.Revision, State.Floor));
         var upTo = revision.Value == 0 ? State.Revision : revision.Value;
 
         // Only the source's revisions have its empty record: snapshots of this store lack it, and their copies must have equal hashes.
@@ -224,9 +224,6 @@ public sealed class KeyspaceView : IDisposable
     internal long SortBytes => State.Floor > 0 ? 4 * tables.EstimatedBytes : 0;
 
     public void Dispose() => tables.Dispose();
-
-    internal static StateRecord StateOf(TableView tables) =>
-        tables.TryGet(TableKeys.State, ulong.MaxValue, out _, out var bytes) ? StateRecord.Read(bytes) : StateRecord.Initial;
 
     internal static Revision FloorAsRevision(in StateRecord state) => new(Math.Max(0, state.Floor));
 }

@@ -28,7 +28,7 @@ internal static class AuthRecords
     public static string NameOf(ReadOnlySpan<byte> tableKey)
     {
         var name = ReadText(tableKey[1..]);
-        return AuthRules.IsName(name) ? name : throw new FormatException("a user or role name is empty or too long");
+        return AccountRules.IsName(name) ? name : throw new FormatException("a user or role name is empty or too long");
     }
 
     public static void WriteSum(ByteWriter target, bool isEnabled, ulong revision)
@@ -70,13 +70,13 @@ internal static class AuthRecords
         var noPassword = source.Byte();
         Expect(noPassword <= 1, "a user record has unknown flags");
         var hash = Encoding.ASCII.GetString(source.Bytes().Span);
-        Expect(AuthRules.IsHash(hash) || hash.Length == 0, "a user record has an invalid bcrypt hash");
+        Expect(AccountRules.IsHash(hash) || hash.Length == 0, "a user record has an invalid bcrypt hash");
         var roles = ImmutableArray.CreateBuilder<string>(source.Count(NameBytesMin));
         Expect(roles.Capacity <= KeyspaceLimits.RolesOfUserMax, "a user has too many roles");
         for (var left = roles.Capacity; left > 0; left--)
         {
             var role = ReadText(source.Bytes().Span);
-            Expect(AuthRules.IsName(role), "a user's role has no name");
+            Expect(AccountRules.IsName(role), "a user's role has no name");
             Expect(roles.Count == 0 || NameOrder.Instance.Compare(roles[^1], role) < 0, "a user's roles are not in order");
             roles.Add(role);
         }
@@ -105,8 +105,10 @@ internal static class AuthRecords
         for (var left = permissions.Capacity; left > 0; left--)
         {
             var permission = ReadPermission(ref source, copies: true);
-            Expect(AuthRules.CheckPermission(permission) is null, "a role has a permission with an invalid key range");
-            Expect(permissions.Count == 0 || AuthRules.Compare(permissions[^1].Range, permission.Range) < 0, "a role's permissions are not in order");
+            Expect(AccountRules.CheckPermission(permission) is null, "a role has a permission with an invalid key range");
+            Expect(
+                permissions.Count == 0 || AccountRules.Compare(permissions[^1].Range, permission.Range) < 0,
+                "a role's permissions are not in order");
             permissions.Add(permission);
         }
 

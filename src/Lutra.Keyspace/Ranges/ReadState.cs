@@ -16,7 +16,7 @@ internal readonly struct ReadState(StateRecord state, LogPosition applied, KeyCo
     /// <exception cref="LutraException">The revision is compacted or in the future.</exception>
     public DeferredKeys Open(RangeOperation range)
     {
-        if (WriteCheck.CheckRevision(range.Revision.Value, state.Revision, state.Floor) is { } refusal)
+        if (ReadableRevisions.Check(range.Revision.Value, state.Revision, state.Floor) is { } refusal)
             throw new LutraException(refusal.Error, refusal.Message);
         measures.Ranges.Add();
         var at = range.Revision.Value == 0 ? state.Revision : range.Revision.Value;
