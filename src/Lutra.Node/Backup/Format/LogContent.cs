@@ -11,6 +11,9 @@ namespace Lutra.Node.Backup;
 /// </summary>
 internal sealed record LogContent(UInt128 Previous, IReadOnlyList<Entry> Entries, long Revision)
 {
+    /// <summary>The link of a log that begins with the state that a node started with, whose last entry it may not have.</summary>
+    public static UInt128 UnknownLink => UInt128.Zero;
+
     /// <summary>What the next object must have as <see cref="Previous"/>.</summary>
     public UInt128 Link => LinkAfter(Entries.Count);
 

@@ -68,25 +68,26 @@ internal sealed class ArchiveKeeper(BackupContext context, Archive archive, LogS
         if (surveyed?.Log.Takeovers != log.Takeovers || context.Clock.NowMillis >= nextSurveyMillis || damage.HasNews)
             SurveyAndPrune(timeline, log);
         CheckIdleCopy(timeline, log);
-        if (surveyed!.LacksLog)
-            shipper.RequestTakeover(surveyed.Log.Takeovers);
-        // A copy that waits for the log must not hold up pruning, for which the log may be waiting.
-        if (surveyed.LacksLog || IsWritingBase)
-            return;
-        if (!IsBaseDue(surveyed, log))
+        var survey = surveyed!.Survey;
+        var isRequested = isBaseRequested || renewal.NeedsCopy(survey);
+        var facts = new KeeperFacts(surveyed.LacksLog, IsWritingBase, isRequested, context.Role.MayDelete, SinceBase(surveyed, log));
+        switch (KeeperPlan.Next(facts))
         {
-            if (!context.Role.MayDelete)
-                return;
-            retention.Record(surveyed);
-            merging.Run(() => merger.Round(surveyed.Survey, log.Head, context.Clock.NowMillis, damage.Add));
-            renewing.Run(() => renewal.Finish(surveyed.Survey, damage, Log));
-            return;
+            case KeeperStep.TakeOverAgain:
+                shipper.RequestTakeover(surveyed.Log.Takeovers);
+                break;
+            case KeeperStep.WriteBase:
+                renewal.CopyBegins(survey);
+                (writer, progressMillis, nextSurveyMillis) = (new BaseWriter(context, timeline), context.Clock.NowMillis, 0);
+                if (ContinueBase(writer))
+                    SurveyAndPrune(timeline, shipper.Shipped);
+                break;
+            case KeeperStep.Tidy:
+                retention.Record(surveyed);
+                merging.Run(() => merger.Round(survey, log.Head, context.Clock.NowMillis, damage.Add));
+                renewing.Run(() => renewal.Finish(survey, damage, Log));
+                break;
         }
-
-        renewal.CopyBegins(surveyed.Survey);
-        (writer, progressMillis, nextSurveyMillis) = (new BaseWriter(context, timeline), context.Clock.NowMillis, 0);
-        if (ContinueBase(writer))
-            SurveyAndPrune(timeline, shipper.Shipped);
     }
 
     public void Dispose()
@@ -150,18 +151,19 @@ internal sealed class ArchiveKeeper(BackupContext context, Archive archive, LogS
         return before is { End: var end } && end.Revision < start.Revision - 1 ? new BackupGap(end.Time, start.Time) : null;
     }
 
-    /// <summary>When replaying the log would take twice as long as a new copy, and daily, so that old ones can expire.</summary>
-    private bool IsBaseDue(Surveyed known, ShippedLog log)
+    /// <summary>A copy is due when replaying the log would take twice as long, and daily, so that old ones can expire.</summary>
+    private LogSinceBase? SinceBase(Surveyed known, ShippedLog log)
     {
         var survey = known.Survey;
-        if (!survey.IsEndRestorable || isBaseRequested || renewal.NeedsCopy(survey))
-            return true;
+        if (!survey.IsEndRestorable)
+            return null;
         var (newest, tuning) = (survey.Bases.Last(), context.Options.Tuning);
-        if (log.Head!.Value.End.Index <= newest.Point.Index)
-            return false;
-        var cost = survey.CostSinceBase + log.Cost - known.Log.Cost;
-        return cost >= Math.Max(tuning.BackupLogCostMin, 2L * newest.Parts * tuning.BackupObjectBytes)
-            || survey.AgeOf(newest).TotalMilliseconds >= context.IntervalMillis(BaseIntervalMax);
+        return new LogSinceBase(
+            Entries: log.Head!.Value.End.Index - newest.Point.Index,
+            Cost: survey.CostSinceBase + log.Cost - known.Log.Cost,
+            CostMax: Math.Max(tuning.BackupLogCostMin, 2L * newest.Parts * tuning.BackupObjectBytes),
+            AgeMillis: (long)survey.AgeOf(newest).TotalMilliseconds,
+            AgeMillisMax: context.IntervalMillis(BaseIntervalMax));
     }
 
     /// <summary>True once the copy has ended.</summary>

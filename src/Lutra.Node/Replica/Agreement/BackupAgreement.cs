@@ -90,11 +90,7 @@ internal sealed class BackupAgreement : IDisposable
     public void Began(int branch)
     {
         lock (changing)
-        {
-            known = known with { Place = place };
-            if (State is { } state && state.Branch < branch)
-                known = known with { State = new BackupState(state.Version + 1, state.Target, branch, OldestIndex: 0, OldestMillis: 0) };
-        }
+            known = known.Began(place, branch);
     }
 
     /// <summary>This node has found its timeline restorable from a point on.</summary>
@@ -102,9 +98,8 @@ internal sealed class BackupAgreement : IDisposable
     {
         lock (changing)
         {
-            var found = new BackupState(State?.Version ?? 0, Settings!.Target, branch, oldestIndex, oldestMillis);
-            if (found != State && !role.HasOtherTarget && !(branch < State?.Branch))
-                known = known with { State = found with { Version = found.Version + 1 } };
+            if (!role.HasOtherTarget)
+                known = known.Restorable(Settings!.Target, branch, oldestIndex, oldestMillis);
         }
     }
 
@@ -129,12 +124,7 @@ internal sealed class BackupAgreement : IDisposable
     {
         received[from] = frame;
         lock (changing)
-        {
-            if (frame.State?.Replaces(State) == true)
-                known = known with { State = frame.State };
-            if (frame.Acknowledged.Replaces(Acknowledged))
-                known = known with { Acknowledged = frame.Acknowledged };
-        }
+            known = known.Received(frame.State, frame.Acknowledged);
     }
 
     /// <summary>The peer may have restarted, or lost frames with a connection.</summary>

@@ -1,5 +1,4 @@
 using Lutra.Node.Loop;
-using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
 using Lutra.Raft;
 using Lutra.Storage.Bytes;
@@ -71,6 +70,3 @@ internal sealed class BackupStateFile(NodeContext node, ClusterId cluster)
         file.Write(writer.Written);
     }
 }
-
-/// <param name="Place">The fingerprint of the path of the node's directory.</param>
-internal sealed record SavedBackupState(ulong Place, BackupState? State, AcknowledgedDamage Acknowledged);
