@@ -59,7 +59,7 @@ internal sealed class BackupVerifyCommand : ArchiveCommand
                 ErrorOutput.Write(problem);
             if (result.Restored is { } newest)
                 ErrorOutput.Hint($"The newest point, {newest}, can still be restored.");
-            if (result.Problems.Any(problem => problem != result.Shortfall))
+            if (result.Damage.Count > 0)
                 ErrorOutput.Hint("'lutra backup renew' makes a running cluster write a new base copy, and report the damage.");
         }
 

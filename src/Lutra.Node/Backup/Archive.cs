@@ -101,9 +101,14 @@ internal sealed class Archive(IBackupDestination destination, BackupKey? key, Ra
         }
     }
 
-    public BackupDamageException Missing(string name) => new($"The backup object {Location}/{name} is missing.");
+    public BackupDamageException Missing(string name) =>
+        new(new BackupFinding(BackupFinding.Missing, $"{Location}/{name}", $"The backup object {Location}/{name} is missing."));
 
-    public BackupDamageException Corrupt(string name, Exception reason) => new($"The backup object {Location}/{name} is corrupt: {reason.Message.TrimEnd('.')}.", reason);
+    public BackupDamageException Corrupt(string name, Exception reason)
+    {
+        var message = $"The backup object {Location}/{name} is corrupt: {reason.Message.TrimEnd('.')}.";
+        return new(new BackupFinding(BackupFinding.Corrupt, $"{Location}/{name}", message), reason);
+    }
 
     private static T Reading<T>(Func<T> read)
     {

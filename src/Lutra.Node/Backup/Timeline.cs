@@ -95,6 +95,8 @@ internal sealed class Timeline(Archive archive, TimelineName name)
         return archive.Read(parts.Select(part => new BackupObject(part, sizes.GetValueOrDefault(part))), Whole);
     }
 
+    public string LocationOf(string objectName) => $"{archive.Location}/{name.Directory}{objectName}";
+
     public BackupDamageException Missing(string objectName) => archive.Missing(name.Directory + objectName);
 
     /// <summary>For the object that begins with <paramref name="first"/>, of whose name only the beginning is known.</summary>

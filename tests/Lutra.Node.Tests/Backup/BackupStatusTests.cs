@@ -1,3 +1,4 @@
+using Lutra.Node.Peers;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Backup;
@@ -169,6 +170,36 @@ public sealed class BackupStatusTests
         var name = Corrupt(backup, skipped: 1);
         backup.Run(seconds: 12);
         Assert.Contains(name, backup.Status.VerifyFailure, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Damage_is_acknowledged_by_its_code_and_subject_or_by_the_message_of_0_4_0(bool isByMessage)
+    {
+        var backup = new BackedUpCluster(adjust: VerifiedEvery(TimeSpan.FromSeconds(10)));
+        backup.Count(1, 3);
+        var location = $"{backup.Destination.Location}/{Corrupt(backup, skipped: 0)}";
+        backup.Run(seconds: 25);
+        Assert.NotNull(backup.Status.VerifyFailure);
+
+        var id = $"corrupt {location}";
+        var message = $"The backup object {location} is corrupt: it is truncated, or is not a backup object.";
+        var agreement = backup.Leader.Loop!.Replica!.Backup;
+        var acknowledged = AcknowledgedDamage.None.With([BackupFrame.Fingerprint(isByMessage ? message : id)]);
+        agreement.Receive(default, new BackupFrame(null, BackupActivity.None, [], null, acknowledged));
+        backup.Run(seconds: 2);
+        Assert.Null(backup.Status.VerifyFailure);
+        Assert.Equal(new[] { message, id }.Select(BackupFrame.Fingerprint), agreement.Acknowledged.Fingerprints);
+    }
+
+    [Fact]
+    public void An_alias_displaces_no_acknowledgement()
+    {
+        string[] others = [.. Enumerable.Range(1, AcknowledgedDamage.CountMax - 1).Select(number => $"other {number}")];
+        var full = AcknowledgedDamage.None.With(others.Append("message").Select(BackupFrame.Fingerprint)).WithAlias("id", "message");
+        Assert.All(others.Append("id"), id => Assert.True(full.Contains(id)));
+        Assert.Same(full, full.WithAlias("id", "message").WithAlias("new id", "new message"));
     }
 
     [Fact]

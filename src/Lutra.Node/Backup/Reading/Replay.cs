@@ -77,7 +77,7 @@ internal sealed class Replay : IDisposable
                 {
                     var earlier = plan.Survey.Intervals.LastOrDefault(interval => interval.End.Index < plan.Bases[tried].Point.Index);
                     var advice = RestorePlanner.Advice(plan, earlier?.End, plan.Bases[0].Point.Index);
-                    throw new BackupDamageException($"{damage.Message} {advice}", damage);
+                    throw damage.WithAdvice(advice);
                 }
             }
         }
@@ -94,8 +94,10 @@ internal sealed class Replay : IDisposable
         using var view = Keyspace.Pin();
         if (view.HashOfState() is var hash && hash != expected)
         {
-            throw new BackupDamageException(
-                $"The restored state at revision {Point.Revision} has the hash {hash:x32}, but the cluster recorded {expected:x32} in {timeline.Archive.Location}/{timeline.Name.Directory}{copy.Name}.");
+            var location = timeline.LocationOf(copy.Name);
+            var message = $"The restored state at revision {Point.Revision} has the hash {hash:x32}, "
+                + $"but the cluster recorded {expected:x32} in {location}.";
+            throw new BackupDamageException(new BackupFinding(BackupFinding.Mismatch, location, message));
         }
     }
 
@@ -161,7 +163,7 @@ internal sealed class Replay : IDisposable
         }
         catch (BackupDamageException damage)
         {
-            throw new BackupDamageException($"{damage.Message} {RestorePlanner.Advice(plan, Point, Point.Index)}", damage);
+            throw damage.WithAdvice(RestorePlanner.Advice(plan, Point, Point.Index));
         }
         catch (Exception unknown) when (unknown is FormatException or UnsupportedEntryException)
         {

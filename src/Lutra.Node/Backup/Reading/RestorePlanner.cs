@@ -145,7 +145,8 @@ internal static class RestorePlanner
 
     private static BackupException Refusal(IReadOnlyList<Survey> surveys, RestoreRequest request)
     {
-        var damage = string.Concat(surveys.SelectMany(survey => survey.Damage).TakeLast(ListedMax).Select(missing => $" {missing.Message}"));
+        BackupFinding[] listed = [.. surveys.SelectMany(survey => survey.Damage).TakeLast(ListedMax).Select(missing => missing.Finding)];
+        var damage = string.Concat(listed.Select(missing => $" {missing.Message}"));
         if (surveys is not [var only] || !request.IsForNewest)
         {
             var isLate = surveys.All(survey => request.Time > survey.End?.Time);
@@ -158,7 +159,8 @@ internal static class RestorePlanner
 
         var reason = damage.Length > 0 ? damage
             : $" No base copy in {only.Timeline.Archive.Location}/{only.Timeline.Name.Directory}{BaseCopy.Directory} leads to it: one is missing, or still being written.";
-        return new BackupException($"The newest point cannot be restored.{reason} {Advice(only.Timeline, only.Intervals is [.., var last] ? last.End : null)}");
+        var advice = Advice(only.Timeline, only.Intervals is [.., var last] ? last.End : null);
+        return new BackupException($"The newest point cannot be restored.{reason} {advice}") { Findings = listed };
     }
 
     // Only the last object of a round of uploads names its exact revision, and a gap may begin before that one was uploaded.

@@ -12,7 +12,7 @@ internal sealed class Verification
 
     private readonly Survey survey;
     private readonly ReplayContext context;
-    private readonly List<(long Index, string Text)> problems = [];
+    private readonly List<(long Index, BackupFinding Finding)> problems = [];
     private long objects;
     private long readBytes;
 
@@ -32,14 +32,19 @@ internal sealed class Verification
         // A running cluster may have deleted expired objects meanwhile, and from a full destination before it could withdraw its promise.
         var promised = verification.OldestPromised(retention);
         var oldest = survey.Timeline.Bases().FirstOrDefault().Point.Index;
-        var found = survey.Damage.Select(damage => damage.Message).Concat(verification.problems.Where(problem => problem.Index >= oldest).Select(problem => problem.Text));
+        var found = survey.Damage.Select(damage => damage.Finding)
+            .Concat(verification.problems.Where(problem => problem.Index >= oldest).Select(problem => problem.Finding));
         var shortfall = survey.Intervals is [{ Start: var start }, ..] && start.Time > promised
             ? $"The retention promises every point since {BackupPoint.Format(promised.Value)}, but the oldest that can be restored is "
                 + $"{start}. Older objects of {survey.Timeline.Archive.Location}/{survey.Timeline.Name.Directory} are missing."
             : null;
-        found = found.Where(text => failure?.Contains(text, StringComparison.Ordinal) != true);
-        string[] all = [.. found.Append(shortfall).Append(failure).OfType<string>().Distinct()];
-        return new VerificationResult(verification.objects, restored, all)
+        if (failure is not null)
+        {
+            found = found.ExceptBy(failure.Findings.Select(cause => cause.Id), finding => finding.Id)
+                .Append(verification.AboutNewestBase(BackupFinding.Unrestorable, failure));
+        }
+
+        return new VerificationResult(verification.objects, restored, [.. found.DistinctBy(finding => finding.Id)])
         {
             Shortfall = shortfall,
             Gaps = [.. survey.Intervals.Zip(survey.Intervals.Skip(1), (before, after) => new BackupGap(before.End.Time, after.Start.Time))
@@ -104,7 +109,7 @@ internal sealed class Verification
         });
     }
 
-    private (BackupPoint? Restored, string? Failure) RestoreNewest(Random random)
+    private (BackupPoint? Restored, BackupException? Failure) RestoreNewest(Random random)
     {
         try
         {
@@ -118,7 +123,7 @@ internal sealed class Verification
         }
         catch (BackupException failure)
         {
-            return (null, failure.Message);
+            return (null, failure);
         }
     }
 
@@ -131,17 +136,22 @@ internal sealed class Verification
         catch (BackupException damage)
         {
             if (problems.Count < ProblemsMax)
-                problems.Add((index, damage.Message));
+                problems.Add((index, damage.Findings is [var finding] ? finding : AboutNewestBase(BackupFinding.Mismatch, damage)));
         }
     }
+
+    private BackupFinding AboutNewestBase(string code, BackupException failure) =>
+        new(code, Timeline.LocationOf(survey.Bases.Select(copy => copy.Name).LastOrDefault(BaseCopy.Directory)), failure.Message);
 }
 
 /// <param name="Objects">How many were read.</param>
 /// <param name="Restored">The newest point; null if it cannot be restored.</param>
-/// <param name="Problems">Empty if the timeline is intact.</param>
-internal sealed record VerificationResult(long Objects, BackupPoint? Restored, IReadOnlyList<string> Problems)
+internal sealed record VerificationResult(long Objects, BackupPoint? Restored, IReadOnlyList<BackupFinding> Damage)
 {
-    /// <summary>The problem that the oldest promised points are missing, or null. Its words change as the retention moves on.</summary>
+    /// <summary>The messages about the shortfall and the damage; empty if the timeline is intact.</summary>
+    public IReadOnlyList<string> Problems => [.. Damage.Select(finding => finding.Message).Prepend(Shortfall).OfType<string>()];
+
+    /// <summary>The problem that the oldest promised points are missing, or null.</summary>
     public string? Shortfall { get; init; }
 
     /// <summary>The periods within the retention that cannot be restored. An outage leaves one without any damage.</summary>

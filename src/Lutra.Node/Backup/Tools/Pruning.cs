@@ -32,7 +32,7 @@ internal static class Pruning
         }
         catch (BackupDamageException damage)
         {
-            throw new BackupDamageException($"{damage.Message} It would replace older base copies, so nothing was deleted.", damage);
+            throw damage.WithAdvice("It would replace older base copies, so nothing was deleted.");
         }
     }
 }

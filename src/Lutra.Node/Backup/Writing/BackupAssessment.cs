@@ -13,9 +13,9 @@ internal sealed class BackupAssessment(
     /// <summary>Whether this node writes the backup and knows that its newest point cannot be restored.</summary>
     public bool IsBroken => HasOpenGap || HasFailedVerification;
 
-    /// <summary>Describes each piece of damage that is not acknowledged, in words that stay the same while it lasts.</summary>
-    public IEnumerable<string> Damage => ClosedGaps().Select(Describe).Concat(otherBranches.Select(Describe))
-        .Concat(verification?.Problems ?? []).Where(IsNew);
+    /// <summary>The ids of the damage that is not acknowledged. They are part of the format of <c>backup-state</c>.</summary>
+    public IEnumerable<string> Damage => ClosedGaps().Select(IdOf).Concat(otherBranches.Select(IdOf))
+        .Concat(verification?.Problems.Select(problem => problem.Id) ?? []).Where(IsNew);
 
     private bool HasOpenGap => known is { Survey.IsEndRestorable: false } or { LacksLog: true }
         || (log.HasBegunAnew && context.WriterTerm == log.Term && known?.Log.Takeovers != log.Takeovers);
@@ -32,13 +32,13 @@ internal sealed class BackupAssessment(
             ? new BackupGap(new BackupPoint(0, 0, state.OldestMillis).Time, first.Start.Time)
             : null;
 
-    /// <summary>The words by which another history of this cluster is acknowledged.</summary>
-    public static string Describe(TimelineName other, TimelineName? own) => $"{other.Branch} beside {own?.Branch}";
+    /// <summary>The id by which another history of this cluster is acknowledged.</summary>
+    public static string IdOf(TimelineName other, TimelineName? own) => $"{other.Branch} beside {own?.Branch}";
 
     public BackupStatus ToStatus(string destination)
     {
         var ageMillis = AgeMillis();
-        List<BackupGap> gaps = [.. ClosedGaps().Select(gap => gap with { IsAcknowledged = !IsNew(Describe(gap)) })];
+        List<BackupGap> gaps = [.. ClosedGaps().Select(gap => gap with { IsAcknowledged = !IsNew(IdOf(gap)) })];
         if (HasOpenGap && Intervals is [.., var newest])
             gaps.Add(new BackupGap(newest.End.Time, null));
         var age = TimeSpan.FromMilliseconds(Math.Max(0, ageMillis ?? context.Clock.NowMillis));
@@ -50,9 +50,9 @@ internal sealed class BackupAssessment(
             SettingsDiffer = context.Role.Differs,
             Oldest = Intervals is [var oldest, ..] ? oldest.Start.Time : null,
             Gaps = gaps,
-            OtherTimelines = [.. otherBranches.Where(other => IsNew(Describe(other))).Select(other => other.ToString())],
+            OtherTimelines = [.. otherBranches.Where(other => IsNew(IdOf(other))).Select(other => other.ToString())],
             Verified = verification?.Verified,
-            VerifyFailure = verification?.Problems.FirstOrDefault(IsNew),
+            VerifyFailure = verification?.Problems.FirstOrDefault(problem => IsNew(problem.Id))?.Message,
             VerifyInterruption = verification?.Interruption,
         };
     }
@@ -77,8 +77,8 @@ internal sealed class BackupAssessment(
 
     private bool IsNew(string damage) => !context.Agreement.Acknowledged.Contains(damage);
 
-    private string Describe(BackupGap gap) =>
+    private string IdOf(BackupGap gap) =>
         $"{log.Timeline} from {gap.From.ToUnixTimeMilliseconds()} to {gap.To?.ToUnixTimeMilliseconds()}";
 
-    private string Describe(TimelineName other) => Describe(other, log.Timeline);
+    private string IdOf(TimelineName other) => IdOf(other, log.Timeline);
 }

@@ -88,7 +88,7 @@ internal sealed class RetentionChange(BackupContext context)
 
     private bool HasLaterBranch(Timeline timeline) => timeline.Archive.Timelines().Any(other =>
         other.Cluster == timeline.Name.Cluster && other.Branch > timeline.Name.Branch
-        && !context.Agreement.Acknowledged.Contains(BackupAssessment.Describe(other, timeline.Name)));
+        && !context.Agreement.Acknowledged.Contains(BackupAssessment.IdOf(other, timeline.Name)));
 
     private void Warn(string message)
     {

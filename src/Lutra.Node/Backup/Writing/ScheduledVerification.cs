@@ -32,6 +32,7 @@ internal sealed class ScheduledVerification(BackupContext context, TimeSpan inte
             loaded = (timeline.Name, known.Log.Takeovers);
         }
 
+        ShareAcknowledgements(outcome.Problems);
         if (context.Clock.NowMillis < nextMillis || !known.Survey.IsEndRestorable)
             return false;
         try
@@ -55,18 +56,26 @@ internal sealed class ScheduledVerification(BackupContext context, TimeSpan inte
     private bool Verify(Survey survey)
     {
         var (timeline, result) = (survey.Timeline, verify(survey.Timeline));
+        ShareAcknowledgements(result.Damage);
         outcome = outcome with
         {
             // The writer reports missing history as a gap, which can be acknowledged.
-            Problems = [.. result.Problems.Where(problem => problem != result.Shortfall)],
+            Problems = result.Damage,
             Interruption = null,
             Unrestorable = result.Restored is null ? survey.Bases.Last() : null,
         };
-        if (outcome.Problems.FirstOrDefault(problem => !context.Agreement.Acknowledged.Contains(problem)) is { } first)
-            context.Log(new NodeEvent(NodeEventLevel.Error, $"The verification of the backup failed: {first}"));
+        if (outcome.Problems.FirstOrDefault(problem => !context.Agreement.Acknowledged.Contains(problem.Id)) is { } first)
+            context.Log(new NodeEvent(NodeEventLevel.Error, $"The verification of the backup failed: {first.Message}"));
         else if (result.Restored is { } restored)
             Succeeded(timeline, restored);
         return result.Restored is not null;
+    }
+
+    /// <summary>0.4.0 knows a finding only by its message. It may have been the writer, and may be again during an upgrade.</summary>
+    private void ShareAcknowledgements(IReadOnlyList<BackupFinding> findings)
+    {
+        foreach (var finding in findings)
+            context.Agreement.Alias(finding.Id, finding.Message);
     }
 
     private void Succeeded(Timeline timeline, BackupPoint restored)
@@ -100,7 +109,7 @@ internal sealed class ScheduledVerification(BackupContext context, TimeSpan inte
         public DateTimeOffset? Verified { get; init; }
 
         /// <summary>The damage that the last complete verification found.</summary>
-        public IReadOnlyList<string> Problems { get; init; } = [];
+        public IReadOnlyList<BackupFinding> Problems { get; init; } = [];
 
         /// <summary>The newest base copy at that time, if the newest point could not be restored.</summary>
         public BaseCopy? Unrestorable { get; init; }

@@ -82,4 +82,16 @@ internal sealed record AcknowledgedDamage(long Version, ImmutableArray<ulong> Fi
     public bool Contains(string damage) => Fingerprints.Contains(BackupFrame.Fingerprint(damage));
 
     public AcknowledgedDamage With(IEnumerable<ulong> more) => new(Version + 1, [.. Fingerprints.Concat(more).TakeLast(CountMax)]);
+
+    /// <summary>Extends an acknowledgement under one name to the other. Neither displaces that of other damage.</summary>
+    public AcknowledgedDamage WithAlias(string id, string alias)
+    {
+        var (own, other) = (BackupFrame.Fingerprint(id), BackupFrame.Fingerprint(alias));
+        if (Fingerprints.Contains(own) == Fingerprints.Contains(other))
+            return this;
+
+        // The alias becomes the oldest, and so is the first to be dropped.
+        ImmutableArray<ulong> both = [.. Fingerprints.Select(each => each == other ? own : each).Prepend(other).TakeLast(CountMax)];
+        return both.SequenceEqual(Fingerprints) ? this : new(Version + 1, both);
+    }
 }

@@ -75,10 +75,10 @@ internal sealed class BackupAgreement : IDisposable
     /// <inheritdoc cref="BackupActivity.FindsNothing"/>
     public bool FindsNothing { get => findsNothing; set => findsNothing = value; }
 
-    /// <summary>The destination has worked, or has not been needed. Thread-safe, like the next four methods.</summary>
+    /// <summary>The destination has worked, or has not been needed. Thread-safe, like the next five methods.</summary>
     public void Progressed() => Volatile.Write(ref progressMillis, context.Node.Clock.NowMillis);
 
-    /// <param name="damage">Describes each piece of damage that is not acknowledged.</param>
+    /// <param name="damage">The id of each piece of damage that is not acknowledged.</param>
     public void Found(bool isBroken, IEnumerable<string> damage)
     {
         ImmutableArray<ulong> fingerprints = [.. damage.Take(BackupFrame.DamageMax).Select(BackupFrame.Fingerprint)];
@@ -101,6 +101,13 @@ internal sealed class BackupAgreement : IDisposable
             if (!role.HasOtherTarget)
                 known = known.Restorable(Settings!.Target, branch, oldestIndex, oldestMillis);
         }
+    }
+
+    /// <inheritdoc cref="AcknowledgedDamage.WithAlias"/>
+    public void Alias(string id, string alias)
+    {
+        lock (changing)
+            known = known with { Acknowledged = Acknowledged.WithAlias(id, alias) };
     }
 
     /// <summary>Blocks if there is something to save.</summary>
