@@ -147,7 +147,8 @@ internal sealed class LeaseTable(TableStore tables)
             page.ForEach(granted => changes.Add(new LeaseChange(granted.Lease, null)));
     }
 
-    public void Attach(long lease, ReadOnlySpan<byte> key, ulong index) => tables.Put(KeyOf(lease, key), index, [AttachmentRecord.Attached]);
+    public void Attach(long lease, ReadOnlySpan<byte> key, ulong index) =>
+        tables.Put(KeyOf(lease, key), index, [AttachmentRecord.Attached]);
 
     public void Detach(long lease, ReadOnlySpan<byte> key, ulong index)
     {

@@ -7,7 +7,8 @@ namespace Lutra.Acceptance.Upgrades;
 /// <summary>An earlier release, built from the history of this repository and kept beside the tests. Without the history its tests are skipped.</summary>
 internal sealed class OldRelease
 {
-    private static readonly OldRelease[] All = [new("0.1.0", "ab1f422"), new("0.2.0", "5ea42119"), new("0.3.0", "5d888044")];
+    private static readonly OldRelease[] All =
+        [new("0.1.0", "ab1f422"), new("0.2.0", "5ea42119"), new("0.3.0", "5d888044"), new("0.4.0", "0b3fb347")];
 
     private readonly string version;
     private readonly string commit;

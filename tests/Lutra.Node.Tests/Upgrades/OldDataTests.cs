@@ -1,10 +1,14 @@
+using System.Collections.Concurrent;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
 using Lutra.Node.Backup;
 using Lutra.Node.Hosting;
+using Lutra.Node.Identity;
+using Lutra.Node.Repair;
 using Lutra.Node.Restore;
+using Lutra.Storage.Files;
 
 namespace Lutra.Node.Tests.Upgrades;
 
@@ -19,12 +23,16 @@ public sealed class OldDataTests : IDisposable
 
     private DateTimeOffset Recorded => File.GetLastWriteTimeUtc(Path.Combine(folder, "hashkv.json"));
 
+    /// <summary>Null before 0.4.0.</summary>
+    private string? Blob => Path.Combine(folder, "blob") is var path && File.Exists(path) ? File.ReadAllText(path) : null;
+
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
     [Theory]
     [InlineData("0.1.0")]
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
     public async Task The_directory_of_a_killed_node_opens_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -34,6 +42,7 @@ public sealed class OldDataTests : IDisposable
     [Theory]
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
     public async Task History_roles_and_idempotency_keys_are_kept(string release)
     {
         await ExtractAsync(release);
@@ -73,6 +82,7 @@ public sealed class OldDataTests : IDisposable
 
     [Theory]
     [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
     public async Task Revisions_keep_their_times(string release)
     {
         await ExtractAsync(release);
@@ -86,10 +96,11 @@ public sealed class OldDataTests : IDisposable
     [Theory]
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
     public async Task A_snapshot_is_restored_with_all_its_data(string release)
     {
         await ExtractAsync(release);
-        var restored = Path.Combine(folder, "restored");
+        var restored = Path.Combine(folder, "target");
         FolderTools.Restore(Path.Combine(folder, "snapshot.lutra"), new RestoreOptions { Directory = restored, Label = "1" }, _ => { });
         await AssertAllDataAsync(restored);
     }
@@ -97,6 +108,7 @@ public sealed class OldDataTests : IDisposable
     [Theory]
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
     public async Task A_killed_cluster_is_recovered_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -108,10 +120,11 @@ public sealed class OldDataTests : IDisposable
 
     [Theory]
     [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
     public async Task An_encrypted_backup_is_restored_with_all_its_data_but_only_with_its_key(string release)
     {
         await ExtractAsync(release);
-        var restored = new RestoreOptions { Directory = Path.Combine(folder, "restored") };
+        var restored = new RestoreOptions { Directory = Path.Combine(folder, "target") };
         var refusal = Assert.ThrowsAny<IOException>(() => Backup(keyFile: null).Restore(new RestoreRequest(), restored));
         Assert.Contains("encrypted", refusal.Message, StringComparison.Ordinal);
 
@@ -123,9 +136,14 @@ public sealed class OldDataTests : IDisposable
     [Theory]
     [InlineData("0.3.0", 0.01)]
     [InlineData("0.3.0", 1000)]
+    [InlineData("0.4.0", 0.01)]
+    [InlineData("0.4.0", 1000)]
     public async Task A_node_continues_its_encrypted_backup(string release, double daysLater)
     {
         await ExtractAsync(release);
+
+        // The state would show that the node has moved, and it would start another timeline.
+        File.Delete(Path.Combine(folder, "1", "backup-state"));
         var backup = Backup(KeyFile);
         var old = Assert.Single(Assert.Single(backup.List(timeline: null)).Intervals);
         var options = new LutraNodeOptions
@@ -154,6 +172,75 @@ public sealed class OldDataTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("0.4.0", "unstarted")]
+    [InlineData("0.4.0", "restored")]
+    public async Task A_restored_node_has_all_its_data_and_its_revision_jumps_once(string release, string name)
+    {
+        await ExtractAsync(release);
+        var options = new LutraNodeOptions { Directory = Path.Combine(folder, name), Tuning = DaysAfterRecording(10) };
+        await using (var node = await LutraNode.StartAsync(options))
+        {
+            await node.WaitUntilReadyAsync();
+            var jumpedAt = DateTimeOffset.FromUnixTimeMilliseconds(node.Revision.Value / 1000);
+            Assert.Equal(name == "unstarted" ? 10 : 0, (jumpedAt - Recorded).TotalDays, tolerance: 0.1);
+        }
+
+        await AssertAllDataAsync(options.Directory);
+    }
+
+    [Theory]
+    [InlineData("0.4.0")]
+    public async Task A_member_keeps_its_attributes(string release)
+    {
+        await ExtractAsync(release);
+        await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = Path.Combine(folder, "restored") });
+        await node.WaitUntilReadyAsync();
+        using var view = node.Host.Keyspace.Pin();
+        var configurations = Enumerable.Range(0, (int)view.Applied.Index.Value + 1).Select(at => view.ConfigurationAt(new((ulong)at)));
+        Assert.Contains(configurations, each => each.Members is [{ Attributes: "http://localhost:11384 http://localhost:11383 1" }]);
+    }
+
+    [Theory]
+    [InlineData("0.4.0")]
+    public async Task A_standby_keeps_its_second_copy_and_stays_read_only(string release)
+    {
+        await ExtractAsync(release);
+        await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = Path.Combine(folder, "standby") });
+        await node.WaitUntilReadyAsync();
+        var refusal = await Assert.ThrowsAsync<LutraException>(async () => await node.PutAsync("new", "today"));
+        Assert.Equal(LutraError.ReadOnly, refusal.Error);
+        Assert.NotEqual(0ul, node.Host.Keyspace.ClearedAt);
+
+        await using var source = await LutraNode.StartAsync(new LutraNodeOptions { Directory = Path.Combine(folder, "restored") });
+        await source.WaitUntilReadyAsync();
+        var all = new RangeOperation(KeyRange.All);
+        var (original, copy) = (await source.RangeAsync(all), await node.RangeAsync(all, new ReadOptions(Consistency.Local)));
+        Assert.Equal(original.Revision, copy.Revision);
+        Assert.Equal(original.KeyValues.Select(Contents), copy.KeyValues.Select(Contents));
+
+        static (string, string, Revision, long) Contents(KeyValue found) =>
+            (Encoding.UTF8.GetString(found.Key.Span), found.Text(), found.ModRevision, found.Lease);
+    }
+
+    // A node starts even if it cannot read these two files, so the other tests would not notice.
+    [Theory]
+    [InlineData("0.4.0")]
+    public async Task The_evidence_and_the_state_of_the_backup_are_read(string release)
+    {
+        await ExtractAsync(release);
+        var member = new OsFiles(Path.Combine(folder, "cluster", "1"));
+        var evidence = new EvidenceFile(member, IdentityFile.Read(member).Node, new IdleScheduler(), Assert.Fail).Load();
+        Assert.Equal(2, evidence?.Members.Count);
+
+        // Only the state knows that the backup was elsewhere.
+        var moved = Path.Combine(folder, "moved");
+        var options = new LutraNodeOptions { Directory = folder, Backup = new BackupOptions(moved) { KeyFile = KeyFile } };
+        ConcurrentQueue<NodeEvent> events = [];
+        await using var node = await LutraNode.StartAsync(options, events.Enqueue);
+        await Poll.UntilAsync(() => events.Any(each => each.Message.Contains("destination has changed", StringComparison.Ordinal)));
+    }
+
     private BackupTools Backup(string? keyFile) => new(DirectoryDestination.Existing(BackupDirectory), keyFile, CancellationToken.None);
 
     /// <summary>A clock that does not depend on the date of the test run.</summary>
@@ -165,7 +252,7 @@ public sealed class OldDataTests : IDisposable
         await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
     }
 
-    private static async Task AssertAllDataAsync(string directory, string label = "1")
+    private async Task AssertAllDataAsync(string directory, string label = "1")
     {
         for (var start = 0; start < 2; start++)
         {
@@ -174,6 +261,7 @@ public sealed class OldDataTests : IDisposable
             Assert.Equal("an otter", await ValueAsync(node, "name"));
             Assert.Equal("first", await ValueAsync(node, "once"));
             Assert.Null(await ValueAsync(node, "gone"));
+            Assert.Equal(Blob, await ValueAsync(node, "blob"));
             for (var number = 0; number < 300; number++)
                 Assert.Equal($"{new string('v', 400)}{number}", await ValueAsync(node, $"key/{number:000}"));
 
