@@ -75,7 +75,7 @@ public sealed class HistoryCommandTests : IAsyncLifetime
     [Fact]
     public async Task An_undo_says_what_it_left_alone_and_when_it_takes_batches()
     {
-        await FillAsync(200);
+        await FillAsync(8200);
         await RunAsync(0, "put", "k/session", "1", "--ttl", "600");
         await RunAsync(0, "del", "--prefix", "k/", "--yes");
         var revision = $"{node.Node.Revision}";
@@ -83,7 +83,10 @@ public sealed class HistoryCommandTests : IAsyncLifetime
 
         var output = (await RunAsync(4, "undo", revision, "--yes")).Output;
         Assert.All(
-            ["refuse   k/7  (changed since)", "skip     k/session", "and 189 more keys", "in batches", "Restored 199 keys.", "Refused 1 key", "--drop-ended-leases"],
+            [
+                "refuse   k/7  (changed since)", "skip     k/session", "and 8189 more keys", "in batches", "Restored 8199 keys.",
+                "Refused 1 key", "--drop-ended-leases",
+            ],
             part => Assert.Contains(part, output, StringComparison.Ordinal));
         await RunAsync(0, "undo", revision, "--yes", "--prefix", "k/s", "--drop-ended-leases");
         Assert.Equal(0, (await node.Node.GetAsync("k/session"))!.Lease);

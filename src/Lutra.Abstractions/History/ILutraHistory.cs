@@ -21,14 +21,14 @@ public interface ILutraHistory
     ValueTask<HistoryPage<KeyDifference>> DiffPageAsync(DiffQuery query, ReadOptions options = default, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Reverts changes of one revision with new writes, in transactions of up to 128 keys. Keys that changed since are left alone. It is safe
+    /// Reverts changes of one revision with new writes, one transaction for each page. Keys that changed since are left alone. It is safe
     /// to repeat, so an interrupted undo resumes by starting again. Requires read and write permission on the changed keys.
     /// </summary>
     /// <exception cref="LutraException">The revision is not retained, or the store is unavailable or refuses a write.</exception>
     ValueTask<HistoryPage<KeyUndo>> UndoPageAsync(UndoRequest request, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Puts keys back as they were at a revision, in key order and in transactions of up to 128 keys. It writes only keys that differ, and
+    /// Puts keys back as they were at a revision, in key order and one transaction for each page. It writes only keys that differ, and
     /// a concurrent write wins. An interrupted revert resumes by starting again. Requires read and write permission on the range.
     /// </summary>
     /// <exception cref="LutraException">The revision is not retained, or the store is unavailable or refuses a write.</exception>

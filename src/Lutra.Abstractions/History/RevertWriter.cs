@@ -1,24 +1,27 @@
 namespace Lutra;
 
 /// <summary>
-/// Carries out the steps of a revert or an undo in ordinary transactions, which compare that no key has changed since its step was decided.
+/// Carries out a page of a revert or an undo in one transaction, which compares that no key has changed since its step was decided.
 /// </summary>
 internal sealed class RevertWriter(ILutraClient store, bool dropsEndedLeases)
 {
-    public const int BatchKeys = LutraLimits.TransactionOperationsMax;
-
-    /// <summary>The most bytes of keys and values in the steps of one call, so that any of its batches fits in a transaction.</summary>
-    public const int PageBytes = 1024 * 1024;
+    private const int ConflictsMax = 3;
 
     /// <summary>Writes the steps, and corrects the actions of those whose key or lease has changed meanwhile.</summary>
     /// <param name="steps">Each has another key.</param>
     public Task WriteAsync(RevertStep[] steps, CancellationToken cancellationToken) =>
-        // The batches are sent together, so that they share a disk write.
-        Task.WhenAll(Enumerable.Range(0, steps.Length).Where(at => steps[at].IsWrite).Chunk(BatchKeys)
-            .Select(batch => WriteBatchAsync(steps, batch, cancellationToken)));
+        WriteBatchAsync(steps, [.. Enumerable.Range(0, steps.Length).Where(at => steps[at].IsWrite)], cancellationToken);
 
-    /// <summary>Reads the newest versions of up to <see cref="BatchKeys"/> keys; null for those that do not exist.</summary>
-    public async Task<KeyValue?[]> ReadAsync(ReadOnlyMemory<byte>[] keys, bool keysOnly, CancellationToken cancellationToken)
+    /// <summary>Reads the newest versions of keys; null for those that do not exist.</summary>
+    public async Task<List<KeyValue?>> ReadAsync(IEnumerable<ReadOnlyMemory<byte>> keys, bool keysOnly, CancellationToken cancellationToken)
+    {
+        var found = new List<KeyValue?>();
+        foreach (var batch in keys.Chunk(LutraLimits.TransactionOperationsMax))
+            found.AddRange(await ReadBatchAsync(batch, keysOnly, cancellationToken).ConfigureAwait(false));
+        return found;
+    }
+
+    private async Task<KeyValue?[]> ReadBatchAsync(ReadOnlyMemory<byte>[] keys, bool keysOnly, CancellationToken cancellationToken)
     {
         try
         {
@@ -29,13 +32,12 @@ internal sealed class RevertWriter(ILutraClient store, bool dropsEndedLeases)
         }
         catch (LutraException refused) when (refused.Error == LutraError.TooLarge && keys.Length > 1)
         {
-            var first = await ReadAsync(keys[..(keys.Length / 2)], keysOnly, cancellationToken).ConfigureAwait(false);
-            return [.. first, .. await ReadAsync(keys[first.Length..], keysOnly, cancellationToken).ConfigureAwait(false)];
+            var first = await ReadBatchAsync(keys[..(keys.Length / 2)], keysOnly, cancellationToken).ConfigureAwait(false);
+            return [.. first, .. await ReadBatchAsync(keys[first.Length..], keysOnly, cancellationToken).ConfigureAwait(false)];
         }
     }
 
-    private static Compare IsUntouched(RevertStep step) =>
-        new(KeyRange.Single(step.Difference.Key), CompareTarget.ModRevision, CompareResult.Equal, step.ModRevision);
+    private static Compare IsUntouched(RevertStep step) => AtomicWrite.IsAt(step.Difference.Key, step.ModRevision);
 
     private static Operation OperationOf(RevertStep step) => step.Difference.Before is { } before
         ? new PutOperation(before.Key, before.Value, step.Action == UndoAction.Restore ? before.Lease : 0)
@@ -44,26 +46,37 @@ internal sealed class RevertWriter(ILutraClient store, bool dropsEndedLeases)
     /// <param name="batch">Indexes of steps.</param>
     private async Task WriteBatchAsync(RevertStep[] steps, int[] batch, CancellationToken cancellationToken)
     {
-        for (; batch.Length > 0; batch = [.. batch.Where(at => steps[at].IsWrite)])
+        for (var conflicts = 0; batch.Length > 0; batch = [.. batch.Where(at => steps[at].IsWrite)])
         {
+            // Under steady writes to its keys a large batch would never succeed.
+            if (conflicts >= ConflictsMax && batch.Length > LutraLimits.TransactionOperationsMax)
+                batch = await WriteHalfAsync().ConfigureAwait(false);
             try
             {
-                var write = new TransactionOperation(
-                    [.. batch.Select(at => IsUntouched(steps[at]))], [.. batch.Select(at => OperationOf(steps[at]))], []);
-                if ((await store.TransactAsync(write, default, cancellationToken).ConfigureAwait(false)).Succeeded)
+                var written = AtomicWrite.TryAsync(
+                    store, [.. batch.Select(at => IsUntouched(steps[at]))], [.. batch.Select(at => OperationOf(steps[at]))],
+                    cancellationToken);
+                if (await written.ConfigureAwait(false) is not null)
                     return;
+                conflicts++;
                 await RefuseChangedAsync(steps, batch, cancellationToken).ConfigureAwait(false);
             }
             catch (LutraException refused) when (refused.Error is LutraError.TooLarge or LutraError.LeaseNotFound && batch.Length > 1)
             {
                 // Halving finds the server's limit, or the key whose lease has ended.
-                await WriteBatchAsync(steps, batch[..(batch.Length / 2)], cancellationToken).ConfigureAwait(false);
-                batch = batch[(batch.Length / 2)..];
+                batch = await WriteHalfAsync().ConfigureAwait(false);
             }
             catch (LutraException ended) when (ended.Error == LutraError.LeaseNotFound)
             {
                 steps[batch[0]] = steps[batch[0]] with { Action = RevertStep.WithEndedLease(dropsEndedLeases) };
             }
+        }
+
+        // Returns the other half.
+        async Task<int[]> WriteHalfAsync()
+        {
+            await WriteBatchAsync(steps, batch[..(batch.Length / 2)], cancellationToken).ConfigureAwait(false);
+            return batch[(batch.Length / 2)..];
         }
     }
 

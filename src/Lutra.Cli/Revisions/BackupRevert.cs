@@ -11,8 +11,6 @@ namespace Lutra.Cli.Revisions;
 /// </summary>
 internal sealed class BackupRevert : IDisposable
 {
-    private const int PageKeys = 1000;
-
     private readonly ILutraClient cluster;
     private readonly BackupHistory past;
     private readonly bool comparesWithCluster;
@@ -73,7 +71,7 @@ internal sealed class BackupRevert : IDisposable
         await foreach (var page in InPagesAsync(comparesWithCluster ? CompareAsync(cancellationToken) : DiffAsync(cancellationToken)))
         {
             RevertStep[] steps = [];
-            foreach (var batch in page.Chunk(RevertWriter.BatchKeys))
+            foreach (var batch in page.Chunk(LutraLimits.TransactionOperationsMax))
                 steps = [.. steps, .. await DecideAsync(writer, batch, cancellationToken)];
             if (!isDryRun)
                 await writer.WriteAsync(steps, cancellationToken);
@@ -101,18 +99,16 @@ internal sealed class BackupRevert : IDisposable
 
     private static async IAsyncEnumerable<List<KeyDifference>> InPagesAsync(IAsyncEnumerable<KeyDifference> differences)
     {
-        var (page, pageBytes) = (new List<KeyDifference>(), 0L);
+        var (page, size) = (new List<KeyDifference>(), new RevertPage());
         await foreach (var each in differences)
         {
-            var bytes = (2L * each.Key.Length) + (each.Before?.Value.Length ?? 0) + (each.After?.Value.Length ?? 0);
-            if (page.Count == PageKeys || (page.Count > 0 && pageBytes + bytes > RevertWriter.PageBytes))
+            while (!size.TryAdd(each))
             {
                 yield return page;
-                (page, pageBytes) = ([], 0);
+                (page, size) = ([], new RevertPage());
             }
 
             page.Add(each);
-            pageBytes += bytes;
         }
 
         if (page.Count > 0)

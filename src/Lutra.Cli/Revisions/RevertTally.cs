@@ -16,7 +16,7 @@ internal sealed class RevertTally
 
     public ExitCode ExitCode => this[UndoAction.ChangedSince] + this[UndoAction.LeaseEnded] > 0 ? ExitCode.CompareFailed : ExitCode.Ok;
 
-    public bool IsAtomic => Pages == 1 && Keys <= RevertWriter.BatchKeys;
+    public bool IsAtomic => Pages == 1;
 
     public long this[UndoAction action] => counts[(int)action];
 

@@ -11,8 +11,12 @@ internal abstract class PageCursor<T> : ResultCursor
     private const int ItemsMax = 1000;
     private const long CostMax = 256 * 1024;
 
+    // Only a page with a single item is larger.
+    private const long SizeBytesMax = 256 * 1024;
+
     private readonly List<T> items = [];
     private readonly int itemsMax;
+    private RevertPage reverted = new();
     private long sizeBytes;
     private long cost;
 
@@ -31,9 +35,6 @@ internal abstract class PageCursor<T> : ResultCursor
 
     protected abstract PageToken Start { get; }
 
-    /// <summary>Only a page with a single item is larger.</summary>
-    protected virtual long SizeBytesMax => 256 * 1024;
-
     private bool IsFull { get; set; }
 
     public HistoryPage<T> ToPage() => new(new Revision(Start.Last), new Revision(Math.Max(Floor, 0)), [.. items], Next?.ToString());
@@ -49,6 +50,7 @@ internal abstract class PageCursor<T> : ResultCursor
     public override void Rewind()
     {
         items.Clear();
+        reverted = new RevertPage();
         (Next, sizeBytes, cost, IsFull, IsDone) = (null, 0, 0, false, false);
     }
 
@@ -64,12 +66,17 @@ internal abstract class PageCursor<T> : ResultCursor
     /// <summary>Adds items until the budget is used up or the page is full, and returns the first position that it did not take.</summary>
     protected abstract PageToken? Scan(TableView view, PageToken next, ref long budget);
 
+    /// <summary>What an item of an undo or a revert takes back. Their pages have the limits of a <see cref="RevertPage"/>.</summary>
+    protected virtual KeyDifference? RevertedBy(T item) => null;
+
     /// <param name="keyBytes">The length of the item's key, which it holds twice.</param>
     /// <returns>False if the page is full.</returns>
     protected bool TryAdd(T item, int keyBytes, int valueBytes)
     {
         var itemBytes = (2L * (keyBytes + KeyspaceLimits.KeyValueOverheadBytes)) + valueBytes;
-        IsFull = items.Count == itemsMax || (items.Count > 0 && sizeBytes + itemBytes > SizeBytesMax);
+        IsFull = RevertedBy(item) is { } difference
+            ? !reverted.TryAdd(difference)
+            : items.Count == itemsMax || (items.Count > 0 && sizeBytes + itemBytes > SizeBytesMax);
         if (IsFull)
             return false;
         items.Add(item);

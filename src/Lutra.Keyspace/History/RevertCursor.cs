@@ -6,7 +6,7 @@ namespace Lutra.Keyspace.History;
 internal sealed class RevertCursor(RevertRequest request, long current, long floor)
     : DifferenceCursor<RevertStep>(QueryOf(request), request.User, current, floor)
 {
-    protected override long SizeBytesMax => RevertWriter.PageBytes;
+    protected override KeyDifference RevertedBy(RevertStep item) => item.Difference;
 
     protected override RevertStep ItemOf(TableView view, KeyCursor key, KeyDifference difference)
     {

@@ -7,7 +7,7 @@ namespace Lutra.Keyspace.History;
 internal sealed class UndoCursor(UndoRequest request, long current, long floor, Action<KeyRange>? check)
     : ChangeCursor<(KeyChange Change, RevertStep Step)>(QueryOf(request, floor), current, floor)
 {
-    protected override long SizeBytesMax => RevertWriter.PageBytes;
+    protected override KeyDifference RevertedBy((KeyChange Change, RevertStep Step) item) => item.Step.Difference;
 
     protected override (KeyChange Change, RevertStep Step) ItemOf(TableView view, KeyChange change)
     {

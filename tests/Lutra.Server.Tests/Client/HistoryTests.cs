@@ -84,7 +84,7 @@ public sealed class HistoryTests(AuthNode node) : IClassFixture<AuthNode>
 
         Assert.NotNull((await Embedded.UndoPageAsync(request)).Next);
         var actions = await ActionsAsync(Embedded, request);
-        Assert.Equal([.. Enumerable.Repeat(UndoAction.AlreadyUndone, 1000), .. Enumerable.Repeat(UndoAction.Restore, 201)], actions);
+        Assert.Equal([.. Enumerable.Repeat(UndoAction.AlreadyUndone, 1200), UndoAction.Restore], actions);
         Assert.Empty(await Embedded.DiffAsync(new DiffQuery(Keys, before)).ToListAsync());
     }
 

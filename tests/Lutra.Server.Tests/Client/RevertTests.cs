@@ -73,18 +73,18 @@ public sealed class RevertTests(AuthNode node) : IClassFixture<AuthNode>
     [Fact]
     public async Task An_interrupted_revert_resumes_and_keeps_what_was_written_after_its_plan()
     {
-        foreach (var batch in Enumerable.Range(1000, 1200).Chunk(128))
+        foreach (var batch in Enumerable.Range(1000, 8392).Chunk(128))
             await node.Node.TransactAsync(new TransactionOperation([], [.. batch.Select(number => Put($"{number}=old"))], []));
         await node.Node.PutAsync(Put("large=") with { Value = new byte[LutraLimits.RequestSizeBytesMax - 100] });
         var request = new RevertRequest(Keys, node.Node.Revision);
         await node.Node.DeleteAsync(new DeleteOperation(Keys));
 
         var first = await Embedded.RevertPageAsync(request);
-        await WriteAsync(node.Node, "1000=theirs", "2199=theirs", "new=theirs");
+        await WriteAsync(node.Node, "1000=theirs", "9391=theirs", "new=theirs");
         var actions = await Embedded.RevertAsync(request with { Until = first.Revision }).CountBy(each => each.Action).ToDictionaryAsync();
-        Assert.Equal((999, 2, 200), (actions[UndoAction.AlreadyUndone], actions[UndoAction.ChangedSince], actions[UndoAction.Restore]));
+        Assert.Equal((8191, 2, 200), (actions[UndoAction.AlreadyUndone], actions[UndoAction.ChangedSince], actions[UndoAction.Restore]));
         var left = await Embedded.DiffAsync(new DiffQuery(Keys, request.To)).Select(each => NameOf(each.Key)).ToListAsync();
-        Assert.Equal(["1000", "2199", "new"], left);
+        Assert.Equal(["1000", "9391", "new"], left);
     }
 
     [Theory]

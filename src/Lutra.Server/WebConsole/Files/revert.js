@@ -7,7 +7,6 @@ import { count, counted } from './format.js';
 
 const namesShown = 3;
 const plannedPagesMax = 20;
-const atomicKeysMax = 128;
 
 const sentences = {
   restore: keys => `Restore ${keys}`,
@@ -54,7 +53,8 @@ async function reverse({ verb, title, range, query, note }) {
       [h('strong', {}, sentences[action](counted(keys, 'key'))), ': ', h('bdi', {}, names.join(', ')), keys > names.length && ', …']),
     note,
     Object.keys(range).length > 0 && 'Only keys within the current filter are reverted.',
-    (plan.pages > 1 || plan.keys > atomicKeysMax) && `This is too large for one transaction, so it is written in batches. If it is interrupted, ${route} again to resume.`,
+    plan.pages > 1
+      && `This is too large for one transaction, so it is written in batches. If it is interrupted, ${route} again to resume.`,
   ];
   if (plan.isWhole && !restore && !deletes && !ended) {
     tell(`There is nothing to ${route}. ${summary(plan)}`, 'failed');
