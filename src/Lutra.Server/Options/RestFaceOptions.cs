@@ -41,11 +41,17 @@ public sealed record RestFaceOptions
 
     internal int TransactionOperationsMax { get; private init; } = LutraLimits.TransactionOperationsMax;
 
+    internal string TransactionOperationsOption { get; private init; } = nameof(LutraNodeOptions.TransactionOperationsMax);
+
     private int? GivenRequestSize { get; init; }
 
     /// <summary>Takes the limits that were not set from the node.</summary>
-    internal RestFaceOptions For(LutraNodeOptions node) =>
-        this with { RequestSizeBytesMax = GivenRequestSize ?? node.RequestSizeBytesMax, TransactionOperationsMax = node.OperationsMax };
+    internal RestFaceOptions For(LutraNodeOptions node) => this with
+    {
+        RequestSizeBytesMax = GivenRequestSize ?? node.RequestSizeBytesMax,
+        TransactionOperationsMax = node.OperationsMax,
+        TransactionOperationsOption = node.Names[OptionTable.MaxTxnOps],
+    };
 
     /// <summary>Throws <see cref="ArgumentException"/> if an option is out of range.</summary>
     public void Validate()

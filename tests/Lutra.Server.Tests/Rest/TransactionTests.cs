@@ -109,7 +109,10 @@ public sealed class TransactionTests
             var answer = await server.SendAsync("POST", "/txn", "", $$"""{"{{branch}}":[{{list}}]}""");
             Assert.Equal(status, answer.Status);
             if (status == 413)
+            {
                 Assert.Equal(128, answer.Json.GetProperty("limit").GetInt64());
+                Assert.Contains("set by TransactionOperationsMax", answer.Json.GetProperty("detail").GetString(), StringComparison.Ordinal);
+            }
         }
 
         var compares = string.Join(",", Enumerable.Repeat("{\"key\":\"a\",\"version\":0}", operations));

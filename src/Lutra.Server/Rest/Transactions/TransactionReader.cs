@@ -18,7 +18,13 @@ internal sealed class TransactionReader(RestFaceOptions options)
         // etcd's rule: the longest of the three lists counts, and nested transactions get the rest.
         var longest = Math.Max(body.Compare.Count, Math.Max(body.Then.Count, body.Else.Count));
         if (longest > operationsMax)
-            throw new RefusedException(Problem.TooLarge("The transaction", longest, operationsMax, "operations", null));
+        {
+            var (limit, ofParents) = (options.TransactionOperationsMax, options.TransactionOperationsMax - operationsMax);
+            var what = ofParents == 0 ? "The transaction" : "A nested transaction with its parents";
+            throw new RefusedException(
+                Problem.TooLarge(what, ofParents + longest, limit, "operations", options.TransactionOperationsOption));
+        }
+
         var left = operationsMax - longest;
         return new TransactionOperation(
             body.Compare.Select(Read).ToImmutableArray(),
