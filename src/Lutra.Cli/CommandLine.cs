@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text;
+using Lutra.Cli.Alarms;
 using Lutra.Cli.Backup;
 using Lutra.Cli.Bench;
 using Lutra.Cli.Certificates;
@@ -8,6 +9,7 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Data;
 using Lutra.Cli.Demo;
 using Lutra.Cli.Dev;
+using Lutra.Cli.Editing;
 using Lutra.Cli.Etcd;
 using Lutra.Cli.Follow;
 using Lutra.Cli.Help;
@@ -52,8 +54,8 @@ internal static class CommandLine
         // "lutra help put" is the same as "lutra put --help".
         if (args[0] == "help")
             args = [.. args[1..], "--help"];
-        args = LeadingOptions.Move(args, root);
-        var parsed = root.Parse(EmptyOptionValues.Split(args), parserOptions);
+        args = TrailingPrefix.Move(LeadingOptions.Move(args, root), Parse);
+        var parsed = Parse(args);
         if (FaultsOf(args, parsed) is { Count: > 0 } faults)
         {
             foreach (var fault in faults)
@@ -63,6 +65,8 @@ internal static class CommandLine
         }
 
         return await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
+
+        ParseResult Parse(string[] words) => root.Parse(EmptyOptionValues.Split(words), parserOptions);
     }
 
     internal static RootCommand Root()
@@ -75,6 +79,8 @@ internal static class CommandLine
             PutCommand.Create(),
             GetCommand.Create(),
             DelCommand.Create(),
+            new EditCommand(),
+            new ApplyCommand(),
             KeysCommand.Create(),
             TxnCommand.Create(),
             WatchCommand.Create(),
@@ -86,6 +92,7 @@ internal static class CommandLine
             LeaseCommand.Create(),
             StatusCommand.Create(),
             DoctorCommand.Create(),
+            AlarmCommand.Create(),
             TopCommand.Create(),
             MemberCommand.Create(),
             LeaderCommand.Create(),
@@ -127,11 +134,28 @@ internal static class CommandLine
         if (parsed.CommandResult.Command is not { Action: null, Subcommands.Count: > 0 } group)
             return null;
         var path = group is RootCommand ? "" : CommandPage.PathOf(group) + " ";
+        if (group is RootCommand && parsed.UnmatchedTokens is [var guess, ..] && CommandFor(guess) is { } meant)
+            return $"There is no command \"lutra {guess}\". Use: lutra {meant}";
         var known = string.Join(", ", group.Subcommands.Where(each => !each.Hidden).Select(each => each.Name));
         return parsed.UnmatchedTokens.Count > 0
             ? $"There is no command \"lutra {path}{Shown(parsed.UnmatchedTokens[0])}\". Commands: {known}."
             : $"lutra {path}needs one of these commands: {known}.";
     }
+
+    // The names of other tools.
+    private static string? CommandFor(string guess) => guess switch
+    {
+        "list" or "dir" or "tree" => "keys [PREFIX]",
+        "read" or "cat" => "get KEY",
+        "write" or "add" or "create" or "update" => "put KEY VALUE",
+        "remove" or "unset" => "del KEY",
+        "load" or "sync" or "config" => "apply FILE --prefix PREFIX",
+        "elect" => "lock NAME -- COMMAND",
+        "exec" or "env" => "run --prefix PREFIX -- COMMAND",
+        "endpoint" or "health" => "status",
+        "alarms" => "alarm list",
+        _ => null,
+    };
 
     private static string Shown(string word) => ResultWriter.Text(Encoding.UTF8.GetBytes(word.Length > 40 ? word[..40] + "..." : word));
 

@@ -5,6 +5,7 @@ using Lutra.Client.Grpc;
 using Lutra.Client.Login;
 using Lutra.Client.Rest;
 using Lutra.Client.Retry;
+using AlarmAction = Lutra.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
 
 namespace Lutra.Client;
 
@@ -192,6 +193,13 @@ public sealed class LutraClient : ILutraClient, IDisposable
 
         return options.AddIdempotencyKeys ? (given with { IdempotencyKey = NewKey() }, CallSafety.WriteWithKey) : (given, CallSafety.WriteOnce);
     }
+
+    internal ValueTask<Alarm[]> AlarmAsync(AlarmAction action, Alarm alarm, CancellationToken cancellationToken) => calls.RunAsync(
+        CallSafety.Read,
+        (endpoint, stop) => endpoint is GrpcEndpoint grpc
+            ? grpc.AlarmAsync(action, alarm, stop)
+            : throw new LutraException(LutraError.InvalidArgument, "Alarms need the transport grpc."),
+        cancellationToken);
 
     private string NewKey()
     {

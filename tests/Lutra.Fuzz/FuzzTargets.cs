@@ -1,3 +1,4 @@
+using Lutra.Cli.Documents;
 using Lutra.Fuzz.Targets;
 
 namespace Lutra.Fuzz;
@@ -35,6 +36,9 @@ internal static class FuzzTargets
         () => new SettingsTarget(),
         () => new TextTarget(),
         () => new ImportTarget(),
+        () => new DocumentTarget(DocumentFormat.Json),
+        () => new DocumentTarget(DocumentFormat.Yaml),
+        () => new DocumentTarget(DocumentFormat.Env),
     ];
 
     public static IReadOnlyList<string> Names { get; } = [.. all.Select(create => create().Name)];

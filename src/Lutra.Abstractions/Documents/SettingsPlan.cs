@@ -124,10 +124,10 @@ internal sealed class SettingsPlan
         if (key.Length is 0 or > LutraLimits.KeySizeBytesMax)
             throw SettingsDocument.Fault(setting.Line, $"a key must have 1 to {LutraLimits.KeySizeBytesMax} bytes, not {key.Length}.");
         named.Add(key);
-        var value = Encoding.UTF8.GetBytes(setting.Value);
+        var (value, version) = (Encoding.UTF8.GetBytes(setting.Value), (before?.Version ?? 0) + 1);
         if (before is not null && before.Value.Span.SequenceEqual(value))
             Unchanged++;
         else
-            changes.Add(new KeyDifference(before, new KeyValue(key, value, default, default, before?.Version + 1 ?? 1, before?.Lease ?? 0)));
+            changes.Add(new KeyDifference(before, new KeyValue(key, value, default, default, version, before?.Lease ?? 0)));
     }
 }

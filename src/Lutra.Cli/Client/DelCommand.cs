@@ -19,6 +19,7 @@ internal sealed class DelCommand : ClientCommand
         : base("del", "Deletes a key, or a range of keys")
     {
         Aliases.Add("delete");
+        Aliases.Add("rm");
         Add(key);
         range.AddTo(this);
         Add(yes);
@@ -42,6 +43,8 @@ internal sealed class DelCommand : ClientCommand
             Console.Out.WriteLine(done.Deleted);
         if (single is null && done.Deleted > 0 && writer.IsTable)
             ErrorOutput.Hint($"To get the keys back: lutra undo {done.Revision}");
+        if (done.Deleted == 0 && single is [.., '/' or '*'])
+            ErrorOutput.Hint($"To delete all keys with a prefix: lutra del --prefix '{ResultWriter.Text(single.TrimEnd('*'))}'");
         return done.Deleted == 0 && single is not null ? ExitCode.NotFound : ExitCode.Ok;
     }
 

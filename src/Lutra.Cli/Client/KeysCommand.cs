@@ -6,7 +6,11 @@ namespace Lutra.Cli.Client;
 
 internal sealed class KeysCommand : ClientCommand
 {
-    private const int PageSize = 1000;
+    private readonly Argument<string?> prefix = new("prefix")
+    {
+        Description = "Only keys with this prefix [default: all keys]",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
 
     private readonly RangeOptions range = new();
     private readonly Option<long> limit = new("--limit") { Description = "The maximum number of keys; 0: all" };
@@ -18,6 +22,8 @@ internal sealed class KeysCommand : ClientCommand
     private KeysCommand()
         : base("keys", "Lists keys in order")
     {
+        Aliases.Add("ls");
+        Add(prefix);
         range.AddTo(this);
         Add(limit);
         revision.AddTo(this);
@@ -31,7 +37,7 @@ internal sealed class KeysCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var options = new ReadOptions(parsed.GetValue(local) ? Consistency.Local : Consistency.Linearizable);
-        var wanted = range.Of(parsed);
+        var wanted = range.Of(parsed, parsed.GetValue(prefix));
         var at = await revision.ResolveAsync(client, parsed, options, cancellationToken);
         if (parsed.GetValue(count))
         {
@@ -43,17 +49,8 @@ internal sealed class KeysCommand : ClientCommand
             return ExitCode.Ok;
         }
 
-        var withValues = parsed.GetValue(values);
-        var found = await new RangePager(client, options) { PageKeysMax = PageSize }
-            .KeysAsync(new RangeOperation(wanted, parsed.GetValue(limit), at, KeysOnly: !withValues), cancellationToken)
-            .ToListAsync(cancellationToken);
-        if (writer.IsJson)
-            ResultWriter.Json(new JsonArray([.. found.Select(each => ResultWriter.Json(each, withValues))]));
-        else if (withValues)
-            writer.Rows(["key", "value", "revision"], found.Select(each => new[] { ResultWriter.Text(each.Key.Span), ResultWriter.Text(each.Value.Span), each.ModRevision.ToString() }));
-        else
-            foreach (var each in found)
-                Console.Out.WriteLine(ResultWriter.Text(each.Key.Span));
+        var read = new RangeOperation(wanted, parsed.GetValue(limit), at, KeysOnly: !parsed.GetValue(values));
+        await KeyListing.PrintAsync(client, read, options, writer, cancellationToken);
         return ExitCode.Ok;
     }
 }

@@ -15,18 +15,27 @@ internal sealed class PutCommand : ClientCommand
         Description = "A retry with the same idempotency key has no effect and returns the first result",
     };
 
-    private readonly Option<long> ttl = new("--ttl") { HelpName = "SECONDS", Description = "Delete the key after this time, by attaching it to a new lease" };
+    private readonly DurationOption ttl = new("--ttl", "Delete the key after this time, such as 30s or 10m, by giving it a new lease");
     private readonly Option<long> lease = new("--lease") { Description = "Attach the key to this lease" };
+    private readonly Option<bool> ifAbsent = new("--if-absent") { Description = "Write only if the key does not exist" };
+    private readonly Option<long?> ifRevision = new("--if-revision")
+    {
+        Description = "Write only if the key was last written at this revision, which get -o json shows; 0: if it does not exist",
+        HelpName = "N",
+    };
 
     private PutCommand()
         : base("put", "Writes a key")
     {
+        Aliases.Add("set");
         Add(key);
         Add(value);
         Add(previous);
         Add(idempotencyKey);
         Add(ttl);
         Add(lease);
+        Add(ifAbsent);
+        Add(ifRevision);
     }
 
     public static Command Create() => new PutCommand();
@@ -37,9 +46,14 @@ internal sealed class PutCommand : ClientCommand
         var bytes = text == "-" ? await StandardInput.ReadValueAsync(cancellationToken) : TextFormat.ToBytes(text);
         var put = new PutOperation(TextFormat.ToBytes(parsed.GetRequiredValue(key)), bytes, parsed.GetValue(lease), parsed.GetValue(previous));
         var options = new WriteOptions(parsed.GetValue(idempotencyKey));
-        var done = TimeToLive(parsed) is { } timeToLive
-            ? await client.PutExpiringAsync(put, timeToLive, options, cancellationToken)
-            : await client.PutAsync(put, options, cancellationToken);
+        var done = (ExpectedRevision(parsed), TimeToLive(parsed)) switch
+        {
+            ({ } expected, var timeToLive) => await PutIfAsync(client, put, expected, timeToLive, options, cancellationToken),
+            (null, { } timeToLive) => await client.PutExpiringAsync(put, timeToLive, options, cancellationToken),
+            _ => await client.PutAsync(put, options, cancellationToken),
+        };
+        if (done is null)
+            return ExitCode.CompareFailed;
         var attached = put.Lease != 0 ? put.Lease : done.Lease;
         if (writer.IsJson)
         {
@@ -58,14 +72,40 @@ internal sealed class PutCommand : ClientCommand
         return ExitCode.Ok;
     }
 
+    /// <returns>Null, after a message, if the key is not at the expected revision.</returns>
+    private static async Task<PutResult?> PutIfAsync(
+        ILutraClient client, PutOperation put, long expected, TimeSpan? timeToLive, WriteOptions options,
+        CancellationToken cancellationToken)
+    {
+        // The read tells the new lease, or why the compare failed.
+        var read = new RangeOperation(KeyRange.Single(put.Key), KeysOnly: true);
+        Operation[] writes = timeToLive is { } time ? [ExpiringOperation.Of(put, time), read] : [put];
+        var result = await client.Transaction().If(AtomicWrite.IsAt(put.Key, expected)).Then(writes).Else(read)
+            .RunAsync(options, cancellationToken);
+        var now = (result.Results[^1] as RangeResult)?.KeyValues.FirstOrDefault();
+        if (result.Succeeded)
+            return (PutResult)result.Results[0] with { Revision = result.Revision, Lease = now?.Lease ?? 0 };
+        var reason = now is null ? "does not exist" : $"exists, and was last written at revision {now.ModRevision}";
+        ErrorOutput.Write($"The key {reason}. Nothing was changed.");
+        return null;
+    }
+
+    private long? ExpectedRevision(ParseResult parsed) => (parsed.GetValue(ifAbsent), parsed.GetValue(ifRevision)) switch
+    {
+        (true, null) => 0,
+        (true, _) => throw new LutraException(LutraError.InvalidArgument, "--if-absent and --if-revision cannot be combined."),
+        (false, < 0) => throw new LutraException(LutraError.InvalidArgument, "--if-revision must not be negative."),
+        (false, var expected) => expected,
+    };
+
     private TimeSpan? TimeToLive(ParseResult parsed)
     {
-        if (parsed.GetResult(ttl) is null)
+        if (parsed.GetValue(ttl) is not { } timeToLive)
             return null;
         if (parsed.GetValue(lease) != 0)
             throw new LutraException(LutraError.InvalidArgument, "--ttl and --lease cannot be combined, because --ttl creates a lease.");
-        return parsed.GetValue(ttl) is >= 1 and var seconds
-            ? TimeSpan.FromSeconds(Math.Min(seconds, (long)TimeSpan.MaxValue.TotalSeconds))
+        return timeToLive.TotalSeconds >= 1
+            ? timeToLive
             : throw new LutraException(LutraError.InvalidArgument, "--ttl must be at least 1 second.");
     }
 }

@@ -20,11 +20,14 @@ internal sealed class RangeOptions
     public bool IsGiven(ParseResult parsed) => parsed.GetValue(prefix) is not null || parsed.GetValue(from) is not null || parsed.GetValue(to) is not null;
 
     /// <summary>Returns all keys if no option was given.</summary>
-    public KeyRange Of(ParseResult parsed)
+    /// <param name="argument">A prefix that was given without its option.</param>
+    public KeyRange Of(ParseResult parsed, string? argument = null)
     {
+        if (argument is not null && IsGiven(parsed))
+            throw new LutraException(LutraError.InvalidArgument, "Specify either a prefix, or --prefix, --from or --to.");
         var first = parsed.GetValue(from);
         var last = parsed.GetValue(to);
-        if (parsed.GetValue(prefix) is not { } start)
+        if ((argument ?? parsed.GetValue(prefix)) is not { } start)
             return new KeyRange(TextFormat.ToBytes(first ?? ""), TextFormat.ToBytes(last ?? ""));
         if (first is not null || last is not null)
             throw new LutraException(LutraError.InvalidArgument, "--prefix cannot be combined with --from or --to.");

@@ -23,6 +23,8 @@ internal static class CommandPage
             yield return line;
         yield return "";
         yield return $"Usage: lutra {Form(command)}";
+        foreach (var alias in command.Aliases)
+            yield return $"Alias: {alias}";
         foreach (var line in topic.Details.Length == 0 ? [] : TextLayout.Wrap(topic.Details, width).Prepend(""))
             yield return line;
 

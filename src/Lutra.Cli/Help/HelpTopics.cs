@@ -56,15 +56,52 @@ internal static class HelpTopics
             "0; 1 the terminal is too small (at least 60 by 20).",
             "Uses the real consensus core in slow motion. Press ? for help and q to quit."),
         ["put"] = new(
-            ["lutra put name otter", "lutra put name 'an otter' --prev", "lutra put session/7 alice --ttl 60", "lutra put logo - < logo.png", "lutra put -- -name --value"], Writes),
+            [
+                "lutra put name otter", "lutra put name 'an otter' --prev", "lutra put session/7 alice --ttl 10m",
+                "lutra put name otter --if-absent", "lutra put name seal --if-revision 42", "lutra put logo - < logo.png",
+                "lutra put -- -name --value",
+            ],
+            "0 done; 2 invalid command line; 4 the condition is false; 5 not done: no leader or no server available; "
+            + "7 unknown: it may or may not have been applied."),
         ["get"] = new(
-            ["lutra get name", "lutra get logo > logo.png", "lutra get name --revision 42", "lutra get name --at '10m ago'", "lutra get name -o json"],
-            "0; 2 invalid command line; 3 no such key; 5 no server available."),
+            [
+                "lutra get name", "lutra get logo > logo.png", "lutra get name --revision 42", "lutra get name --at '10m ago'",
+                "lutra get name -o json", "lutra get --prefix shop/", "lutra get --prefix shop/ --format yaml > shop.yaml",
+            ],
+            "0; 2 invalid command line, or a key that the format cannot hold; 3 no such key; 5 no server available."),
+        ["edit"] = new(
+            ["lutra edit nginx/site.conf", "EDITOR='code --wait' lutra edit shop/rules.json"],
+            "0 saved, or unchanged; 1 the editor failed; 4 the key was changed meanwhile; 5 not done; 6 denied; 7 unknown.",
+            "Runs VISUAL, or EDITOR, or vi (on Windows, notepad). Saves only if nobody has changed the key meanwhile; otherwise your "
+            + "text stays in a file. The key keeps its lease. A final line break is kept only if the value had one."),
+        ["apply"] = new(
+            [
+                "lutra apply appsettings.json --prefix shop/      shows the difference and asks",
+                "lutra apply shop.yaml --prefix shop/ --prune --yes",
+                "lutra apply .env --prefix shop/ --dry-run",
+                "lutra get --prefix shop/ --format json | lutra apply - --prefix test/ --yes",
+            ],
+            "0 done, nothing differs, or a dry run; 1 not confirmed; 2 invalid or too large; 4 the prefix was changed meanwhile; "
+            + "5 not done; 6 denied; 7 unknown: apply it again.",
+            """
+            Writes the keys that differ, as one revision or not at all, which lutra undo takes back. A file can have 4,096 keys.
+
+            {"Mail": {"Host": "a"}} and Mail__Host=a both set shop/Mail/Host, which is Mail:Host in .NET and Mail__Host in lutra run.
+
+            Values are text, as they are spelled; null is empty, and $NAME is not expanded.
+            Array elements are numbered from 0. Those that the file has dropped are always deleted; other keys only with --prune.
+            """),
+        ["alarm"] = new(["lutra alarm list", "lutra alarm clear"]),
+        ["alarm list"] = new(
+            ["lutra alarm list", "lutra alarm list -o json"], Reads, "NOSPACE stops the writes that need space, and CORRUPT all writes."),
+        ["alarm clear"] = new(
+            ["lutra alarm clear"], "0 no alarm is left; 1 not confirmed, or one is still active; 5 no server available; 6 denied."),
         ["del"] = new(
             ["lutra del name", "lutra del --prefix user/            asks for confirmation", "lutra del --from a --to c --yes"],
             "0 done; 1 not confirmed; 3 no such key; 5 not done; 7 unknown: it may or may not have been applied.",
             "Prints the number of deleted keys."),
-        ["keys"] = new(["lutra keys", "lutra keys --prefix user/ --values --limit 10", "lutra keys --count", "lutra keys --from a --to c -o json"], Reads),
+        ["keys"] = new(
+            ["lutra keys", "lutra keys user/ --values --limit 10", "lutra keys --count", "lutra keys --from a --to c -o json"], Reads),
         ["txn"] = new(
             [
                 "lutra txn --if 'missing lock' --then 'put lock me'",
@@ -87,8 +124,8 @@ internal static class HelpTopics
         ["undo"] = new(
             ["lutra undo 42                       shows the plan and asks", "lutra undo 42 --prefix user/ --yes", "lutra undo 42 --dry-run -o json"],
             "0 done; 1 not confirmed, or compacted; 3 the revision changed no keys; 4 some keys were refused or skipped; 5 not finished; 6 denied; 7 unknown.",
-            "Restores what the revision overwrote or deleted, and deletes what it created. Keys that changed since are refused. More than 128 keys are written in "
-            + "batches; run the command again to resume."),
+            "Restores what the revision overwrote or deleted, and deletes what it created. Keys that changed since are refused. "
+            + "It writes one revision. More than 8,192 keys or 1.5 MiB take several; run the command again to resume."),
         ["revert"] = new(
             [
                 "lutra revert --to '15m ago' --prefix app/      shows the plan and asks",
@@ -98,19 +135,19 @@ internal static class HelpTopics
             "0 done, or nothing differs; 1 not confirmed, compacted, or the backup cannot be read; 2 invalid command line; 4 some keys "
             + "were refused or skipped; 5 not finished; 6 denied; 7 unknown.",
             "Restores the keys that were overwritten or deleted since, and deletes those that were created. A write after the plan wins. "
-            + "More than 128 keys are written in batches, and the plan says how to resume."),
+            + "More than 8,192 keys or 1.5 MiB are written in batches, and the plan says how to resume."),
         ["compact"] = new(
             ["lutra compact 1200", "lutra compact --keep 1000"],
             "0 done; 1 the revision is already compacted, or in the future; 5 not done; 7 unknown.",
             "Keys keep their current value. Reads and watches from before the revision fail afterwards. Prints the revision. To compact regularly, start the nodes with "
             + "--auto-compaction-retention."),
         ["lease"] = new(["lutra lease grant 60", "lutra put session alice --lease 7"]),
-        ["lease grant"] = new(["lutra lease grant 60", "lutra lease grant 60 --id 7"], Writes),
+        ["lease grant"] = new(["lutra lease grant 60", "lutra lease grant 10m --id 7"], Writes),
         ["lease keep-alive"] = new(["lutra lease keep-alive 7            until Ctrl+C", "lutra lease keep-alive 7 --once"], "0; 3 no such lease; 5 no server available."),
         ["lease revoke"] = new(["lutra lease revoke 7"], "0 done; 3 no such lease; 5 not done; 7 unknown."),
         ["lease get"] = new(["lutra lease get 7 --keys"], "0; 3 no such lease; 5 no server available."),
         ["lease list"] = new(["lutra lease list -o json"], Reads),
-        ["lease prune"] = new(["lutra lease prune --dry-run", "lutra lease prune --idle 3600"], "0 done; 5 or 7 interrupted: run it again."),
+        ["lease prune"] = new(["lutra lease prune --dry-run", "lutra lease prune --idle 1h"], "0 done; 5 or 7 interrupted: run it again."),
         ["status"] = new(
             ["lutra status", "lutra status --endpoints localhost:2379,localhost:2381,localhost:2383", "lutra status -o json"],
             "0 at least one node responded; 5 no server available; 6 denied.",
@@ -164,7 +201,8 @@ internal static class HelpTopics
         ["import"] = new(
             ["lutra import all.jsonl", "zcat users.jsonl.gz | lutra import", "lutra import all.jsonl --from-line 5001", "lutra import --from-etcd localhost:2379 --endpoints localhost:8001", "lutra import --from-etcd old:2379 --prefix app/ --into-prefix copy/", "lutra import --from-etcd old:2379 --overwrite"],
             "0 done; 2 a line is invalid; 5 not done; 7 unknown. The message names the line; all lines before it are imported.",
-            "Reads lines of JSON objects, JSON arrays, and the output of etcdctl get -w json, also compressed with gzip. Existing keys are overwritten."),
+            "Reads lines of JSON objects, JSON arrays, and the output of etcdctl get -w json, also compressed with gzip. "
+            + "Existing keys are overwritten. For a settings file, use lutra apply."),
         ["follow"] = new(["lutra follow status", "lutra follow takeover"]),
         ["follow status"] = new(
             ["lutra follow status", "lutra follow status -o json"], "0; 1 no source is followed; 5 no server available."),

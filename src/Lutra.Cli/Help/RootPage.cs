@@ -18,9 +18,9 @@ internal static class RootPage
     private static readonly (string Heading, string[] Commands)[] Groups =
     [
         ("Start:", ["dev", "demo", "serve"]),
-        ("Keys:", ["put", "get", "del", "keys", "txn", "watch", "compact", "lease", "shell"]),
+        ("Keys:", ["put", "get", "del", "keys", "edit", "apply", "txn", "watch", "compact", "lease", "shell"]),
         ("History:", ["history", "diff", "undo", "revert"]),
-        ("Cluster:", ["status", "doctor", "top", "leader", "member", "follow"]),
+        ("Cluster:", ["status", "doctor", "alarm", "top", "leader", "member", "follow"]),
         ("Users:", ["auth", "user", "role"]),
         ("Files:", ["export", "import", "backup", "snapshot", "recover", "data"]),
     ];

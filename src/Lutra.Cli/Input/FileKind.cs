@@ -6,6 +6,8 @@ internal static class FileKind
     /// <summary>The number of bytes that detection needs, unless the file is shorter.</summary>
     public const int DetectionBytes = 512;
 
+    public const string SettingsAdvice = "For a settings file (JSON, YAML or .env), use: lutra apply FILE --prefix PREFIX";
+
     private const string Unpack = "Unpack it first, or use gzip.";
     private const string Restore = "Use: lutra snapshot restore.";
 

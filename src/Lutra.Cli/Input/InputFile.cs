@@ -1,11 +1,48 @@
 using System.IO.Compression;
 using System.Text;
+using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Input;
 
 /// <summary>Opens files and standard input for reading, also compressed ones.</summary>
 internal static class InputFile
 {
+    private const int BytesMax = 16 * 1024 * 1024;
+
+    /// <param name="path">A file, or - for standard input.</param>
+    public static Stream Open(string path)
+    {
+        if (path == "-")
+            return StandardInput.OpenRest();
+        if (File.Exists(path))
+            return File.OpenRead(path);
+        throw new LutraException(LutraError.InvalidArgument, Directory.Exists(path)
+            ? $"{FileNames.Show(path)} is a directory. Specify a file, or - for standard input."
+            : $"The file {FileNames.Show(path)} does not exist. Specify another, or - for standard input.");
+    }
+
+    public static LutraException Unreadable(string path, Exception fault) =>
+        new(LutraError.InvalidArgument, $"{FileNames.Show(path)} cannot be read: {FileNames.Shorten(fault.Message)}", fault);
+
+    /// <summary>Reads what must fit in one request.</summary>
+    /// <param name="what">Names the input at the start of a sentence.</param>
+    public static async Task<byte[]> ReadAllAsync(Stream input, string what, CancellationToken cancellationToken)
+    {
+        using var all = new MemoryStream();
+        var piece = new byte[64 * 1024];
+        while (await input.ReadAsync(piece, cancellationToken) is > 0 and var read)
+        {
+            all.Write(piece, 0, read);
+            if (all.Length > BytesMax)
+            {
+                throw new LutraException(
+                    LutraError.TooLarge, $"{what} is longer than {BytesMax} bytes, which is too large for one request.");
+            }
+        }
+
+        return all.ToArray();
+    }
+
     public static bool IsGzip(ReadOnlySpan<byte> start) => start is [0x1f, 0x8b, ..];
 
     /// <summary>Returns the content as UTF-8 without a byte order mark. Unpacks gzip and converts UTF-16.</summary>

@@ -6,8 +6,6 @@ namespace Lutra.Cli.Input;
 /// </summary>
 internal static class StandardInput
 {
-    private const int BytesMax = 16 * 1024 * 1024;
-
     private static readonly Lazy<TextLineReader> lines = new(() => new TextLineReader(Console.OpenStandardInput(), "standard input"));
 
     public static TextReader Lines => lines.Value;
@@ -25,17 +23,7 @@ internal static class StandardInput
     /// <summary>Reads a value. It may contain any bytes, so nothing is decoded.</summary>
     public static async Task<byte[]> ReadValueAsync(CancellationToken cancellationToken)
     {
-        using var all = new MemoryStream();
         await using var input = OpenRest();
-        var piece = new byte[64 * 1024];
-        int read;
-        while ((read = await input.ReadAsync(piece, cancellationToken)) > 0)
-        {
-            all.Write(piece, 0, read);
-            if (all.Length > BytesMax)
-                throw new LutraException(LutraError.TooLarge, $"Standard input is longer than {BytesMax} bytes, which is too large for one request.");
-        }
-
-        return all.ToArray();
+        return await InputFile.ReadAllAsync(input, "Standard input", cancellationToken);
     }
 }

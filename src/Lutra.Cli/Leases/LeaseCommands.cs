@@ -1,6 +1,8 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Leases;
@@ -22,7 +24,14 @@ internal static class LeaseCommand
 
 internal sealed class LeaseGrantCommand : ClientCommand
 {
-    private readonly Argument<long> ttl = new("ttl") { Description = "The time to live in seconds" };
+    private readonly Argument<long> ttl = new("ttl")
+    {
+        Description = "The time to live: seconds, or a duration such as 30s or 10m",
+        CustomParser = result => long.TryParse(result.Tokens[0].Value, CultureInfo.InvariantCulture, out var seconds)
+            ? seconds
+            : DurationText.WholeSeconds(DurationOption.Parse("ttl", result)),
+    };
+
     private readonly Option<long> id = new("--id") { Description = "The id of the lease [default: chosen by the server]" };
 
     public LeaseGrantCommand()

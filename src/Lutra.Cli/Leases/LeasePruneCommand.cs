@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Leases;
@@ -14,13 +15,7 @@ internal sealed class LeasePruneCommand : ClientCommand
     private const int Concurrency = 64;
     private const int ProgressLinesFrom = 1000;
 
-    private readonly Option<uint> idle = new("--idle")
-    {
-        HelpName = "SECONDS",
-        Description = "Keep leases that were granted or renewed within this time",
-        DefaultValueFactory = _ => 600,
-    };
-
+    private readonly DurationOption idle = new("--idle", "Keep leases that were granted or renewed within this time [default: 10m]");
     private readonly Option<bool> dryRun = new("--dry-run") { Description = "Only count the leases" };
 
     public LeasePruneCommand()
@@ -32,7 +27,8 @@ internal sealed class LeasePruneCommand : ClientCommand
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        var (idleSeconds, revokes, unused) = (parsed.GetValue(idle), !parsed.GetValue(dryRun), 0);
+        var idleSeconds = DurationText.WholeSeconds(parsed.GetValue(idle) ?? TimeSpan.FromMinutes(10));
+        var (revokes, unused) = (!parsed.GetValue(dryRun), 0);
         var leases = await client.LeasesAsync(cancellationToken);
         await TransferProgress.ShowAsync("prune", leases.Length, PruneAllAsync, leases.Length >= ProgressLinesFrom ? ErrorOutput.Hint : null);
         if (writer.IsJson)

@@ -30,6 +30,8 @@ internal static class ErrorOutput
     public static ExitCode Report(LutraException refusal)
     {
         Write(refusal.Error == LutraError.UserRequired ? $"{refusal.Message} Add --user NAME:PASSWORD." : refusal.Message);
+        if (refusal.Error is LutraError.NoSpace or LutraError.Corrupt)
+            Hint("See: lutra doctor, and lutra alarm --help");
         return ExitCodeOf(refusal);
     }
 

@@ -96,7 +96,7 @@ internal sealed class ResultWriter(OutputFormat asked)
             Console.Out.WriteLine(line);
     }
 
-    private static void Bytes(JsonObject json, string name, ReadOnlyMemory<byte> bytes)
+    public static void Bytes(JsonObject json, string name, ReadOnlyMemory<byte> bytes)
     {
         if (System.Text.Unicode.Utf8.IsValid(bytes.Span))
             json[name] = Encoding.UTF8.GetString(bytes.Span);

@@ -1,5 +1,4 @@
 using YamlDotNet.Core;
-using YamlDotNet.Core.Events;
 
 namespace Lutra.Cli.Settings;
 
@@ -10,60 +9,20 @@ internal abstract record YamlValue(long Line)
     // Settings are lists and maps in one map.
     private const int DepthMax = 4;
 
+    /// <summary>Its explicit tag, such as <c>!secret</c>; null if it has none.</summary>
+    public string? Tag { get; init; }
+
     /// <summary>Reads the first document. Returns null if there is none.</summary>
-    /// <exception cref="YamlException">The text is not valid YAML, or nested too deeply.</exception>
-    public static YamlValue? Read(TextReader text)
+    /// <exception cref="YamlException">The text is not valid YAML, or too large or too deeply nested.</exception>
+    public static YamlValue? Read(TextReader text) => ReadAll(text, DepthMax).FirstOrDefault();
+
+    /// <summary>Reads the documents one by one. An alias is the same object as its anchor.</summary>
+    /// <inheritdoc cref="Read" path="/exception"/>
+    public static IEnumerable<YamlValue> ReadAll(TextReader text, int depthMax)
     {
-        var parser = new Parser(text);
-        try
-        {
-            parser.Consume<StreamStart>();
-            return parser.TryConsume<DocumentStart>(out _) ? Read(parser, [], 0) : null;
-        }
-        catch (Exception broken) when (broken is InvalidOperationException or ArgumentException or IndexOutOfRangeException)
-        {
-            // The library reports some invalid characters in this way.
-            var place = parser.Current?.End ?? Mark.Empty;
-            throw new YamlException(place, place, "invalid syntax", broken);
-        }
-    }
-
-    private static YamlValue Read(Parser parser, Dictionary<AnchorName, YamlValue> anchors, int depth)
-    {
-        var next = parser.Consume<ParsingEvent>();
-        if (depth == DepthMax)
-            throw new YamlException(next.Start, next.End, "the values are nested too deeply");
-        if (next is AnchorAlias alias)
-            return anchors.GetValueOrDefault(alias.Value) ?? throw new YamlException(next.Start, next.End, $"the anchor {alias.Value} is not defined");
-        YamlValue value;
-        switch (next)
-        {
-            case Scalar scalar:
-                value = new YamlText(next.Start.Line, scalar.Value, scalar.Style == ScalarStyle.Plain);
-                break;
-            case SequenceStart:
-                var items = new List<YamlValue>();
-                while (!parser.TryConsume<SequenceEnd>(out _))
-                    items.Add(Read(parser, anchors, depth + 1));
-                value = new YamlList(next.Start.Line, items);
-                break;
-            case MappingStart:
-                var entries = new List<(YamlText, YamlValue)>();
-                while (!parser.TryConsume<MappingEnd>(out _))
-                {
-                    var key = Read(parser, anchors, depth + 1) as YamlText ?? throw new YamlException(next.Start, next.End, "a mapping key is not a string");
-                    entries.Add((key, Read(parser, anchors, depth + 1)));
-                }
-
-                value = new YamlMap(next.Start.Line, entries);
-                break;
-            default:
-                throw new YamlException(next.Start, next.End, "a value is missing");
-        }
-
-        if (next is NodeEvent { Anchor.IsEmpty: false } named)
-            anchors[named.Anchor] = value;
-        return value;
+        var reader = new YamlReader(text, depthMax);
+        while (reader.ReadDocument() is { } document)
+            yield return document;
     }
 }
 

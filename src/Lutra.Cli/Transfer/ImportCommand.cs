@@ -45,16 +45,13 @@ internal sealed class ImportCommand : ClientCommand
                 ? await etcd.RunAsync(client, TimeoutOf(parsed), parsed, writer, cancellationToken)
                 : throw new LutraException(LutraError.InvalidArgument, "Specify either a file or --from-etcd.");
         }
-        if (path != "-" && Directory.Exists(path))
-            throw new LutraException(LutraError.InvalidArgument, $"{FileNames.Show(path)} is a directory. Specify a file, or - for standard input.");
-        if (path != "-" && !File.Exists(path))
-            throw new LutraException(LutraError.InvalidArgument, $"The file {FileNames.Show(path)} does not exist. Specify another, or - for standard input.");
+
         var first = parsed.GetValue(from);
         if (first < 1)
             throw new LutraException(LutraError.InvalidArgument, $"--from-line is {first}, but must be at least 1.");
         try
         {
-            await using var input = path == "-" ? StandardInput.OpenRest() : File.OpenRead(path);
+            await using var input = InputFile.Open(path);
             var reader = new ImportReader(await InputFile.ReadTextAsync(input, cancellationToken));
             await reader.SkipToAsync(first, cancellationToken);
             var store = new ImportWriter(client, isOnlyMissing, isDryRun);
@@ -69,7 +66,7 @@ internal sealed class ImportCommand : ClientCommand
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            throw new LutraException(LutraError.InvalidArgument, $"{FileNames.Show(path)} cannot be read: {FileNames.Shorten(fault.Message)}", fault);
+            throw InputFile.Unreadable(path, fault);
         }
     }
 
@@ -103,7 +100,9 @@ internal sealed class ImportCommand : ClientCommand
                 throw new LutraException(
                     LutraError.InvalidArgument,
                     $"Line {fault.Line} cannot be imported: {fault.Message}. "
-                    + (count == 0 ? "Nothing was imported." : $"The lines before it were imported: correct it and {HowToContinue(fault.Line)}."));
+                    + (count == 0
+                        ? $"Nothing was imported. {FileKind.SettingsAdvice}"
+                        : $"The lines before it were imported: correct it and {HowToContinue(fault.Line)}."));
             }
 
             await FlushAsync(next, cancellationToken);

@@ -56,6 +56,13 @@ internal sealed class GrpcEndpoint(EtcdConnection server, RestEndpoint rest, boo
         Keys + "Compact", new Pb.CompactionRequest { Revision = revision.Value }, Pb.CompactionResponse.Parser,
         static reply => new CompactResult(EtcdReplies.RevisionOf(reply.Header)), default, cancellationToken);
 
+    /// <summary>Lists or clears alarms. Both are safe to repeat.</summary>
+    public ValueTask<Alarm[]> AlarmAsync(Pb.AlarmRequest.Types.AlarmAction action, Alarm alarm, CancellationToken cancellationToken) =>
+        server.ReadAsync(
+            "etcdserverpb.Maintenance/Alarm",
+            new Pb.AlarmRequest { Action = action, MemberID = alarm.Member, Alarm = (Pb.AlarmType)alarm.Kind }, Pb.AlarmResponse.Parser,
+            static reply => reply.Alarms.Select(each => new Alarm(each.MemberID, (AlarmKind)each.Alarm)).ToArray(), cancellationToken);
+
     public ValueTask<GrantLeaseResult> GrantLeaseAsync(long ttlSeconds, long lease = 0, CancellationToken cancellationToken = default) => server.WriteAsync(
         Leases + "LeaseGrant", new Pb.LeaseGrantRequest { TTL = ttlSeconds, ID = lease }, Pb.LeaseGrantResponse.Parser,
         static reply => new GrantLeaseResult(EtcdReplies.RevisionOf(reply.Header), reply.ID, reply.TTL), default, cancellationToken);

@@ -13,7 +13,11 @@ namespace Lutra.Cli.Tests.BadInput;
 public sealed class CommandSweepTests
 {
     // These run until they are stopped, or ask the user. With a mistake they do not start; otherwise this test skips them.
-    private static readonly string[] Endless = ["serve", "dev", "shell", "demo election", "sim", "bench", "bench kubernetes", "watch", "top", "lease keep-alive", "lease keepalive", "completion", "complete", "[complete]"];
+    private static readonly string[] Endless =
+    [
+        "serve", "dev", "shell", "demo election", "sim", "bench", "bench kubernetes", "watch", "top", "lease keep-alive", "lease keepalive",
+        "completion", "complete", "[complete]", "edit",
+    ];
 
     public static TheoryData<string> Commands => [.. CommandTree.All().Select(one => one.Path)];
 

@@ -26,7 +26,8 @@ internal static class KeyVerbs
                   get "a key with blanks"
                 """,
         },
-        new(["delete"], "delete <key>", "deletes a key", static (shell, words, stop) => words is [var key] ? DeleteAsync(shell, key, stop) : null, TakesKeys: true)
+        new(["delete", "rm"], "delete <key>", "deletes a key",
+            static (shell, words, stop) => words is [var key] ? DeleteAsync(shell, key, stop) : null, TakesKeys: true)
         {
             Details = """
                   delete name
@@ -45,7 +46,8 @@ internal static class KeyVerbs
                   exists name age
                 """,
         },
-        new(["keys"], "keys [<prefix>]", "lists keys", static (shell, words, stop) => words.Count <= 1 ? ListAsync(shell, words.Count == 0 ? "" : words[0], withValues: false, stop) : null, TakesKeys: true)
+        new(["keys", "ls"], "keys [<prefix>]", "lists keys", static (shell, words, stop) =>
+            words.Count <= 1 ? ListAsync(shell, words.Count == 0 ? "" : words[0], withValues: false, stop) : null, TakesKeys: true)
         {
             Details = """
                 All keys with the prefix, or all keys, in byte order.

@@ -39,7 +39,7 @@ internal static class DataCheck
             yield return new Finding(
                 "alarm", subject, FindingLevel.Problem, $"The alarm {alarm.Kind} is active{where}.",
                 $"{refused} until it is cleared. A client has raised it, or it came with restored data. Find out why, then clear it:",
-                "etcdctl alarm disarm")
+                "lutra alarm clear")
             {
                 Over = $"The alarm {alarm.Kind} is cleared{where}.",
             };

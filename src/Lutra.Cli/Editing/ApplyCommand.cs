@@ -1,0 +1,122 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Lutra.Cli.Client;
+using Lutra.Cli.Documents;
+using Lutra.Cli.Output;
+using Lutra.Documents;
+
+namespace Lutra.Cli.Editing;
+
+internal sealed class ApplyCommand : ClientCommand
+{
+    private readonly Argument<string> file = new("file") { Description = "A JSON, YAML or .env file; - is standard input" };
+    private readonly Option<string> prefix = new("--prefix")
+    {
+        Description = "Where the keys go, such as shop/; a missing / is added [required]",
+        Required = true,
+    };
+
+    private readonly Option<DocumentFormat?> format = new("--format")
+    {
+        Description = "The format of the file [default: by its name, or else by its content]",
+    };
+
+    private readonly ApplyOptions options = new("Also delete the keys under the prefix that the file lacks, unless they have a lease");
+
+    public ApplyCommand()
+        : base("apply", "Makes a prefix match a JSON, YAML or .env file")
+    {
+        Add(file);
+        Add(prefix);
+        Add(format);
+        options.AddTo(this);
+    }
+
+    protected override async Task<ExitCode> RunAsync(
+        ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
+    {
+        var document = await DocumentFile.ReadAsync(parsed.GetRequiredValue(file), parsed.GetValue(format), cancellationToken);
+        var stored = await StoredSettings.ReadAsync(client, parsed.GetRequiredValue(prefix), default, default, cancellationToken);
+        var plan = new SettingsPlan(stored, document, options.Prunes(parsed));
+
+        // Standard output has only JSON, if that was asked for.
+        var text = writer.IsJson ? Console.Error : Console.Out;
+        ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, isWhole: options.IsDryRun(parsed));
+        foreach (var note in NotesOf(plan))
+            ErrorOutput.Note(note);
+
+        var writes = plan.Changes.Count > 0 && !options.IsDryRun(parsed);
+        if (writes && !await options.ConfirmAsync(parsed, plan.Changes.Count, cancellationToken))
+            return ExitCode.Error;
+        if ((writes ? await WriteAsync(client, plan, cancellationToken) : stored) is not { } after)
+        {
+            ErrorOutput.Write($"Keys under {SettingNames.Quote(stored.Prefix)} changed meanwhile. Nothing was written; apply it again.");
+            return ExitCode.CompareFailed;
+        }
+
+        if (writes)
+            await text.WriteLineAsync($"Applied as revision {after.Revision}. To take it back: lutra undo {after.Revision}");
+        if (writer.IsJson)
+            ResultWriter.Json(JsonOf(plan, after.Revision, writes));
+        return ExitCode.Ok;
+    }
+
+    private static async Task<StoredSettings?> WriteAsync(ILutraClient client, SettingsPlan plan, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await plan.WriteAsync(client, cancellationToken);
+        }
+        catch (LutraException refused) when (refused.Error == LutraError.TooLarge)
+        {
+            throw new LutraException(
+                refused.Error,
+                $"{refused.Message.TrimEnd('.')}. Nothing was written. Split the file by prefix, or raise the server's limit "
+                + "(--max-request-bytes, --max-txn-ops).",
+                refused);
+        }
+    }
+
+    private static PreviewedChange PreviewOf(KeyDifference change) => new(
+        ResultWriter.Text(change.Key.Span),
+        change.Before is { } before ? ResultWriter.Text(before.Value.Span) : null,
+        change.After is { } after ? ResultWriter.Text(after.Value.Span) : null);
+
+    private static IEnumerable<string> NotesOf(SettingsPlan plan)
+    {
+        if (Describe(plan.Kept.Where(each => each.Lease == 0)) is { } others)
+            yield return $"not in the file, and deleted only with --prune: {others}.";
+        if (Describe(plan.Kept.Where(each => each.Lease != 0)) is { } leased)
+            yield return $"not in the file, but kept because of a lease: {leased}.";
+        if (Describe(plan.Expiring) is { } expiring)
+            yield return $"in the file, but will still expire with a lease: {expiring}.";
+        if (!plan.Changes.All(new RevertPage().TryAdd))
+            yield return "these values are so large that an undo would take several revisions.";
+
+        static string? Describe(IEnumerable<KeyValue> keys) => keys.ToArray() switch
+        {
+            [] => null,
+            [var only] => ResultWriter.Text(only.Key.Span),
+            [var first, .. var rest] => $"{ResultWriter.Text(first.Key.Span)} and {Plural.Of(rest.Length, "more key")}",
+        };
+    }
+
+    private static JsonObject JsonOf(SettingsPlan plan, Revision revision, bool isApplied) => new()
+    {
+        ["revision"] = revision.Value,
+        ["applied"] = isApplied,
+        ["unchanged"] = plan.Unchanged,
+        ["changes"] = new JsonArray([.. plan.Changes.Select(JsonOf)]),
+    };
+
+    private static JsonObject JsonOf(KeyDifference change)
+    {
+        var json = new JsonObject();
+        ResultWriter.Bytes(json, "key", change.Key);
+        if (change.Before is { } before)
+            ResultWriter.Bytes(json, "before", before.Value);
+        if (change.After is { } after)
+            ResultWriter.Bytes(json, "after", after.Value);
+        return json;
+    }
+}

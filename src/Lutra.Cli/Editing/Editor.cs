@@ -1,0 +1,42 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace Lutra.Cli.Editing;
+
+/// <summary>The user's text editor.</summary>
+/// <param name="Command">A line for the shell, such as <c>code --wait</c>.</param>
+internal sealed record Editor(string Command)
+{
+    public static Editor Find()
+    {
+        foreach (var variable in (string[])["VISUAL", "EDITOR"])
+        {
+            if (Environment.GetEnvironmentVariable(variable)?.Trim() is { Length: > 0 } command)
+                return new Editor(command);
+        }
+
+        return Console.IsInputRedirected || Console.IsOutputRedirected
+            ? throw new LutraException(LutraError.InvalidArgument, "This is not a terminal. Set EDITOR, or use: lutra put KEY - < FILE")
+            : new Editor(OperatingSystem.IsWindows() ? "notepad" : "vi");
+    }
+
+    /// <returns>Whether the editor started and ended without an error.</returns>
+    public async Task<bool> EditAsync(string path)
+    {
+        // Ctrl+C belongs to the editor.
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => signal.Cancel = true);
+        try
+        {
+            using var process = OperatingSystem.IsWindows()
+                ? Process.Start("cmd.exe", $"/d /s /c \"{Command} \"{path}\"\"")
+                : Process.Start("/bin/sh", ["-c", $"trap : INT; {Command} \"$1\"", "sh", path]);
+            await process.WaitForExitAsync();
+            return process.ExitCode == 0;
+        }
+        catch (Win32Exception)
+        {
+            return false;
+        }
+    }
+}

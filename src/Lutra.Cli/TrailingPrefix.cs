@@ -1,0 +1,30 @@
+using System.CommandLine;
+
+namespace Lutra.Cli;
+
+/// <summary>Accepts etcdctl's order: <c>get app/ --prefix</c> means <c>get --prefix app/</c>.</summary>
+internal static class TrailingPrefix
+{
+    private const string Name = "--prefix";
+
+    public static string[] Move(string[] args, Func<string[], ParseResult> parse)
+    {
+        var at = Array.FindIndex(args, word => word is Name or "--");
+        if (at < 0 || args[at..] is not ([Name] or [Name, ['-', ..], ..]))
+            return args;
+        string[] others = [.. args[..at], .. args[(at + 1)..]];
+        var without = parse(others);
+        var takesValue = without.CommandResult.Command.Options.Any(option => option.Name == Name && option.ValueType == typeof(string));
+        if (!takesValue || KeyOf(without) is not { } key)
+            return args;
+
+        // The same word may also be the value of an option.
+        return Enumerable.Range(0, others.Length).Where(index => others[index] == key)
+            .Select(string[] (index) => [.. others[..index], Name, .. others[index..]])
+            .FirstOrDefault(moved => parse(moved) is { Errors.Count: 0 } parsed && KeyOf(parsed) is null, args);
+    }
+
+    private static string? KeyOf(ParseResult parsed) =>
+        parsed.CommandResult.Command.Arguments.FirstOrDefault(argument => argument.Name is "key" or "prefix") is { } key
+        && parsed.GetResult(key)?.Tokens is [var word] ? word.Value : null;
+}

@@ -1,0 +1,134 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Lutra.Cli.Tests.BadInput;
+
+namespace Lutra.Cli.Tests.Editing;
+
+[Collection(nameof(CommandSweepTests))]
+public sealed class EverydayCommandTests : IAsyncLifetime
+{
+    private readonly string file = Path.GetTempFileName();
+    private readonly string? editor = Environment.GetEnvironmentVariable("VISUAL");
+    private ServedNode served = null!;
+
+    private LutraNode Node => served.Node;
+
+    public async ValueTask InitializeAsync() =>
+        served = await ServedNode.StartAsync(options => options with { RequestTimeoutMillis = 60_000 });
+
+    public ValueTask DisposeAsync()
+    {
+        Environment.SetEnvironmentVariable("VISUAL", editor);
+        File.Delete(file);
+        return served.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Apply_shows_the_difference_and_writes_only_that()
+    {
+        foreach (var key in (string[])["shop/Same", "shop/Mail/Host", "shop/Gone", "shop2/Other"])
+            await Node.PutAsync(key, "old");
+        await File.WriteAllTextAsync(file, "Same: old\r\nMail: {Host: new, Tls: no}\r\n", Encoding.Unicode);
+        var before = Node.Revision;
+
+        Assert.Equal(
+            "- shop/Gone = old\n~ shop/Mail/Host = old -> new\n+ shop/Mail/Tls = no\n1 to create, 1 to change, 1 to delete; 1 unchanged.",
+            await RunAsync(0, "apply FILE --prefix shop --prune --dry-run --yes"));
+        Assert.Equal(before, Node.Revision);
+        await RunAsync(0, "apply FILE --prefix shop --prune --yes");
+        Assert.Equal("No changes; 3 unchanged.", await RunAsync(0, "apply FILE --prefix shop"));
+        Assert.Equal((before.Next, 1), (Node.Revision, (await Node.GetAsync("shop/Same"))!.Version));
+        Assert.Equal("Mail:\n  Host: new\n  Tls: \"no\"\nSame: old", await RunAsync(0, "get --prefix shop --format yaml"));
+    }
+
+    [Fact]
+    public async Task Replacing_the_largest_file_and_undoing_that_take_one_revision_each()
+    {
+        var start = Node.Revision.Value;
+        foreach (var transport in (string[])["rest", "grpc"])
+        {
+            await File.WriteAllLinesAsync(file, Enumerable.Range(0, 4096).Select(key => $"{transport}__{key}={key:d200}"));
+            await RunAsync(0, $"apply FILE --prefix shop/ --prune --yes --transport {transport}");
+        }
+
+        Assert.DoesNotContain("batches", await RunAsync(0, $"undo {start + 2} --yes"), StringComparison.Ordinal);
+        Assert.Equal(start + 3, Node.Revision.Value);
+        Assert.Empty(await Node.History.DiffAsync(new DiffQuery(KeyRange.All, new Revision(start + 1))).ToListAsync());
+    }
+
+    [Fact]
+    public async Task The_first_guess_works_or_names_the_right_command()
+    {
+        await RunAsync(0, "set app/a 1");
+        await RunAsync(0, "set other 2");
+        foreach (var line in (string[])["keys app/", "ls app/", "ls app/ --prefix", "keys --prefix --limit 5 app/"])
+            Assert.Equal("app/a", await RunAsync(0, line));
+        Assert.Equal("app/a\t1\t2", await RunAsync(0, "get app/ --prefix"));
+        await File.WriteAllTextAsync(file, """{"Mail": {"Host": "a"}}""");
+        Assert.Contains("lutra apply", await RunAsync(2, "import FILE"), StringComparison.Ordinal);
+        Assert.Contains("lutra apply", await RunAsync(2, "import FILE --prefix app/"), StringComparison.Ordinal);
+        Assert.Contains("lutra get --prefix 'app/'", await RunAsync(3, "get app/"), StringComparison.Ordinal);
+        Assert.Contains("Use: lutra keys", await RunAsync(2, "list"), StringComparison.Ordinal);
+        Assert.Equal("1", await RunAsync(0, "rm app/ --prefix --yes"));
+        await RunAsync(3, "get --prefix app/");
+        Assert.Equal("other", await RunAsync(0, "ls"));
+    }
+
+    [Fact]
+    public async Task A_conditional_put_writes_once_and_leaves_no_unused_lease()
+    {
+        var put = JsonNode.Parse(await RunAsync(0, "put a first --if-absent --ttl 10m -o json"))!;
+        await RunAsync(4, "put a second --if-absent --ttl 10m");
+        Assert.Equal((long)put["lease"]!, Assert.Single(await Node.LeasesAsync()));
+        Assert.Equal(600, (await Node.LeaseAsync((long)put["lease"]!)).GrantedTtlSeconds);
+        Assert.Equal("OK\nfirst", await RunAsync(0, $"put a third --if-revision {put["revision"]} --prev"));
+        await RunAsync(4, $"put a fourth --if-revision {put["revision"]}");
+        Assert.Equal("third", (await Node.GetAsync("a"))!.Text());
+    }
+
+    [Fact]
+    public async Task An_edit_keeps_the_lease_and_loses_neither_side_of_a_conflict()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The editors are shell commands.");
+        var lease = (await Node.PutExpiringAsync("a", "old", TimeSpan.FromHours(1))).Lease;
+        Environment.SetEnvironmentVariable("VISUAL", "echo new >");
+        await RunAsync(0, "edit a");
+        Assert.Equal("No changes.", await RunAsync(0, "edit a"));
+        var saved = (await Node.GetAsync("a"))!;
+        Assert.Equal(("new", lease), (saved.Text(), saved.Lease));
+
+        Environment.SetEnvironmentVariable("VISUAL", $"echo open > '{file}'; while [ -e '{file}' ]; do sleep 0.02; done; echo mine >");
+        var editing = RunAsync(4, "edit a");
+        while (new FileInfo(file).Length == 0 && !editing.IsCompleted)
+            await Task.Delay(10);
+        await Node.PutAsync("a", "theirs");
+        File.Delete(file);
+        var kept = (await editing).Split("kept in ")[1];
+        Assert.Equal(("theirs", "mine\n"), ((await Node.GetAsync("a"))!.Text(), await File.ReadAllTextAsync(kept)));
+        File.Delete(kept);
+        Directory.Delete(Path.GetDirectoryName(kept)!);
+    }
+
+    [Fact]
+    public async Task Alarms_are_listed_and_cleared()
+    {
+        await RunAsync(0, "put a 1");
+        using var http = new HttpClient();
+        using var raise = new StringContent("""{"action":"ACTIVATE","memberID":"10","alarm":"NOSPACE"}""");
+        (await http.PostAsync(new Uri($"http://{served.Address}/v3/maintenance/alarm"), raise)).EnsureSuccessStatusCode();
+        Assert.Equal("NOSPACE\t000000000000000a", await RunAsync(0, "alarm list"));
+        await RunAsync(0, "alarm clear");
+        Assert.Equal("No alarm is active.", await RunAsync(0, "alarm list"));
+        await RunAsync(0, "put a 2");
+    }
+
+    /// <returns>Standard output, followed by standard error.</returns>
+    private async Task<string> RunAsync(int exit, string line)
+    {
+        string[] output = line.Contains(" -o ", StringComparison.Ordinal) ? [] : ["-o", "plain"];
+        var words = line.Split(' ').Select(word => word == "FILE" ? file : word);
+        var run = await CommandRun.OfAsync([.. words, .. output, "--endpoints", served.Address, "--timeout", "1m"]);
+        Assert.True(run.Exit == exit, $"lutra {line} ended with {run.Exit}: {run.Errors}");
+        return (run.Output + run.Errors).ReplaceLineEndings("\n").Trim();
+    }
+}
