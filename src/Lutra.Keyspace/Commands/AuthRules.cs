@@ -13,7 +13,8 @@ public static class AuthRules
         AddUserCommand { NoPassword: false } add when !IsHash(add.PasswordHash) => Invalid("The password hash is not a valid bcrypt hash."),
         AddUserCommand add => CheckName("user", add.Name),
         DeleteUserCommand delete => CheckName("user", delete.Name),
-        SetPasswordCommand set when set.PasswordHash.Length > 0 && !IsHash(set.PasswordHash) => Invalid("The password hash is not a valid bcrypt hash."),
+        SetPasswordCommand set when set.PasswordHash.Length > 0 && !IsHash(set.PasswordHash) =>
+            Invalid("The password hash is not a valid bcrypt hash."),
         SetPasswordCommand set => CheckName("user", set.Name),
         GrantRoleCommand grant => CheckName("user", grant.User) ?? CheckName("role", grant.Role),
         RevokeRoleCommand revoke => CheckName("user", revoke.User) ?? CheckName("role", revoke.Role),
@@ -22,7 +23,9 @@ public static class AuthRules
         GrantPermissionCommand grant => CheckName("role", grant.Role) ?? CheckPermission(grant.Permission),
         RevokePermissionCommand revoke => CheckName("role", revoke.Role) ?? CheckLengths(revoke.Range),
         GrantTokenCommand grant => CheckName("user", grant.User)
-            ?? (grant.RandomPart.Length is >= 8 and <= 64 && grant.RandomPart.All(char.IsAsciiLetterOrDigit) ? null : Invalid("A token must consist of 8 to 64 letters and digits.")),
+            ?? (grant.RandomPart.Length is >= 8 and <= 64 && grant.RandomPart.All(char.IsAsciiLetterOrDigit)
+                ? null
+                : Invalid("A token must consist of 8 to 64 letters and digits.")),
         _ => null,
     };
 

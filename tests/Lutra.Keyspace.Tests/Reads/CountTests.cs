@@ -122,7 +122,9 @@ public sealed class CountTests
         for (var number = 0; number < 50; number++)
             fixture.Put($"k{number:d2}");
         using var view = fixture.Tables.Pin();
-        var counts = new RangeCounter(new KeyCounter(bucketKeys: 1), view.Applied, KeyRange.All, fixture.Store.Revision.Value, StateRecord.Load(view), fixture.Tables.Pin);
+        var counts = new RangeCounter(
+            new KeyCounter(bucketKeys: 1), view.Applied, KeyRange.All, fixture.Store.Revision.Value,
+            StateRecord.Load(view), fixture.Tables.Pin);
         var cursor = new RangeCursor(new RangeOperation(KeyRange.All, CountOnly: true), new ReadPoint(fixture.Store.Revision.Value), counts);
         Assert.Equal(50, ((RangeResult)DeferredKeys.OfRange(0, cursor).Read(view)).Count);
         Assert.Equal(0, counts.Walked);
