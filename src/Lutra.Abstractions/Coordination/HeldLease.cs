@@ -5,9 +5,8 @@ namespace Lutra;
 /// </summary>
 public sealed class HeldLease : IAsyncDisposable
 {
-    // Fractions of the time to live: the renewal interval, the retry interval, and how much earlier than the servers the lease counts as
-    // lost here, because clocks run at different speeds.
-    private const int RenewalsPerLife = 3;
+    // Fractions of the time to live: the retry interval, and how much earlier than the servers the lease counts as lost here, because
+    // clocks run at different speeds.
     private const int RetriesPerLife = 20;
     private const int MarginsPerLife = 10;
 
@@ -22,16 +21,16 @@ public sealed class HeldLease : IAsyncDisposable
     private long aliveSince;
     private int isEnded;
 
-    private HeldLease(ILutraClient client, GrantLeaseResult granted, TimeProvider time, long askedAt)
+    private HeldLease(ILutraClient client, GrantLeaseResult granted, HoldOptions options, long askedAt)
     {
         this.client = client;
-        this.time = time;
+        time = options.Time;
         Id = granted.Lease;
         life = TimeSpan.FromSeconds(granted.TtlSeconds);
         aliveSince = askedAt;
         if (time == TimeProvider.System)
             LeaseWatchdog.Add(this);
-        _ = KeepAsync();
+        _ = KeepAsync(options.RenewalsPerLife);
     }
 
     /// <summary>The lease's id, for <see cref="PutOperation.Lease"/>.</summary>
@@ -47,6 +46,9 @@ public sealed class HeldLease : IAsyncDisposable
     /// <summary>The time until the lease counts as lost.</summary>
     internal TimeSpan Remaining => life - (life / MarginsPerLife) - time.GetElapsedTime(Volatile.Read(ref aliveSince));
 
+    /// <summary>The retries that <see cref="DisposeAsync"/> has left in the background, for a process that is about to exit.</summary>
+    internal Task Revoking { get; private set; } = Task.CompletedTask;
+
     /// <summary>Grants a lease and starts renewing it.</summary>
     /// <exception cref="LutraException">The time to live is out of range, or the store is unavailable or full.</exception>
     public static async ValueTask<HeldLease> GrantAsync(ILutraClient client, HoldOptions? options = null, CancellationToken cancellationToken = default)
@@ -57,7 +59,7 @@ public sealed class HeldLease : IAsyncDisposable
         var granting = client is IEmbeddedStore own
             ? own.GrantHeldLeaseAsync(options.TtlSeconds, cancellationToken)
             : client.GrantLeaseAsync(options.TtlSeconds, cancellationToken: cancellationToken);
-        return new HeldLease(client, await granting.ConfigureAwait(false), options.Time, askedAt);
+        return new HeldLease(client, await granting.ConfigureAwait(false), options, askedAt);
     }
 
     /// <summary>Ends the lease. If the store is unavailable, this is retried in the background until the lease is due to expire.</summary>
@@ -67,7 +69,7 @@ public sealed class HeldLease : IAsyncDisposable
             return;
         Lose();
         if (!await TryRevokeAsync().ConfigureAwait(false))
-            _ = RetryRevokeAsync();
+            Revoking = RetryRevokeAsync();
     }
 
     /// <summary>Stops renewing and runs the callbacks of <see cref="Lost"/> on this thread.</summary>
@@ -86,10 +88,10 @@ public sealed class HeldLease : IAsyncDisposable
     }
 
     // Every failure is retried until the lease may have expired: if this loop died silently, the holder would never learn that it lost.
-    private async Task KeepAsync()
+    private async Task KeepAsync(int renewalsPerLife)
     {
         using var ending = (client as IEmbeddedStore)?.Ending.UnsafeRegister(static lease => ((HeldLease)lease!).Lose(), this);
-        var wait = Bounded(life / RenewalsPerLife);
+        var wait = Bounded(life / renewalsPerLife);
         while (!Lost.IsCancellationRequested)
         {
             try
@@ -98,7 +100,7 @@ public sealed class HeldLease : IAsyncDisposable
                 var left = Remaining;
                 if (Lost.IsCancellationRequested || left <= TimeSpan.Zero || !await RenewAsync(Bounded(left)).ConfigureAwait(false))
                     break;
-                wait = Bounded(life / RenewalsPerLife);
+                wait = Bounded(life / renewalsPerLife);
             }
             catch (Exception)
             {

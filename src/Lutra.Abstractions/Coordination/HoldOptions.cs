@@ -12,6 +12,9 @@ public sealed record HoldOptions
     /// <summary>The clock for renewals and timeouts. Tests may replace it.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>More frequent renewals leave more of the time to live for an outage.</summary>
+    internal int RenewalsPerLife { get; init; } = 3;
+
     internal long TtlSeconds => TimeToLive >= TimeSpan.FromSeconds(2) && TimeToLive <= TimeSpan.FromDays(365)
         ? (long)Math.Ceiling(TimeToLive.TotalSeconds)
         : throw new LutraException(LutraError.InvalidArgument, $"The time to live is {TimeToLive}, but must be from two seconds to a year.");

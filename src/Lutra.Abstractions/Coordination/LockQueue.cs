@@ -28,6 +28,20 @@ internal sealed class LockQueue(ILutraClient client, string name)
     public bool MayBeEntry(ReadOnlySpan<byte> key) =>
         key.StartsWith(prefix) && long.TryParse(key[prefix.Length..], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out _);
 
+    /// <summary>The oldest entry. The revision is that of the first page, so that a watch from there misses nothing.</summary>
+    public async ValueTask<(KeyValue? Holder, Revision SeenAt)> FirstAsync(bool keysOnly, CancellationToken cancellationToken)
+    {
+        Revision? seenAt = null;
+        await foreach (var (entries, readAt) in ReadAsync(newestFirst: false, default, keysOnly, cancellationToken).ConfigureAwait(false))
+        {
+            seenAt ??= readAt;
+            if (entries is [var holder, ..])
+                return (holder, seenAt.Value);
+        }
+
+        return (null, seenAt ?? default);
+    }
+
     /// <summary>Reads the entries page by page in the order of their create revisions. A page may contain none.</summary>
     /// <param name="upTo">Skip entries with higher create revisions; none: all.</param>
     public async IAsyncEnumerable<(ImmutableArray<KeyValue> Entries, Revision ReadAt)> ReadAsync(

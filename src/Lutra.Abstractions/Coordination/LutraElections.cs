@@ -36,7 +36,7 @@ public sealed class LutraElections
     /// </summary>
     /// <exception cref="LutraException">The name is empty, or the store is unavailable or denies the read.</exception>
     public async ValueTask<KeyValue?> LeaderAsync(string name, CancellationToken cancellationToken = default) =>
-        (await FirstAsync(new LockQueue(client, name), cancellationToken).ConfigureAwait(false)).Leader;
+        (await new LockQueue(client, name).FirstAsync(keysOnly: false, cancellationToken).ConfigureAwait(false)).Holder;
 
     /// <summary>
     /// Streams the current leader, then each change of the leader or its value; null means that nobody leads. Changes that last only a
@@ -50,26 +50,12 @@ public sealed class LutraElections
         KeyValue? last = null;
         while (true)
         {
-            var (leader, seenAt) = await FirstAsync(queue, cancellationToken).ConfigureAwait(false);
+            var (leader, seenAt) = await queue.FirstAsync(keysOnly: false, cancellationToken).ConfigureAwait(false);
             if (isFirstLook || leader?.ModRevision != last?.ModRevision)
                 yield return last = leader;
             isFirstLook = false;
             await ChangedAsync(queue, seenAt, cancellationToken).ConfigureAwait(false);
         }
-    }
-
-    // The revision is that of the first page, so that a watch from there misses nothing.
-    private static async ValueTask<(KeyValue? Leader, Revision SeenAt)> FirstAsync(LockQueue queue, CancellationToken cancellationToken)
-    {
-        Revision? seenAt = null;
-        await foreach (var (entries, readAt) in queue.ReadAsync(newestFirst: false, default, keysOnly: false, cancellationToken).ConfigureAwait(false))
-        {
-            seenAt ??= readAt;
-            if (entries is [var leader, ..])
-                return (leader, seenAt.Value);
-        }
-
-        return (null, seenAt ?? default);
     }
 
     private async ValueTask ChangedAsync(LockQueue queue, Revision seenAt, CancellationToken cancellationToken)

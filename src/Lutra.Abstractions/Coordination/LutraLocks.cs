@@ -29,6 +29,11 @@ public sealed class LutraLocks
     {
         if ((timeout < TimeSpan.Zero && timeout != Timeout.InfiniteTimeSpan) || timeout.TotalMilliseconds >= uint.MaxValue)
             throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "Must be from zero to 49 days, or infinite.");
+
+        // A read refuses a busy lock without a lease or a write.
+        if (timeout == TimeSpan.Zero
+            && await new LockQueue(client, name).FirstAsync(keysOnly: true, cancellationToken).ConfigureAwait(false) is (not null, _))
+            return null;
         using var timer = new CancellationTokenSource(timeout, options?.Time ?? TimeProvider.System);
         var entry = await QueueEntry.TakeAsync(client, name, default, options, cancellationToken).ConfigureAwait(false);
         var isOurs = false;

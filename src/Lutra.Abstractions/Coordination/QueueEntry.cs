@@ -28,8 +28,11 @@ internal sealed class QueueEntry : IAsyncDisposable
     /// <summary>The revision that created the entry. Lower revisions come first.</summary>
     public Revision Revision { get; private set; }
 
+    /// <summary>Whether there was no other key below the name when this entry joined, so that it held the lock at once.</summary>
+    public bool WasAlone { get; private set; }
+
     /// <summary>A transaction condition that is true while the entry exists.</summary>
-    public Compare IsHeld => new(KeyRange.Single(Key), CompareTarget.CreateRevision, CompareResult.Equal, Revision.Value);
+    public Compare IsHeld => CreatedAt(KeyRange.Single(Key), Revision);
 
     /// <summary>Joins the end of the queue.</summary>
     public static async ValueTask<QueueEntry> TakeAsync(
@@ -55,23 +58,18 @@ internal sealed class QueueEntry : IAsyncDisposable
     public async ValueTask<bool> TryHoldAsync(CancellationToken timedOut, CancellationToken cancellationToken)
     {
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Lease.Lost);
-        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(reading.Token, timedOut);
         try
         {
-            while (await BeforeAsync(reading.Token).ConfigureAwait(false) is { } before)
-            {
-                if (timedOut.IsCancellationRequested)
-                    return false;
-                await GoneAsync(before.Key, before.SeenAt, waiting.Token).ConfigureAwait(false);
-            }
-
-            _ = WatchOwnKeyAsync();
-            return true;
+            var isFirst = WasAlone || await WaitAsync(timedOut, reading.Token).ConfigureAwait(false)
+                || !await WithdrawAsync(reading.Token).ConfigureAwait(false);
+            if (isFirst)
+                _ = WatchOwnKeyAsync();
+            return isFirst;
         }
-        catch (OperationCanceledException) when (waiting.IsCancellationRequested)
+        catch (OperationCanceledException) when (reading.IsCancellationRequested)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            return Lease.Lost.IsCancellationRequested ? throw Lost() : false;
+            throw Lost();
         }
     }
 
@@ -79,6 +77,54 @@ internal sealed class QueueEntry : IAsyncDisposable
 
     private static LutraException Lost() =>
         new(LutraError.LeaseNotFound, "The lease expired or was revoked while waiting for the lock or election.");
+
+    private static Compare CreatedAt(KeyRange keys, Revision revision) =>
+        new(keys, CompareTarget.CreateRevision, CompareResult.Equal, revision.Value);
+
+    // Returns false if the time ran out behind another entry.
+    private async ValueTask<bool> WaitAsync(CancellationToken timedOut, CancellationToken cancellationToken)
+    {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timedOut);
+        try
+        {
+            while (await BeforeAsync(cancellationToken).ConfigureAwait(false) is { } before)
+            {
+                if (timedOut.IsCancellationRequested)
+                    return false;
+                await GoneAsync(before.Key, before.SeenAt, waiting.Token).ConfigureAwait(false);
+            }
+
+            return true;
+        }
+        catch (OperationCanceledException) when (timedOut.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    // Leaves only while another entry is the first, and returns false if this one is. If the first could give up too, callers would
+    // refuse a free lock because of each other.
+    private async ValueTask<bool> WithdrawAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            while ((await queue.FirstAsync(keysOnly: true, cancellationToken).ConfigureAwait(false)).Holder is { } holder)
+            {
+                if (holder.Key.Span.SequenceEqual(Key.Span))
+                    return false;
+                var leave = new TransactionOperation(
+                    [CreatedAt(KeyRange.Single(holder.Key), holder.CreateRevision)], [new DeleteOperation(KeyRange.Single(Key))], []);
+                if ((await client.TransactAsync(leave, cancellationToken: cancellationToken).ConfigureAwait(false)).Succeeded)
+                    break;
+            }
+        }
+        catch (LutraException)
+        {
+            // The time is up, and the entry ends with its lease.
+        }
+
+        return true;
+    }
 
     // The lease outlives a key that somebody deletes or overwrites, but the next entry gets the lock.
     private async Task WatchOwnKeyAsync()
@@ -106,14 +152,18 @@ internal sealed class QueueEntry : IAsyncDisposable
     private async ValueTask EnterAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken)
     {
         var own = KeyRange.Single(Key);
-        var enter = new TransactionOperation(
-            [new Compare(own, CompareTarget.CreateRevision, CompareResult.Equal)], [new PutOperation(Key, value, Lease.Id)], [new RangeOperation(own, KeysOnly: true)]);
+        var put = new PutOperation(Key, value, Lease.Id);
+        var behindOthers = new TransactionOperation([CreatedAt(own, Revision.None)], [put], [new RangeOperation(own, KeysOnly: true)]);
+        var enter = new TransactionOperation([CreatedAt(queue.Range, Revision.None)], [put], [behindOthers]);
         while (true)
         {
             try
             {
                 var result = await client.TransactAsync(enter, cancellationToken: cancellationToken).ConfigureAwait(false);
-                Revision = result.Succeeded ? result.Revision : ((RangeResult)result.Results[0]).KeyValues[0].CreateRevision;
+                WasAlone = result.Succeeded;
+                Revision = result.Results is [TransactionResult { Results: [RangeResult earlier] }]
+                    ? earlier.KeyValues[0].CreateRevision
+                    : result.Revision;
                 return;
             }
             catch (LutraException unknown) when (unknown.Error == LutraError.OutcomeUnknown && !Lease.Lost.IsCancellationRequested)
