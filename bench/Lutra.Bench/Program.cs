@@ -10,6 +10,7 @@ return args switch
     ["commit", ..] => await CommitBench.RunAsync(),
     ["caches", ..] => await CacheBench.RunAsync(),
     ["rest", var lutra] => await RestBench.RunAsync(lutra),
+    ["lock", var lutra] => await LockBench.RunAsync(lutra),
     ["idle", var lutra] => await IdleBench.RunAsync(lutra),
     ["watchers", var lutra, .. var rest] => await WatchersLoad.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["leases", var lutra, .. var rest] => await LeasesLoad.RunAsync(lutra, LoadOptions.Parse(rest)),
@@ -31,6 +32,6 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine("bench/run compare | kubernetes etcd | kubernetes lutra | recovery | scale | backup | noisy-neighbours | "
-        + "follow lag | follow large | follow back | commit | caches | rest | idle | watchers | leases | users");
+        + "follow lag | follow large | follow back | commit | caches | rest | lock | idle | watchers | leases | users");
     return 2;
 }

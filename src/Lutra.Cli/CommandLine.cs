@@ -14,6 +14,7 @@ using Lutra.Cli.Etcd;
 using Lutra.Cli.Follow;
 using Lutra.Cli.Help;
 using Lutra.Cli.Input;
+using Lutra.Cli.Jobs;
 using Lutra.Cli.Leases;
 using Lutra.Cli.Members;
 using Lutra.Cli.Output;
@@ -84,6 +85,8 @@ internal static class CommandLine
             KeysCommand.Create(),
             TxnCommand.Create(),
             WatchCommand.Create(),
+            LockCommand.Create(),
+            RunCommand.Create(),
             HistoryCommand.Create(),
             DiffCommand.Create(),
             UndoCommand.Create(),

@@ -4,6 +4,10 @@ using Lutra.Cli.Etcd;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Serve;
+using Lutra.Cli.Supervision;
+
+if (args is [GuardProcess.Argument] && !OperatingSystem.IsWindows())
+    return GuardProcess.Run();
 
 // .NET cannot verify certificates without a home directory. For a user with no passwd entry, UserProfile is "/".
 if (!OperatingSystem.IsWindows() && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("HOME")))

@@ -60,13 +60,15 @@ internal static class CommandPage
     public static string Form(Command command, Command? from = null)
     {
         var words = new List<string> { from is null ? PathOf(command) : command.Name };
-        words.AddRange(command.Arguments.Select(Name));
+        words.AddRange(command.Arguments.Select(Name).Where(name => !IsAfterOptions(name)));
         if (command.Subcommands.Count > 0)
             words.Add(command.Action is null ? "<command>" : "[<command>]");
         if (from is null && command.Options.Any(option => !option.Hidden))
             words.Add("[options]");
-        return string.Join(' ', words);
+        return string.Join(' ', words.Concat(command.Arguments.Select(Name).Where(IsAfterOptions)));
     }
+
+    private static bool IsAfterOptions(string name) => name.TrimStart('[').StartsWith("-- ", StringComparison.Ordinal);
 
     private static IEnumerable<string> Part(string heading, IEnumerable<(string Name, string Text)> rows, int width)
     {
@@ -86,6 +88,8 @@ internal static class CommandPage
     private static string Name(Argument argument)
     {
         var name = argument.HelpName ?? argument.Name;
+        if (IsAfterOptions(name))
+            return name;
         name = name.StartsWith('[') ? name : $"<{name}>";
         return argument.Arity.MaximumNumberOfValues > 1 && !name.Contains(' ', StringComparison.Ordinal) ? $"{name} ..." : argument.Arity.MinimumNumberOfValues == 0 ? $"[{name}]" : name;
     }

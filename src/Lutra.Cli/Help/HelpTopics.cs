@@ -111,9 +111,9 @@ internal static class HelpTopics
             "0 the compares succeeded; 4 a compare failed and the --else operations ran; 2, 5 and 7 as for other writes.",
             "Options may be repeated. Compares: exists KEY, missing KEY, and value|version|revision|created|lease KEY =|!=|<|> VALUE. Operations: put KEY VALUE, get KEY, "
             + "del KEY, keys PREFIX, del-prefix PREFIX."),
-        ["watch"] = new(
-            ["lutra watch name", "lutra watch --prefix user/ --prev", "lutra watch name --revision 42 -o json"],
-            "0 ended by Ctrl+C; 1 the revision is compacted; 5 no server available."),
+        ["watch"] = JobTopics.Watch,
+        ["lock"] = JobTopics.Lock,
+        ["run"] = JobTopics.Run,
         ["history"] = new(
             ["lutra history name", "lutra history --prefix user/ --from '1h ago'", "lutra history -o json --follow      an audit trail of writes"],
             "0; 1 the revision is compacted; 2 invalid command line; 5 no server available; 6 denied.",

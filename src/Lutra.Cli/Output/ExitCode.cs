@@ -23,4 +23,16 @@ internal enum ExitCode
 
     /// <summary>The outcome is unknown: the request may or may not have been done.</summary>
     UnknownOutcome = 7,
+
+    // The commands that run a program also return its exit code, so theirs are unusual or follow the shell.
+
+    /// <summary>The program was not started, because the lock is held or cooling down. EX_TEMPFAIL of sysexits.h.</summary>
+    LockBusy = 75,
+
+    /// <summary>The lock was lost while the program ran.</summary>
+    LockLost = 76,
+
+    CannotExecute = 126,
+
+    ProgramNotFound = 127,
 }

@@ -4,10 +4,10 @@ using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Spectre.Console;
 
-namespace Lutra.Cli.Client;
+namespace Lutra.Cli.Jobs;
 
-/// <summary>Prints changes until Ctrl+C.</summary>
-internal sealed class WatchCommand : ClientCommand
+/// <summary>Prints changes, or runs a command after them, until Ctrl+C.</summary>
+internal sealed class WatchCommand : JobCommand
 {
     private readonly Argument<string?> key = new("key") { Description = "The key to watch, or a prefix with --prefix", Arity = ArgumentArity.ZeroOrOne };
     private readonly Option<bool> prefix = new("--prefix") { Description = "Watch all keys with this prefix, or all keys if none is given" };
@@ -19,9 +19,11 @@ internal sealed class WatchCommand : ClientCommand
     private readonly Option<bool> noDeletes = new("--no-deletes") { Description = "Do not show deletions" };
 
     private WatchCommand()
-        : base("watch", "Prints changes of keys as they happen")
+        : base("watch", "Prints changes of keys, or runs a command after them")
     {
         Add(key);
+        Words.HelpName = $"[{Words.HelpName}]";
+        Add(Words);
         Add(prefix);
         Add(from);
         Add(to);
@@ -35,6 +37,13 @@ internal sealed class WatchCommand : ClientCommand
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
+        if (HasCommand(parsed))
+        {
+            Refuse(parsed, "cannot be combined with a command", from, to, revision, previous, noPuts, noDeletes);
+            var job = new WatchJob(client, parsed.GetValue(key)!, isPrefix: !RangeOf(parsed).IsSingleKey);
+            return await SuperviseAsync(parsed, "KEY", job.RunAsync);
+        }
+
         var watch = new WatchOperation(
             RangeOf(parsed), new Revision(parsed.GetValue(revision)), parsed.GetValue(previous), parsed.GetValue(noPuts), parsed.GetValue(noDeletes));
         try

@@ -1,0 +1,38 @@
+using Lutra.Cli.Input;
+using Lutra.Cli.Output;
+
+namespace Lutra.Cli.Jobs;
+
+/// <summary>
+/// An expiring key that says that a lock's command was started recently. It lies outside <c>NAME/</c>, where etcd's clients would wait
+/// for it.
+/// </summary>
+internal sealed class Cooldown(ILutraClient client, string name)
+{
+    private readonly byte[] key = TextFormat.ToBytes($"{name}.cooldown");
+    private long lease;
+
+    /// <summary>Returns whether the lock is cooling down, and says so if it is.</summary>
+    public async Task<bool> ReportAsync(CancellationToken cancellationToken)
+    {
+        var found = await client.RangeAsync(new RangeOperation(KeyRange.Single(key)), default, cancellationToken);
+        if (found.KeyValues is not [var mark])
+            return false;
+        ErrorOutput.Hint($"The lock {ResultWriter.Text(name)} is cooling down after a run by {ResultWriter.Text(mark.Value.Span)}, "
+            + $"until the key {ResultWriter.Text(key)} expires or is deleted.");
+        return true;
+    }
+
+    /// <summary>Returns false if the lock is cooling down already, or was lost.</summary>
+    public async Task<bool> TryBeginAsync(QueueEntry held, TimeSpan time, byte[] value, CancellationToken cancellationToken)
+    {
+        if (await ReportAsync(cancellationToken))
+            return false;
+        lease = (await client.GrantLeaseAsync((long)Math.Ceiling(time.TotalSeconds), 0, cancellationToken)).Lease;
+        var begin = new TransactionOperation([held.IsHeld], [new PutOperation(key, value, lease)], []);
+        return (await client.TransactAsync(begin, default, cancellationToken)).Succeeded;
+    }
+
+    /// <summary>For a command that was not started after all, so that another machine can run it.</summary>
+    public ValueTask CancelAsync() => lease == 0 ? default : ExpiringPut.RevokeAsync(client, lease);
+}

@@ -1,0 +1,82 @@
+using System.CommandLine;
+using Lutra.Cli.Input;
+using Lutra.Cli.Output;
+using Lutra.Cli.Supervision;
+
+namespace Lutra.Cli.Jobs;
+
+/// <summary>Runs a program with stored settings as its environment.</summary>
+internal sealed class RunCommand : JobCommand
+{
+    private readonly Option<string[]> prefix = new("--prefix")
+    {
+        Description = "The keys to pass. May be repeated; a later prefix overrides an earlier one",
+    };
+
+    private readonly Option<bool> restart = new("--restart") { Description = "Restart the program when its variables change" };
+    private readonly DurationOption grace = new("--grace", "The time between SIGTERM and SIGKILL [default: 10s]");
+    private readonly Option<string[]> only = new("--only")
+    {
+        Description = "Take only these variables from the store, separated by commas. They must exist, and are never ignored",
+        HelpName = "NAMES",
+    };
+
+    private RunCommand()
+        : base("run", "Runs a program with a prefix as its environment")
+    {
+        Add(Words);
+        Add(prefix);
+        Add(restart);
+        Add(grace);
+        Add(only);
+    }
+
+    public static Command Create() => new RunCommand();
+
+    protected override Task<ExitCode> RunAsync(
+        ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
+    {
+        if (parsed.GetValue(prefix) is not { Length: > 0 } prefixes || prefixes.Contains(""))
+            throw Usage("Specify a prefix, as in: lutra run --prefix shop/ -- COMMAND");
+        string[] names = [.. (parsed.GetValue(only) ?? []).SelectMany(list => list.Split(',', StringSplitOptions.TrimEntries))];
+        var environment = new StoredEnvironment(client, prefixes, names);
+        var graceTime = parsed.GetValue(grace) ?? JobOptions.DefaultGrace;
+        if (graceTime < TimeSpan.Zero)
+            throw Usage("--grace must not be negative.");
+        return SuperviseAsync(parsed, "--prefix shop/", async supervisor =>
+        {
+            var options = new JobOptions(await environment.ReadAsync(supervisor.Stopping), graceTime);
+            if (!parsed.GetValue(restart))
+                return (await supervisor.RunAsync(options))!.Value;
+            using var bursts = new ChangeBursts(client, environment.Ranges);
+            return await KeepCurrentAsync(
+                supervisor, options, stop => bursts.ReadNextAsync(environment.ReadAsync, Timeout.InfiniteTimeSpan, stop));
+        });
+    }
+
+    // The program is stopped only once its next environment is at hand, so an outage or a bad value never leaves it down.
+    private static async Task<ExitCode> KeepCurrentAsync(
+        Supervisor supervisor, JobOptions options, Func<CancellationToken, Task<SortedDictionary<string, string>>> readNext)
+    {
+        var next = readNext(supervisor.Stopping);
+        while (true)
+        {
+            using var replaced = new CancellationTokenSource();
+            var job = supervisor.RunAsync(options with { Replaced = replaced.Token });
+            while (await Task.WhenAny(job, next) == next && !supervisor.Stopping.IsCancellationRequested)
+            {
+                var variables = await next;
+                if (!replaced.IsCancellationRequested && !variables.SequenceEqual(options.Variables))
+                {
+                    ErrorOutput.Hint("The settings have changed. Restarting the program.");
+                    await replaced.CancelAsync();
+                }
+
+                (options, next) = (options with { Variables = variables }, readNext(supervisor.Stopping));
+            }
+
+            if (await job is { } code)
+                return code;
+        }
+    }
+}

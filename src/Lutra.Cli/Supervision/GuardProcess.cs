@@ -1,0 +1,106 @@
+using System.Runtime.InteropServices;
+using System.Text;
+
+namespace Lutra.Cli.Supervision;
+
+/// <summary>
+/// A second process, in a group of its own, that ends the job when the supervisor cannot: when it was killed, which closes this
+/// process's standard input, or is stopped at the job's deadline. Linux's parent-death signal would reach only the command itself.
+/// </summary>
+internal static partial class GuardProcess
+{
+    public const string Argument = "[guard]";
+
+    /// <summary>Not "lutra", so that it survives <c>killall -9 lutra</c>.</summary>
+    public const string Name = "job-guard";
+
+    public const string JobVariable = "LUTRA_JOB";
+
+    private const int SetName = 15;
+    private const int PollMillis = 20;
+    private const short Readable = 1;
+
+    public static int Run()
+    {
+        foreach (var signal in (int[])[Signals.Hangup, Signals.Interrupt, Signals.Quit, Signals.Terminate])
+            Libc.SetHandler(signal, Libc.IgnoringHandler);
+        if (OperatingSystem.IsLinux())
+            Libc.Control(SetName, Marshal.StringToCoTaskMemUTF8(Name));
+
+        GuardOrder order = default;
+        while (true)
+        {
+            // A supervisor that is running acts first, so that the job gets only one SIGTERM.
+            var left = order.Job == 0 ? int.MaxValue : order.TerminateAt - Environment.TickCount64 + (order.GraceMillis / 4);
+            var input = new PollDescriptor(0, Readable, 0);
+            var ready = Poll(ref input, 1, (int)Math.Clamp(left, 0, int.MaxValue));
+            if (ready > 0 && !TryRead(ref order))
+                break;
+            if (ready == 0 && left <= 0)
+            {
+                End(order);
+                order = default;
+            }
+        }
+
+        // Whoever sent the supervisor SIGTERM and then SIGKILL, such as a lutra lock around it, has no more time to give.
+        if (order.Job != 0)
+            End(order.WasTerminated ? order with { GraceMillis = 0 } : order);
+        return 0;
+    }
+
+    // An order is smaller than PIPE_BUF, so it arrives whole.
+    private static bool TryRead(ref GuardOrder order)
+    {
+        var bytes = MemoryMarshal.AsBytes(new Span<GuardOrder>(ref order));
+        return Read(0, bytes, bytes.Length) == bytes.Length;
+    }
+
+    private static void End(GuardOrder order)
+    {
+        var killAt = Math.Min(order.TerminateAt, Environment.TickCount64) + order.GraceMillis;
+        var group = order.Group.Id == 0 && OperatingSystem.IsLinux() ? Find(order.Job) : order.Group;
+        if (group.Id <= 1)
+            return;
+        if (!order.WasTerminated)
+            group.AskToEnd(Signals.Terminate);
+        while (!group.IsEmpty && Environment.TickCount64 + PollMillis < killAt)
+            Pause(PollMillis);
+        group.Send(Signals.Kill);
+    }
+
+    // The supervisor died between starting the job and naming it. The job leads a group in this session.
+    private static ProcessGroup Find(long job)
+    {
+        // The pipe closes a moment before an exec shows the new environment.
+        Pause(5 * PollMillis);
+        var mark = Encoding.ASCII.GetBytes($"{JobVariable}={job}\0");
+        foreach (var folder in Directory.EnumerateDirectories("/proc"))
+        {
+            try
+            {
+                if (int.TryParse(Path.GetFileName(folder), out var id) && Libc.GroupOf(id) == id && Libc.SessionOf(id) == Libc.SessionOf(0)
+                    && File.ReadAllBytes($"{folder}/environ").AsSpan().IndexOf(mark) >= 0)
+                    return new ProcessGroup(id);
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                // It has ended, or belongs to another user.
+            }
+        }
+
+        return default;
+    }
+
+    // No event reports that a process group has become empty.
+    private static void Pause(int millis) => Task.Delay(millis).Wait();
+
+    [StructLayout(LayoutKind.Sequential)]
+    private readonly record struct PollDescriptor(int Descriptor, short Events, short Result);
+
+    [LibraryImport("libc", EntryPoint = "poll")]
+    private static partial int Poll(ref PollDescriptor descriptors, nuint count, int timeoutMillis);
+
+    [LibraryImport("libc", EntryPoint = "read")]
+    private static partial nint Read(int descriptor, Span<byte> buffer, nint count);
+}

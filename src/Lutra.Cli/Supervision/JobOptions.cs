@@ -1,0 +1,43 @@
+namespace Lutra.Cli.Supervision;
+
+/// <summary>What a job gets, and when it has to end.</summary>
+/// <param name="Variables">Added to the environment. They replace inherited ones.</param>
+/// <param name="Grace">The time between SIGTERM and SIGKILL.</param>
+internal sealed record JobOptions(IReadOnlyDictionary<string, string> Variables, TimeSpan Grace)
+{
+    /// <summary>A time that never comes, and that does not overflow in sums.</summary>
+    public const long Never = long.MaxValue / 2;
+
+    public static readonly TimeSpan DefaultGrace = TimeSpan.FromSeconds(10);
+
+    /// <summary>Replaces standard input.</summary>
+    public ReadOnlyMemory<byte>? Input { get; init; }
+
+    /// <summary>The time until the job must be gone. It is asked again and again, and may grow.</summary>
+    public Func<TimeSpan>? TimeLeft { get; init; }
+
+    /// <summary>Ends the job, with the full grace period.</summary>
+    public CancellationToken Replaced { get; init; }
+
+    /// <summary>Ends the job within a second.</summary>
+    public CancellationToken Revoked { get; init; }
+
+    public long GraceMillis => (long)Grace.TotalMilliseconds;
+
+    /// <summary>The <see cref="Environment.TickCount64"/> at which SIGTERM is due.</summary>
+    public long Deadline() => TimeLeft is null ? Never : Environment.TickCount64 + (long)TimeLeft().TotalMilliseconds - GraceMillis;
+
+    /// <summary>Writes the input and closes the pipe.</summary>
+    public async Task WriteInputAsync(Stream pipe)
+    {
+        try
+        {
+            await using (pipe)
+                await pipe.WriteAsync(Input.GetValueOrDefault());
+        }
+        catch (Exception failure) when (failure is IOException or ObjectDisposedException or OperationCanceledException)
+        {
+            // A command need not read its input.
+        }
+    }
+}

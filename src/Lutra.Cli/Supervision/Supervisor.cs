@@ -1,0 +1,179 @@
+using System.Runtime.InteropServices;
+using Lutra.Cli.Output;
+
+namespace Lutra.Cli.Supervision;
+
+/// <summary>Runs a command, one job at a time, and passes on the signals of this process.</summary>
+internal sealed class Supervisor : IDisposable
+{
+    private const int PollMillis = 10;
+    private const int RevokedGraceMillis = 1000;
+
+    // A process that belongs to another user, or hangs in the kernel, outlives SIGKILL.
+    private const int KillPatienceMillis = 5000;
+
+    private readonly Executable command;
+    private readonly Lock gate = new();
+    private readonly CancellationTokenSource stopping = new();
+    private readonly List<PosixSignalRegistration> handlers = [];
+    private readonly Guard? guard;
+    private IJob? running;
+    private int stopSignal;
+    private bool hasTakenInterrupt;
+
+    public Supervisor(Executable command)
+    {
+        this.command = command;
+        Handle(Signals.Hangup, PosixSignal.SIGHUP);
+        Handle(Signals.Interrupt, PosixSignal.SIGINT);
+        Handle(Signals.Quit, PosixSignal.SIGQUIT);
+        Handle(Signals.Terminate, PosixSignal.SIGTERM);
+        if (OperatingSystem.IsWindows())
+            return;
+        int[] ofTerminal = ControllingTerminal.Current is null ? [] : [Signals.Suspend, Signals.WindowChange];
+        foreach (var signal in Signals.User.Concat(ofTerminal))
+            Handle(signal, (PosixSignal)signal);
+        UnixJob.PrepareProcess();
+        guard = new Guard();
+    }
+
+    /// <summary>Cancelled by a signal that asks this process to end. No job starts afterwards.</summary>
+    public CancellationToken Stopping => stopping.Token;
+
+    /// <summary>The exit code for the signal that cancelled <see cref="Stopping"/>.</summary>
+    public ExitCode StopCode => JobExit.KilledBy(stopSignal).Code;
+
+    /// <summary>
+    /// Runs a job and returns its exit code, or null if the options ended it. Its other processes are gone by then, unless the command
+    /// exited of its own accord.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">This process is stopping, and the job was not started.</exception>
+    /// <exception cref="System.ComponentModel.Win32Exception">The job cannot be started.</exception>
+    public async Task<ExitCode?> RunAsync(JobOptions options)
+    {
+        using var job = Start(options);
+        try
+        {
+            var hasExited = await WaitAsync(job, options);
+            var exit = hasExited ? await job.Exited : default;
+            if (exit.Signal is Signals.Interrupt or Signals.Quit or Signals.Hangup)
+                hasTakenInterrupt = Stop(exit.Signal) && exit.HadTerminal;
+            if (!hasExited || exit.Signal != 0 || Stopping.IsCancellationRequested)
+                await EndAsync(job, options);
+            return hasExited ? exit.Code : null;
+        }
+        catch
+        {
+            job.Kill();
+            throw;
+        }
+        finally
+        {
+            lock (gate)
+                running = null;
+        }
+    }
+
+    /// <summary>
+    /// Ends this process with SIGINT if that is what the code stands for. A shell abandons a script or a loop only if it received the
+    /// signal too, and its child died of it. Call it last.
+    /// </summary>
+    public void RepeatInterrupt(ExitCode code)
+    {
+        if (OperatingSystem.IsWindows() || stopSignal != Signals.Interrupt || code != StopCode)
+            return;
+        Libc.SetHandler(Signals.Interrupt, Libc.DefaultHandler);
+        _ = Libc.Kill(hasTakenInterrupt ? 0 : Environment.ProcessId, Signals.Interrupt);
+    }
+
+    public void Dispose()
+    {
+        guard?.Dispose();
+        handlers.ForEach(handler => handler.Dispose());
+        lock (gate)
+        {
+            // A handler may still be on its way.
+            Stop(Signals.Terminate);
+            stopping.Dispose();
+        }
+    }
+
+    // Returns false if the job has to end. A deadline that has passed stays final, because the guard may have acted on it.
+    private static async Task<bool> WaitAsync(IJob job, JobOptions options)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(options.Replaced, options.Revoked);
+        do
+        {
+            var deadline = options.Deadline();
+            job.SetDeadline(deadline);
+            var wait = deadline == JobOptions.Never
+                ? Timeout.Infinite
+                : Math.Clamp((deadline - Environment.TickCount64) / 8, PollMillis, int.MaxValue);
+            Task waiting = job.Exited.WaitAsync(TimeSpan.FromMilliseconds(wait), ended.Token);
+            await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (ended.IsCancellationRequested || Environment.TickCount64 >= deadline)
+                return false;
+        }
+        while (!job.Exited.IsCompleted);
+        return true;
+    }
+
+    private static async Task EndAsync(IJob job, JobOptions options)
+    {
+        var killAt = Math.Min(options.Deadline(), Environment.TickCount64) + options.GraceMillis;
+        if (!job.IsGone)
+            job.Terminate();
+        while (!job.IsGone && Environment.TickCount64 < killAt)
+        {
+            if (options.Revoked.IsCancellationRequested)
+                killAt = Math.Min(killAt, Environment.TickCount64 + RevokedGraceMillis);
+            await Task.Delay(PollMillis);
+        }
+
+        for (var waited = 0; !job.IsGone && waited < KillPatienceMillis; waited += PollMillis)
+        {
+            job.Kill();
+            await Task.Delay(PollMillis);
+        }
+
+        if (!job.IsGone)
+            ErrorOutput.Note("Some processes of the command could not be killed.");
+    }
+
+    private IJob Start(JobOptions options)
+    {
+        lock (gate)
+        {
+            Stopping.ThrowIfCancellationRequested();
+            return running = guard is null ? new WindowsJob(command, options) : new UnixJob(command, options, guard);
+        }
+    }
+
+    private void Handle(int signal, PosixSignal name) => handlers.Add(PosixSignalRegistration.Create(name, context =>
+    {
+        context.Cancel = true;
+        lock (gate)
+        {
+            // A running command decides what SIGHUP means.
+            if (signal is Signals.Interrupt or Signals.Quit or Signals.Terminate || (signal == Signals.Hangup && running is null))
+                Stop(signal);
+            if (running is not null)
+                running.Forward(signal);
+            else if (signal == Signals.Suspend)
+                Signals.StopSelf(signal, withGroup: false);
+        }
+    }));
+
+    // Returns false if an earlier signal has done it.
+    private bool Stop(int signal)
+    {
+        lock (gate)
+        {
+            if (stopSignal != 0)
+                return false;
+            stopSignal = signal;
+            _ = stopping.CancelAsync();
+            return true;
+        }
+    }
+}

@@ -1,0 +1,153 @@
+using System.IO.Pipes;
+using System.Runtime.InteropServices;
+using Lutra.Cli.Output;
+
+namespace Lutra.Cli.Supervision;
+
+/// <summary>A job in its own process group. Only one may exist at a time, because it reaps all children of this process.</summary>
+internal sealed class UnixJob : IJob
+{
+    private const int SetChildSubreaper = 36;
+    private const int SignalBits = 0x7f;
+    private const int ResumeDelayMillis = 50;
+
+    private readonly ControllingTerminal? terminal = ControllingTerminal.Current;
+    private readonly Lock gate = new();
+    private readonly Guard guard;
+    private readonly ProcessGroup group;
+    private readonly AnonymousPipeServerStream? input;
+    private GuardOrder order;
+
+    public UnixJob(Executable command, JobOptions options, Guard guard)
+    {
+        this.guard = guard;
+        order = new GuardOrder(Random.Shared.NextInt64(1, long.MaxValue), options.Deadline(), options.GraceMillis, default, false);
+        input = options.Input is null ? null : new AnonymousPipeServerStream(PipeDirection.Out);
+        var variables = new Dictionary<string, string>(options.Variables) { [GuardProcess.JobVariable] = $"{order.Job}" };
+
+        // In a pipeline, the terminal stays with the other programs until the command tries to use it.
+        var isInteractive = input is null && !Console.IsInputRedirected && !Console.IsOutputRedirected;
+        guard.Send(order);
+        group = PosixSpawn.Start(command.File, command.Words, variables, input?.ClientSafePipeHandle);
+        guard.Send(order = order with { Group = group });
+        if (isInteractive && terminal?.GiveTo(group) == true)
+            group.Send(Signals.Continue);
+        if (input is not null)
+        {
+            input.DisposeLocalCopyOfClientHandle();
+            _ = options.WriteInputAsync(input);
+        }
+
+        Exited = Task.Factory.StartNew(WaitForExit, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    }
+
+    public Task<JobExit> Exited { get; }
+
+    public bool IsGone
+    {
+        get
+        {
+            if (!Exited.IsCompleted)
+                return false;
+            while (Libc.Wait(-1, out _, Libc.NoHang) > 0)
+            {
+                // A zombie still counts as a member of its group.
+            }
+
+            return group.IsEmpty;
+        }
+    }
+
+    /// <summary>Takes children and the terminal away from .NET. Call it after .NET has installed its signal handlers.</summary>
+    public static void PrepareProcess()
+    {
+        // As process 1 of a container .NET would reap the command, and after a stop it would reset the terminal's modes.
+        Libc.SetHandler(Signals.Child, Libc.DefaultHandler);
+        Libc.SetHandler(Signals.Continue, Libc.DefaultHandler);
+        Libc.SetHandler(Signals.TerminalOutput, Libc.IgnoringHandler);
+
+        // The job's orphans become children of this process, because a container may have no init that reaps them.
+        if (OperatingSystem.IsLinux())
+            Libc.Control(SetChildSubreaper, 1);
+    }
+
+    public void Forward(int signal)
+    {
+        if (signal == Signals.Terminate)
+            Update(current => current with { WasTerminated = true });
+
+        // The remaining signals ask a server to reload, and would kill its workers.
+        if (signal is Signals.Terminate or Signals.Interrupt or Signals.Quit)
+            group.AskToEnd(signal);
+        else if (signal == Signals.WindowChange || signal == Signals.Suspend)
+            group.Send(signal);
+        else if (!Exited.IsCompleted)
+            _ = Libc.Kill(group.Id, signal);
+    }
+
+    public void SetDeadline(long terminateAt) => Update(current => current with { TerminateAt = terminateAt });
+
+    public void Terminate()
+    {
+        if (!order.WasTerminated)
+            Forward(Signals.Terminate);
+    }
+
+    public void Kill() => group.Send(Signals.Kill);
+
+    public void Dispose()
+    {
+        Update(_ => default);
+        input?.Dispose();
+    }
+
+    private void Update(Func<GuardOrder, GuardOrder> change)
+    {
+        lock (gate)
+            guard.Send(order = change(order));
+    }
+
+    private JobExit WaitForExit()
+    {
+        while (true)
+        {
+            var child = Libc.Wait(-1, out var status, Libc.ReportStops);
+            if (child < 0 && Marshal.GetLastPInvokeError() != Libc.Interrupted)
+                throw new InvalidOperationException($"The command's exit code is lost: {Marshal.GetLastPInvokeErrorMessage()}");
+            if (child != group.Id)
+                continue;
+            var (signal, code) = (status & SignalBits, (status >> 8) & 0xff);
+            if (signal == SignalBits)
+            {
+                FollowStop(code);
+                continue;
+            }
+
+            var hadTerminal = terminal?.TakeFrom(group) == true;
+            if (hadTerminal && signal != 0)
+                terminal!.RestoreModes();
+            return signal == 0 ? new JobExit((ExitCode)code) : JobExit.KilledBy(signal) with { HadTerminal = hadTerminal };
+        }
+    }
+
+    // The shell sees only this process, so it stops with the job, and continues the job when it is continued.
+    private void FollowStop(int signal)
+    {
+        if (terminal is null)
+            return;
+        var needsTerminal = signal is Signals.TerminalInput or Signals.TerminalOutput;
+        if (!needsTerminal || !terminal.GiveTo(group))
+        {
+            var hadTerminal = terminal.TakeFrom(group);
+            if (signal == Signals.Stop && !hadTerminal)
+                return;
+            Signals.StopSelf(needsTerminal ? signal : Signals.Suspend, withGroup: hadTerminal || needsTerminal);
+
+            // Without a shell the stop is discarded, and a job that reads from the background would make this loop spin.
+            if ((hadTerminal || needsTerminal) && !terminal.GiveTo(group))
+                Task.Delay(ResumeDelayMillis).Wait();
+        }
+
+        group.Send(Signals.Continue);
+    }
+}

@@ -1,0 +1,24 @@
+namespace Lutra.Cli.Tests.BadInput;
+
+[Collection(nameof(CommandSweepTests))]
+public sealed class JobUsageTests
+{
+    [Theory]
+    [InlineData("lock a", 2, "lutra lock NAME -- COMMAND")]
+    [InlineData("lock a missing", 2, "after --")]
+    [InlineData("lock -- missing argument", 2, "lutra lock NAME -- COMMAND")]
+    [InlineData("lock a --ttl 1 -- missing", 2, "--ttl must be from 2s")]
+    [InlineData("lock a --show --wait 1", 2, "--wait cannot")]
+    [InlineData("lock a --show -- missing", 2, "--show runs no")]
+    [InlineData("run -- missing", 2, "--prefix")]
+    [InlineData("watch a --prev -- missing", 2, "--prev cannot")]
+    [InlineData("watch a -o json -- missing", 2, "--output cannot")]
+    [InlineData("watch a b", 2, "after --")]
+    [InlineData("lock a -- ./missing", 127, "Cannot run './missing'")]
+    public async Task A_mistake_is_reported_before_any_request(string line, int code, string message)
+    {
+        var run = await CommandRun.OfAsync(["--endpoints", $"127.0.0.1:{LoopbackPorts.Next()}", .. line.Split(' ')]);
+        Assert.Contains(message, run.Errors, StringComparison.Ordinal);
+        Assert.Equal(code, run.Exit);
+    }
+}
