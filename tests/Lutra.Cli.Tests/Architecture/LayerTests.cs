@@ -11,6 +11,7 @@ public sealed class LayerTests
     [InlineData("Server", "Lutra.Server")]
     [InlineData("Hosting", "Lutra.Hosting")]
     [InlineData("Cli", "lutra")]
+    [InlineData("Client", "Lutra.Client")]
     public void No_reference_between_folders_points_up(string project, string assembly)
     {
         var source = new ProjectSource(project, assembly);
