@@ -30,7 +30,7 @@ public sealed class LoginTests : IAsyncLifetime
         var (get, other) = (await RunAsync("get a" + user), await RunAsync(command + user));
         Assert.NotEqual(0, get.Exit);
         Assert.Equal(get.Exit, other.Exit);
-        Assert.Contains(get.Errors, other.Errors, StringComparison.Ordinal);
+        Assert.Equal(get.Errors, other.Errors);
     }
 
     [Fact]

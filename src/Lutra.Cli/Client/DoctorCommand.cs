@@ -16,8 +16,9 @@ internal sealed class DoctorCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         await using var reports = ReportsOf(parsed);
+        var endpoints = EndpointsOf(parsed);
         var (_, reply, json) = await reports.FindingsAsync(
-            EndpointsOf(parsed), failure => ErrorOutput.Hint(failure.Message), cancellationToken);
+            endpoints, endpoints.Count > 1 ? failure => ErrorOutput.Hint(failure.Message) : null, cancellationToken);
         var findings = reply.Findings;
         if (writer.IsJson)
         {
