@@ -30,7 +30,8 @@ internal static class ClusterUsage
                 {
                     try
                     {
-                        nanos += long.Parse(File.ReadAllText(Path.Combine(thread, "schedstat")).Split(' ')[1], CultureInfo.InvariantCulture);
+                        var fields = File.ReadAllText(Path.Combine(thread, "schedstat")).Split(' ');
+                        nanos += long.Parse(fields[1], CultureInfo.InvariantCulture);
                     }
                     catch (IOException)
                     {

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Lutra.Testing;
 
-/// <summary>A random search that ends after its rounds, or when the time in LUTRA_SEARCH_SECONDS is spent. The full tier sets that.</summary>
+/// <summary>A random search that ends after its rounds, or after LUTRA_SEARCH_SECONDS, which the full tier sets.</summary>
 /// <param name="share">The part of the time that it may take, if a test has several searches.</param>
 internal sealed class Search(int roundsMax, double share = 1)
 {

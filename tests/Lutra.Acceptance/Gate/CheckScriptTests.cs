@@ -96,7 +96,7 @@ public sealed partial class CheckScriptTests : IDisposable
     public async Task Steps_that_were_run_by_name_count_also_after_a_page_was_edited()
     {
         await checkout.RunAsync("./check", "full", "format", "build", "files");
-        checkout.Write("docs/page.md", "changed");
+        checkout.Write("docs/picture.png", "changed");
         checkout.Write("README.md", "changed");
 
         // A step before the build may have tested older binaries.
