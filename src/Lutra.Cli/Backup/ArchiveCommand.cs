@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Node;
 using Lutra.Node.Backup;
 
 namespace Lutra.Cli.Backup;
@@ -10,7 +11,7 @@ namespace Lutra.Cli.Backup;
 internal abstract class ArchiveCommand : OfflineCommand
 {
     private readonly Argument<string> destination = new("destination") { Description = "The directory or s3://bucket/prefix that the nodes have as --backup-to" };
-    private readonly Option<string?> timeline = new("--timeline") { Description = "The id of a timeline, or a prefix of it, as 'lutra backup list' shows it" };
+    private readonly Option<string?> timeline = new(OptionTable.Timeline.Flag) { Description = OptionTable.Timeline.Help };
     private readonly Option<string?>? keyFile;
 
     protected ArchiveCommand(string name, string description, bool needsKey = true)
@@ -19,7 +20,7 @@ internal abstract class ArchiveCommand : OfflineCommand
         Add(destination);
         Add(timeline);
         if (needsKey)
-            Add(keyFile = new("--key-file", "--backup-key-file") { Description = "The key of an encrypted backup. Also LUTRA_BACKUP_KEY_FILE" });
+            Add(keyFile = new(OptionTable.RestoreKeyFile.Flag, "--backup-key-file") { Description = OptionTable.RestoreKeyFile.Help });
     }
 
     protected static JsonObject Json(BackupPoint point) => new() { ["time"] = PointInTime.Format(point.Time), ["revision"] = point.Revision, ["index"] = point.Index };

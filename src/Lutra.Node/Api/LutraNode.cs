@@ -117,6 +117,21 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
             ? throw new ArgumentException(string.Join(Environment.NewLine, errors), nameof(options))
             : new LutraNode(options, tell);
 
+    /// <summary>
+    /// Creates the data folder of a node of a new cluster from the continuous backup in <see cref="LutraNodeOptions.Backup"/>. Call it for
+    /// each node before that starts. A restore that was interrupted resumes when it is called again.
+    /// </summary>
+    /// <param name="options">The options with which the node will start.</param>
+    /// <param name="restore">Null: the newest point.</param>
+    /// <exception cref="ArgumentException">An option is invalid, or there is no backup destination.</exception>
+    /// <exception cref="LutraException">The node's folder is not empty. Nothing was changed.</exception>
+    /// <exception cref="IOException">The backup cannot be read or lacks the point, or the disk failed.</exception>
+    public static Task<RestoredBackup> RestoreBackupAsync(
+        LutraNodeOptions options, BackupRestoreOptions? restore = null, CancellationToken cancellationToken = default) =>
+        Task.Factory.StartNew(
+            () => (restore ?? new()).Restore(options, cancellationToken),
+            cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
     /// <summary>Opens the data folder and starts the node, once. Returns before there is a cluster or a leader.</summary>
     /// <exception cref="IOException">The folder cannot be used.</exception>
     /// <exception cref="LutraException">The node was stopped.</exception>

@@ -13,6 +13,9 @@ internal sealed class Archive(IBackupDestination destination, BackupKey? key, Ra
 
     public string Location => destination.Location;
 
+    /// <summary>What advice calls the options of a restore.</summary>
+    public OptionNames Names { get; set; } = OptionNames.Serve;
+
     public string? KeyId => key?.Id;
 
     /// <summary>Thread-safe.</summary>
@@ -21,7 +24,7 @@ internal sealed class Archive(IBackupDestination destination, BackupKey? key, Ra
     public Timeline this[TimelineName name] => new(this, name);
 
     /// <summary>The same backup through another way to its objects.</summary>
-    public Archive ReadingFrom(IBackupDestination other) => new(other, key, random, cancellationToken);
+    public Archive ReadingFrom(IBackupDestination other) => new(other, key, random, cancellationToken) { Names = Names };
 
     /// <summary>Takes a few requests for each timeline, however many objects it has.</summary>
     public IReadOnlyList<TimelineName> Timelines()

@@ -22,9 +22,6 @@ public sealed partial class LibraryMessageTests
 
         // The name of the CA that lutra serve generates.
         "CertificateInUse.cs",
-
-        // The choice of a timeline and a point, which only lutra backup can ask for.
-        "RestorePlanner.cs", "BackupTools.cs",
     ];
 
     private static readonly (string File, string Text)[] lines =

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Lutra.Extensions.Tests.Manual;
@@ -30,6 +31,13 @@ internal static class DotnetPage
         var node = app.Services.GetRequiredService<LutraNode>();
         await node.WaitUntilReadyAsync().WaitAsync(TimeSpan.FromMinutes(5));
         await node.Transaction().If(When.Missing("name")).Then(Do.Put("name", "otter")).RunAsync();
+    }
+
+    public static async Task<RestoredBackup> RestoreAsync(IHost app, DateTimeOffset time)
+    {
+        var settings = app.Services.GetRequiredService<IOptions<LutraNodeSettings>>().Value;
+        var restored = await LutraNode.RestoreBackupAsync(settings.ToOptions(), new() { Time = time });
+        return restored;
     }
 
     public static void Orleans(WebApplicationBuilder builder)

@@ -27,7 +27,8 @@ internal static class RestorePlanner
         Survey[] matching = [.. candidates.Select(each => each.Survey).Where(each => request.IsForNewest
             || each.Timeline.Name.KeyId == archive.KeyId || !names.Contains(each.Timeline.Name with { KeyId = archive.KeyId }))];
         var chosen = Latest(matching, request.IsForNewest ? Succeeds : HasHistoryOf) ?? throw new BackupException(
-            $"{archive.Location} has more than one matching timeline. Choose one with --timeline:{Describe(matching)}");
+            $"{archive.Location} has more than one matching timeline. "
+            + $"Choose one with {archive.Names[OptionTable.Timeline]}:{Describe(matching)}");
         Survey[] others = [.. used.Where(each => each != chosen && each.Intervals.Count > 0)];
         RequireKey(archive, chosen.Timeline.Name, others);
         return (chosen, candidates.Find(each => each.Survey == chosen).Plan is { } plan ? plan with { Others = others } : null, others);
@@ -46,7 +47,11 @@ internal static class RestorePlanner
     {
         var names = archive.Timelines();
         if (names.Count == 0)
-            throw new BackupException($"{archive.Location} contains no backup. Use the destination that the nodes have as --backup-to, which contains directories named {TimelineName.DirectoryPrefix}*.");
+        {
+            throw new BackupException($"{archive.Location} contains no backup. Use the destination that the nodes have as "
+                + $"{archive.Names[OptionTable.BackupTo]}, which contains directories named {TimelineName.DirectoryPrefix}*.");
+        }
+
         TimelineName[] exact = [.. names.Where(name => name.ToString() == wanted)];
         TimelineName[] matching = exact.Length > 0 ? exact : [.. names.Where(name => name.ToString().StartsWith(wanted ?? "", StringComparison.Ordinal))];
         return matching.Length > 0 ? matching : throw new BackupException($"{archive.Location} has no timeline {wanted}. It has: {string.Join(", ", names)}.");
@@ -57,8 +62,9 @@ internal static class RestorePlanner
     /// <param name="damagedIndex">Base copies after this log index do not depend on what is damaged.</param>
     public static string Advice(RestorePlan plan, BackupPoint? last, long damagedIndex)
     {
+        var index = plan.Timeline.Archive.Names[OptionTable.RestoreIndex];
         var later = plan.Survey.Bases.Where(copy => copy.Point.Index > damagedIndex && !plan.Bases.Contains(copy)).Take(1)
-            .Select(copy => $" The first point after it is {copy.Point}: --index {copy.Point.Index}.");
+            .Select(copy => $" The first point after it is {copy.Point}: {index} {copy.Point.Index}.");
         return Advice(plan.Timeline, last) + string.Concat(later) + Alternatives(plan.Others);
     }
 
@@ -69,7 +75,9 @@ internal static class RestorePlanner
         : "No point before it can be restored from this timeline.";
 
     private static string Alternatives(IReadOnlyList<Survey> others) =>
-        others.Count > 0 ? $" With --timeline, these can be restored:{Describe(others)}" : "";
+        others.Count > 0
+            ? $" With {others[0].Timeline.Archive.Names[OptionTable.Timeline]}, these can be restored:{Describe(others)}"
+            : "";
 
     /// <summary>A node that was started without its data begins a timeline, which must not hide the one with the data.</summary>
     private static IReadOnlyList<Survey> Used(IReadOnlyList<Survey> surveys) =>
@@ -135,10 +143,13 @@ internal static class RestorePlanner
     {
         if (name.KeyId == archive.KeyId)
             return;
+        var keyFile = archive.Names[OptionTable.RestoreKeyFile];
         throw new BackupException((name.KeyId, archive.KeyId) switch
         {
-            (_, null) => $"The backup {archive.Location}/{name.Directory} is encrypted with the key {name.KeyId}. Pass that key's file with --key-file.",
-            (null, _) => $"The backup {archive.Location}/{name.Directory} is not encrypted, so the key cannot authenticate it. If you expect that, omit --key-file.",
+            (_, null) => $"The backup {archive.Location}/{name.Directory} is encrypted with the key {name.KeyId}. "
+                + $"Pass that key's file with {keyFile}.",
+            (null, _) => $"The backup {archive.Location}/{name.Directory} is not encrypted, so the key cannot authenticate it. "
+                + $"If you expect that, omit {keyFile}.",
             _ => $"Wrong key: the backup {archive.Location}/{name.Directory} is encrypted with the key {name.KeyId}, but the key file has the key {archive.KeyId}.",
         } + Alternatives([.. others.Where(other => other.Timeline.Name.KeyId == archive.KeyId)]));
     }
@@ -149,11 +160,13 @@ internal static class RestorePlanner
         var damage = string.Concat(listed.Select(missing => $" {missing.Message}"));
         if (surveys is not [var only] || !request.IsForNewest)
         {
+            var names = surveys[0].Timeline.Archive.Names;
+            var (time, index) = (names[OptionTable.RestoreTime], names[OptionTable.RestoreIndex]);
             var isLate = surveys.All(survey => request.Time > survey.End?.Time);
-            var cause = isLate ? " It is after the end of the backup; omit --time to restore the newest point." : damage;
+            var cause = isLate ? $" It is after the end of the backup; omit {time} to restore the newest point." : damage;
             var hint = string.Concat(surveys.Select(survey => BeforeGap(survey, request.Revision)));
             if (request.Revision is not null && surveys.Any(survey => survey.LogEnd?.ClearedAt > 0))
-                hint += " The cluster has copied a restored or replaced source. Name the points before that with --time or --index.";
+                hint += $" The cluster has copied a restored or replaced source. Name the points before that with {time} or {index}.";
             return new BackupException($"{request} cannot be restored.{cause}{hint} The backup has:{Describe(surveys)}");
         }
 
@@ -166,7 +179,8 @@ internal static class RestorePlanner
     // Only the last object of a round of uploads names its exact revision, and a gap may begin before that one was uploaded.
     private static string BeforeGap(Survey survey, long? revision) => string.Concat(survey.Intervals.Zip(survey.Intervals.Skip(1))
         .Where(pair => pair.First.End.Revision < revision && revision < pair.Second.Start.Revision)
-        .Select(pair => $" The last point before the gap, --index {pair.First.End.Index}, may have more revisions than are listed."));
+        .Select(pair => $" The last point before the gap, {survey.Timeline.Archive.Names[OptionTable.RestoreIndex]} "
+            + $"{pair.First.End.Index}, may have more revisions than are listed."));
 
     private static string Describe(IEnumerable<Survey> surveys) => string.Concat(surveys
         .SelectMany(survey => survey.Intervals.Select(interval => $"from {interval.Start} to {interval.End}").DefaultIfEmpty("nothing restorable").Select(text => $"{survey.Timeline.Name}: {text}"))

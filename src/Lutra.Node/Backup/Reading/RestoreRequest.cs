@@ -14,6 +14,16 @@ internal sealed record RestoreRequest
 
     public bool IsForNewest => (Time, Revision, Index) is (null, null, null);
 
+    /// <exception cref="ArgumentException">It does not select one point.</exception>
+    public void Validate(OptionNames names)
+    {
+        var (revision, index) = (names[OptionTable.RestoreRevision], names[OptionTable.RestoreIndex]);
+        if (new object?[] { Time, Revision, Index }.Count(given => given is not null) > 1)
+            throw new ArgumentException($"Use only one of {names[OptionTable.RestoreTime]}, {revision} and {index}.");
+        if ((Revision ?? Index) < 1)
+            throw new ArgumentException($"{(Index is null ? revision : index)} must be at least 1.");
+    }
+
     public override string ToString() =>
         Time is { } time ? BackupPoint.Format(time) : Revision is not null ? $"Revision {Revision}" : Index is not null ? $"Log index {Index}" : "The newest point";
 }

@@ -9,6 +9,9 @@ internal sealed class BackupTools(IBackupDestination destination, string? keyFil
 {
     private readonly Archive archive = new(destination, BackupKey.Load(keyFile), new SystemRandom(), cancellationToken);
 
+    /// <inheritdoc cref="Archive.Names"/>
+    public OptionNames Names { get => archive.Names; init => archive.Names = value; }
+
     /// <summary>From 0 to 1.</summary>
     public Action<double> Progress { get; init; } = _ => { };
 
@@ -151,7 +154,10 @@ internal sealed class BackupTools(IBackupDestination destination, string? keyFil
     private void MentionOthers(TimelineName chosen, string? requested)
     {
         if (requested is null && archive.Timelines().Count is > 1 and var count)
-            Warn($"Using the timeline {chosen}, one of {count}. 'lutra backup list' shows all, and --timeline chooses another.");
+        {
+            Warn($"Using the timeline {chosen}, one of {count}. 'lutra backup list' shows all, "
+                + $"and {Names[OptionTable.Timeline]} chooses another.");
+        }
     }
 
     private static ScratchDirectory ScratchIn(string directory) => new(Path.Combine(directory, $"lutra-replay-{Guid.NewGuid():N}"));

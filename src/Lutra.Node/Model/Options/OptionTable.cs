@@ -386,6 +386,22 @@ internal static class OptionTable
         + "The same for all nodes. By default the revision becomes the current time in microseconds")
     { Property = "RestoreOptions.RevisionJump", Bounds = new(0, StateImport.RevisionJumpMax), IsOfNode = false };
 
+    public static readonly TextOption Timeline = new(
+        "timeline", "ID", "The id of a timeline, or a prefix of it, as 'lutra backup list' shows it")
+    { Property = "BackupRestoreOptions.Timeline", IsOfNode = false };
+
+    public static readonly TextOption RestoreTime = new("time", "TIME", "The state at this time")
+    { Property = "BackupRestoreOptions.Time", IsOfNode = false };
+
+    public static readonly NumberOption<long> RestoreRevision = new("revision", "NUMBER", "The state at this revision")
+    { Property = "BackupRestoreOptions.Revision", IsOfNode = false };
+
+    public static readonly NumberOption<long> RestoreIndex = new("index", "NUMBER", "The state at this log index, which a restore prints")
+    { Property = "BackupRestoreOptions.Index", IsOfNode = false };
+
+    public static readonly TextOption RestoreKeyFile = new("key-file", "FILE", "The key of an encrypted backup. Also LUTRA_BACKUP_KEY_FILE")
+    { Property = BackupKeyFile.Property, IsOfNode = false };
+
     /// <summary>The options of <c>lutra serve</c>, in the order of its help.</summary>
     public static IEnumerable<OptionInfo> All => all.Where(option => option.IsOfNode);
 

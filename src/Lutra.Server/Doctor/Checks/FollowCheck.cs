@@ -39,7 +39,7 @@ internal static class FollowCheck
             yield return new Finding(
                 "source_not_configured", null, without.Any(node => node.IsLeader) ? FindingLevel.Problem : FindingLevel.Warning,
                 $"The source {state.Source} is not configured on {ClusterView.Nodes(without)}.",
-                "Nothing is copied while such a node leads. Start all nodes with 'lutra serve --follow'.")
+                $"Nothing is copied while such a node leads. Start all nodes with {cluster.Names[OptionTable.Follow]}.")
             {
                 Over = "The source is configured on all nodes.",
             };
