@@ -29,7 +29,7 @@ internal static class JobTopics
             "lutra run --prefix shop/ --only Mail__Host,PORT -- ./shop",
         ],
         $"that of the program; 3 a prefix has no keys; {NotStarted}",
-        "With --prefix shop/, the key shop/Mail/Host becomes Mail__Host. Other characters than letters, digits and dots become _. "
+        "With --prefix shop/, the key shop/Mail/Host becomes Mail__Host. Characters other than letters, digits and dots become _. "
         + "Variables that are already set are ignored with a note, and so are those that choose what code runs, such as PATH, "
         + "LD_PRELOAD and NODE_OPTIONS. To store a settings file, use lutra apply.\n\n"
         + "The program gets the terminal, standard input and signals, and lutra exits when it does. It keeps running while the store "
