@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Lutra.Extensions.Tests;
 
 public sealed class RevertWriterTests
@@ -24,5 +26,21 @@ public sealed class RevertWriterTests
         Assert.Equal([UndoAction.Restore, ofLeased, UndoAction.ChangedSince, UndoAction.Restore], steps.Select(step => step.Action));
         var keys = await node.ListAsync(KeyRange.All).Select(found => $"{found.KeyText()}={found.Text()}").ToListAsync();
         Assert.Equal(expected, string.Join(' ', keys));
+    }
+
+    [Fact]
+    public async Task A_large_page_stays_one_revision_when_one_of_its_keys_is_refused()
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
+        RevertStep[] steps =
+        [
+            .. Enumerable.Range(0, 300).Select(key => new KeyValue(Encoding.UTF8.GetBytes($"{key}"), default, default, default, 1))
+                .Select(deleted => new RevertStep(new KeyDifference(deleted, null), UndoAction.Restore, ModRevision: 0)),
+        ];
+        var raced = await node.PutAsync("299", "theirs");
+
+        await new RevertWriter(node, dropsEndedLeases: false).WriteAsync(steps, default);
+        Assert.Equal((raced.Revision.Next, UndoAction.ChangedSince), (node.Revision, steps[^1].Action));
+        Assert.Equal((300, "theirs"), (await node.ListAsync(KeyRange.All).CountAsync(), (await node.GetAsync("299"))!.Text()));
     }
 }

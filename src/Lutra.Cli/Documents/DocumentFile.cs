@@ -70,7 +70,8 @@ internal static class DocumentFile
         ".yaml" or ".yml" => DocumentFormat.Yaml,
         ".env" => DocumentFormat.Env,
         _ when Path.GetFileName(path).StartsWith(".env.", StringComparison.OrdinalIgnoreCase) => DocumentFormat.Env,
-        ".jsonl" => throw new LutraException(LutraError.InvalidArgument, $"{FileNames.Show(path)} seems to be an export. Use: lutra import"),
+        ".jsonl" => throw new LutraException(
+            LutraError.InvalidArgument, $"{FileNames.Show(path)} seems to be an export. Use: lutra import"),
 
         // Some of these would pass for a .env file, but quote differently.
         ".toml" or ".ini" or ".properties" or ".xml" => throw new LutraException(

@@ -35,8 +35,12 @@ internal sealed class ApplyCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
+        // After an empty shell variable, the parser would take --dry-run for the prefix.
+        if (parsed.GetRequiredValue(prefix) is var given && Options.Any(option => option.Name == given || option.Aliases.Contains(given)))
+            throw new LutraException(LutraError.InvalidArgument, $"--prefix needs a value, but is followed by {given}.");
+
         var document = await DocumentFile.ReadAsync(parsed.GetRequiredValue(file), parsed.GetValue(format), cancellationToken);
-        var stored = await StoredSettings.ReadAsync(client, parsed.GetRequiredValue(prefix), default, default, cancellationToken);
+        var stored = await StoredSettings.ReadAsync(client, given, default, default, cancellationToken);
         var plan = new SettingsPlan(stored, document, options.Prunes(parsed));
 
         // Standard output has only JSON, if that was asked for.

@@ -4,11 +4,11 @@ using YamlDotNet.Core.Events;
 namespace Lutra.Cli.Settings;
 
 /// <summary>Builds values from the events of the YAML parser, within bounds that the library's own model lacks.</summary>
-internal sealed class YamlReader(TextReader text, int depthMax)
+internal sealed class YamlReader(Scanner scanner, int depthMax)
 {
     private const int ValuesMax = 200_000;
 
-    private readonly Parser parser = new(text);
+    private readonly Parser parser = new(scanner);
     private readonly Dictionary<AnchorName, YamlValue> anchors = [];
     private int values;
 
@@ -20,6 +20,11 @@ internal sealed class YamlReader(TextReader text, int depthMax)
             parser.TryConsume<StreamStart>(out _);
             parser.TryConsume<DocumentEnd>(out _);
             return parser.TryConsume<DocumentStart>(out _) ? Read(depth: 0) : null;
+        }
+        catch (SyntaxErrorException vague) when (vague.End == Mark.Empty || vague.Message.Contains(" tab ", StringComparison.Ordinal))
+        {
+            // The library gives these no position, or that of the token before.
+            throw new YamlException(scanner.CurrentPosition, scanner.CurrentPosition, vague.Message, vague);
         }
         catch (Exception broken) when (broken is InvalidOperationException or ArgumentException or IndexOutOfRangeException)
         {

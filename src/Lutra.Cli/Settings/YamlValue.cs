@@ -20,7 +20,7 @@ internal abstract record YamlValue(long Line)
     /// <inheritdoc cref="Read" path="/exception"/>
     public static IEnumerable<YamlValue> ReadAll(TextReader text, int depthMax)
     {
-        var reader = new YamlReader(text, depthMax);
+        var reader = new YamlReader(new Scanner(text), depthMax);
         while (reader.ReadDocument() is { } document)
             yield return document;
     }

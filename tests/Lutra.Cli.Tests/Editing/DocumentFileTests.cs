@@ -22,6 +22,8 @@ public sealed class DocumentFileTests
     [InlineData("a: 1\n---\nb: 2", "Line 3: a second YAML document")]
     [InlineData("a: 1\nb: !secret c", "Line 2: the tag '!secret'")]
     [InlineData("a: 1\nb: &b [*b]", "Line 2: invalid YAML")]
+    [InlineData("a:\n\tb: 1\n", "Line 2: invalid YAML")]
+    [InlineData("a:\n  b: 1\n\tc: 1\n", "Line 3: invalid YAML")]
     [InlineData("a: 1\n<<: 2", "Line 2: << can only merge")]
     [InlineData("A=1\nB", "Line 2: expected NAME=value")]
     [InlineData("A=1\nA=2", "Line 2: 'A' is already set")]

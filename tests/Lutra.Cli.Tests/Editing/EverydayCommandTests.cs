@@ -34,6 +34,7 @@ public sealed class EverydayCommandTests : IAsyncLifetime
         Assert.Equal(
             "- shop/Gone = old\n~ shop/Mail/Host = old -> new\n+ shop/Mail/Tls = no\n1 to create, 1 to change, 1 to delete; 1 unchanged.",
             await RunAsync(0, "apply FILE --prefix shop --prune --dry-run --yes"));
+        await RunAsync(2, "apply FILE --yes --prefix --dry-run");
         Assert.Equal(before, Node.Revision);
         await RunAsync(0, "apply FILE --prefix shop --prune --yes");
         Assert.Equal("No changes; 3 unchanged.", await RunAsync(0, "apply FILE --prefix shop"));
