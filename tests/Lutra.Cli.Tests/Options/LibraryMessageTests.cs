@@ -66,7 +66,8 @@ public sealed partial class LibraryMessageTests
 
     // A flag after a quote or a word, which a decrement is not; or a lookup that ignores the host's vocabulary.
     // The subject of a finding is an identifier, which is the same in every host.
-    [GeneratedRegex("""(".*|\w(?<!return) )(?<!-)--[a-z][a-z-]*\b|(?<!"setting_differs", )OptionTable\.\w+\.Flag|OptionNames\.(Serve|Etcd)\[""")]
+    [GeneratedRegex(
+        """(".*|\w(?<!return) )(?<!-)--[a-z][a-z-]*\b|(?<!"setting_differs", )OptionTable\.\w+\.Flag|OptionNames\.(Serve|Etcd)\[""")]
     private static partial Regex Flag();
 
     // Reading the value does not name the option.
