@@ -72,6 +72,7 @@ internal sealed class SnapshotFile
         ["index"] = read.Header.Position.Index.Value,
         ["term"] = read.Header.Position.Term.Value,
         ["created"] = Created(read.Header),
+        ["last_write"] = SnapshotRecency.LastWrite(read.LogTimeMillis, read.Header.CreatedMillis),
         ["keys"] = read.KeyCount,
         ["leases"] = read.LeaseCount,
         ["sessions"] = 0,

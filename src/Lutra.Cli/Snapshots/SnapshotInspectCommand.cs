@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Lutra.Cli.Output;
+using Lutra.Keyspace.Snapshots;
 using Lutra.Keyspace.Snapshots.Etcd;
 
 namespace Lutra.Cli.Snapshots;
@@ -42,6 +43,7 @@ internal sealed class SnapshotInspectCommand : OfflineCommand
                 ["keys", Number(read.KeyCount)],
                 ["leases", Number(read.LeaseCount)],
                 ["taken", SnapshotFile.Created(header)],
+                ["last write", SnapshotRecency.LastWrite(read.LogTimeMillis, header.CreatedMillis) ?? "unknown"],
                 ["from cluster", header.Cluster.ToString()],
                 ["members then", string.Join(", ", read.Configuration.Members.Select(member => $"{member.Label} ({member.ClientAddress})"))],
                 ["log position", $"index {header.Position.Index}, term {header.Position.Term}"],

@@ -40,6 +40,8 @@ internal sealed class SnapshotSaveCommand : ClientCommand
             else
                 Console.Out.WriteLine(
                     $"Saved {target.Path}: revision {saved.Header.Revision}, {Plural.Of(saved.KeyCount, "key")}, {Plural.Of(saved.LeaseCount, "lease")}, {SnapshotFile.Size(saved.LengthBytes)}.");
+            if (!writer.IsJson && options.Consistency == Consistency.Local)
+                Console.Out.WriteLine(SnapshotRecency.Describe(saved.LogTimeMillis, saved.Header.CreatedMillis));
             return ExitCode.Ok;
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
@@ -64,7 +66,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
 
             if (output != StandardStreams.Output)
                 await output.DisposeAsync();
-            ErrorOutput.Hint($"Saved {SnapshotFile.Size(bytes)}. To verify the snapshot, use: lutra snapshot inspect FILE");
+            ErrorOutput.Hint($"Saved {SnapshotFile.Size(bytes)}. To verify it and see how recent it is, use: lutra snapshot inspect FILE");
             return ExitCode.Ok;
         }
         catch (IOException fault)

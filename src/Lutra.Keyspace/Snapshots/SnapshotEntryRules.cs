@@ -16,6 +16,8 @@ internal sealed class SnapshotEntryRules(SnapshotHeader header)
     private int users;
     private int roles;
 
+    public long LogTimeMillis => state.TimeMillis;
+
     /// <exception cref="FormatException">The entry is invalid.</exception>
     public void Check(ReadOnlySpan<byte> key, ulong version, ReadOnlyMemory<byte> value)
     {

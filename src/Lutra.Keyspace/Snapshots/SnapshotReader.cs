@@ -40,6 +40,9 @@ public sealed class SnapshotReader : ISnapshotEntries, IDisposable
 
     public SnapshotHeader Header { get; }
 
+    /// <summary>The highest timestamp of any entry that the state contains. Valid after the first entry.</summary>
+    internal long LogTimeMillis => rules.LogTimeMillis;
+
     public long LengthBytes { get; }
 
     public long PositionBytes { get; private set; }

@@ -30,9 +30,10 @@ public sealed class RestartTests : IDisposable
         foreach (var change in new AuthChange[] { new AddUser("root", null), new GrantRole("root", "root"), new EnableAuth() })
             await SurelyAsync(() => first.Node.Users.ChangeAsync(change).AsTask());
 
-        // Alone it cannot learn whether the end of its log was committed, which says that authentication is enabled.
+        // As after a crash, it does not know whether the end of its log was committed, which enables authentication.
         await second.Node.StopAsync();
         await first.Node.StopAsync();
+        File.Delete(Path.Combine(folder, "1", "log", "committed"));
         await first.StartAsync(folder, "1", peers, requestTimeoutMillis: 200);
         await OpenedAsync(first);
         using var client = new GrpcClient(first.Address);
@@ -74,6 +75,30 @@ public sealed class RestartTests : IDisposable
             await OpenedAsync(node);
             Assert.Equal(1, (await client.CallAsync<Pb.RangeResponse>(Range, Read)).Count);
         }
+    }
+
+    [Fact]
+    public async Task Without_a_majority_a_restarted_node_knows_its_keys_and_users()
+    {
+        await using var first = await ServedNode.ListenAsync();
+        await using var second = await ServedNode.ListenAsync();
+        string[] peers = [$"1={first.Address}", $"2={second.Address}"];
+        await first.StartAsync(folder, "1", peers);
+        await second.StartAsync(folder, "2", peers);
+        await first.Node.WaitUntilReadyAsync();
+        await SurelyAsync(() => first.Node.PutAsync("m", "secret").AsTask());
+        foreach (var change in new AuthChange[] { new AddUser("root", "password"), new GrantRole("root", "root"), new EnableAuth() })
+            await SurelyAsync(() => first.Node.Users.ChangeAsync(change).AsTask());
+        await second.Node.StopAsync();
+        await first.Node.StopAsync();
+
+        await first.StartAsync(folder, "1", peers);
+        Assert.NotNull(await first.Node.GetAsync("m", new ReadOptions(Consistency.Local)));
+        using var client = new GrpcClient(first.Address);
+        Assert.Equal(HttpStatusCode.Unauthorized, (await client.Http.GetAsync("/key/m?consistency=local")).StatusCode);
+        client.Http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String("root:password"u8));
+        Assert.Contains("secret", await client.Http.GetStringAsync("/key/m?consistency=local"), StringComparison.Ordinal);
+        Assert.Contains("secret", await client.Http.GetStringAsync("/snapshot?consistency=local"), StringComparison.Ordinal);
     }
 
     // A node answers nobody before it has opened its folder.

@@ -1,4 +1,5 @@
 using Lutra.Node.Loop;
+using Lutra.Node.Platform;
 
 namespace Lutra.Node.Api;
 
@@ -16,6 +17,9 @@ internal sealed class CatchUp(NodeLoop loop, ReadHandler reads, NodeClock clock,
 
     public bool IsDone => isDone;
 
+    /// <inheritdoc cref="Context.ReplicaStorage.IsReplaying"/>
+    public bool IsReplaying => loop.Replica is { Storage.IsReplaying: true };
+
     /// <summary>
     /// Returns once the node has caught up. If no leader is known for five election timeouts after the start it returns too, and the node
     /// serves its own state, unless its log contains changes of users that are not applied or it is the only member. In those cases, and if
@@ -23,6 +27,7 @@ internal sealed class CatchUp(NodeLoop loop, ReadHandler reads, NodeClock clock,
     /// </summary>
     public async ValueTask WaitAsync(CancellationToken cancellationToken)
     {
+        await ReplayAsync(cancellationToken).ConfigureAwait(false);
         while (!isDone && loop.Replica is { } replica)
         {
             var left = deadlineMillis - clock.NowMillis;
@@ -49,6 +54,23 @@ internal sealed class CatchUp(NodeLoop loop, ReadHandler reads, NodeClock clock,
     /// Like <see cref="WaitAsync"/> for requests that only report about the node: waits only if the log contains changes of users that are
     /// not applied.
     /// </summary>
-    public ValueTask WaitForUsersAsync(CancellationToken cancellationToken) =>
-        loop.Replica is { Storage.IsAuthStateBehind: true } ? WaitAsync(cancellationToken) : ValueTask.CompletedTask;
+    public async ValueTask WaitForUsersAsync(CancellationToken cancellationToken)
+    {
+        if (loop.Replica?.Storage is not { IsAuthStateBehind: true } storage)
+            return;
+        await ReplayAsync(cancellationToken).ConfigureAwait(false);
+        if (storage.IsAuthStateBehind)
+            await WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private async ValueTask ReplayAsync(CancellationToken cancellationToken)
+    {
+        var untilMillis = clock.NowMillis + options.RequestTimeoutMillis;
+        while (IsReplaying)
+        {
+            if (clock.NowMillis >= untilMillis)
+                throw new LutraException(LutraError.Unavailable, "This node is still replaying its log. Nothing was changed; try again.");
+            await Polling.DelayAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
 }

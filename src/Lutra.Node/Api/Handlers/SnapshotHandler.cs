@@ -44,6 +44,12 @@ internal sealed class SnapshotHandler(
                 await reads.UpToDate().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
             using var view = pin();
             unfinished = view.Revision;
+            if (loop.Replica!.Standing is not { LeaderMember: not 0 })
+            {
+                var recency = SnapshotRecency.Describe(view.State.TimeMillis, TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
+                log(new NodeEvent(NodeEventLevel.Warning, $"Sending a snapshot at revision {view.Revision} without a leader. {recency}"));
+            }
+
             using var pieces = make(view).GetEnumerator();
             while (await MoveInTurnAsync(pieces, client, cancellationToken).ConfigureAwait(false))
             {

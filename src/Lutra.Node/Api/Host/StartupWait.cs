@@ -9,7 +9,7 @@ internal enum StartupStage
     /// <summary>Its loop runs.</summary>
     Running,
 
-    /// <summary>It belongs to a cluster and has opened its data.</summary>
+    /// <summary>It belongs to a cluster, and has applied what it knew to be committed.</summary>
     Member,
 
     /// <summary>It has caught up with a leader once.</summary>
@@ -30,7 +30,7 @@ internal sealed class StartupWait(NodeLifecycle lifecycle, LutraNodeOptions opti
     public bool HasReached(StartupStage stage) => lifecycle.Running is { } host && stage switch
     {
         StartupStage.Running => true,
-        StartupStage.Member => host.Standing is not null,
+        StartupStage.Member => host.Standing is not null && !host.CatchUp.IsReplaying,
         _ => host == ready || host.CatchUp.IsDone,
     };
 

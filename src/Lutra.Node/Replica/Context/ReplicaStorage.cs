@@ -29,6 +29,10 @@ internal sealed class ReplicaStorage : IDisposable
         Log = ReplicatedLog.Open(
             context.Files, context.Scheduler, new LogIdentity(identity.Cluster, identity.Node), tuning.LogOf(options), logEvents, metrics);
         Recovered = LogRecovery.Recover(Log, Keyspace);
+        Commits = new CommitFile(context.Files, context.Scheduler, new LogIdentity(identity.Cluster, identity.Node), failure => context.Log(
+            NodeEventLevel.Warning,
+            $"Could not save the commit position, so after a restart without a majority this node may serve old data: {failure.Message}"));
+        KnownCommitted = LogRecovery.Holds(Log, Commits.Recovered) ? Commits.Recovered : LogPosition.Zero;
         IsUnused = identity.Initial.Members.Length == 1 && Recovered.Configuration.Members.Length == 1
             && Recovered.Configuration.IsVoter(identity.Node) && Keyspace.Revision == FirstRevision && Keyspace.Auth.Revision == 1
             && Keyspace.ClearedAt == 0 && Recovered.Tail.All(LogRecovery.IsInternal);
@@ -42,6 +46,14 @@ internal sealed class ReplicaStorage : IDisposable
     public KeyspaceStore Keyspace { get; }
 
     public ReplicatedLog Log { get; }
+
+    public CommitFile Commits { get; }
+
+    /// <summary>Before the restart, the log was known to be committed up to here.</summary>
+    public LogPosition KnownCommitted { get; }
+
+    /// <summary><see cref="KnownCommitted"/> is not applied yet, so readers would see an old state. Thread-safe.</summary>
+    public bool IsReplaying => Keyspace.Applied.Index < KnownCommitted.Index;
 
     /// <summary>What the Raft core starts with.</summary>
     public Recovered Recovered { get; }
@@ -67,6 +79,7 @@ internal sealed class ReplicaStorage : IDisposable
 
     public void Dispose()
     {
+        Commits.Dispose();
         Log.Dispose();
         Keyspace.Dispose();
         Tables.Dispose();

@@ -14,6 +14,7 @@ namespace Lutra.Node.Replication;
 internal sealed class LogReplication : IDisposable
 {
     private readonly ReplicatedLog log;
+    private readonly CommitFile commits;
     private readonly PeerConnections peers;
     private readonly ReplicationEvents events;
     private readonly LogReader logReader;
@@ -26,11 +27,12 @@ internal sealed class LogReplication : IDisposable
     public LogReplication(ReplicaContext context, ReplicaStorage storage, ReplicationEvents events)
     {
         var (node, options) = (context.Node, context.Options);
-        (log, peers, this.events) = (storage.Log, context.Peers, events);
+        (log, commits, peers, this.events) = (storage.Log, storage.Commits, context.Peers, events);
         Raft = new RaftNode(context.Identity.Node, options.Tuning.RaftOf(options), storage.Recovered, node.Random)
         {
             SupportsOffers = peer => peers.HelloOf(peer) is { ProtocolMax: >= PeerProtocol.SupportsOffers },
         };
+        Raft.CommittedElsewhere(storage.KnownCommitted);
         logReader = new LogReader(log, node.Scheduler, (follower, first, entries) => context.OnLoop(() => Raft.EntriesFetched(follower, first, entries)));
         stuckDisk = new StuckDiskDetector(Raft, options, node.Files.Location, () => log.IsFull, node.Failed);
         transfers = new Transfers(context, Raft, storage, events.StateReceived);
@@ -61,6 +63,7 @@ internal sealed class LogReplication : IDisposable
         Raft.Tick();
         transfers.Tick(nowMillis);
         retention.Tick(nowMillis, isDiskShort);
+        commits.Tick(nowMillis);
         stuckDisk.Tick();
     }
 
@@ -129,8 +132,12 @@ internal sealed class LogReplication : IDisposable
 
         foreach (var message in output.MessagesToSend)
             peers.Send(message.To, new RaftFrame(message));
-        if (output.EntriesToApply.Count > 0)
+        if (output.EntriesToApply is [.., var committed])
+        {
+            commits.Advance(committed.Position);
             events.Committed(output.EntriesToApply);
+        }
+
         foreach (var answer in output.Reads)
             events.ReadAnswered(answer);
         foreach (var wanted in output.EntriesWanted)
