@@ -22,7 +22,10 @@ internal sealed class LockQueue(ILutraClient client, string name)
 
     public KeyRange Range => KeyRange.Prefix(prefix);
 
-    public ReadOnlyMemory<byte> KeyOf(long lease) => (byte[])[.. prefix, .. Encoding.ASCII.GetBytes(lease.ToString("x", CultureInfo.InvariantCulture))];
+    /// <param name="suffix">The key without the name and its slash.</param>
+    public static bool IsEntry(ReadOnlySpan<byte> suffix, long lease) => lease != 0 && suffix.SequenceEqual(SuffixOf(lease));
+
+    public ReadOnlyMemory<byte> KeyOf(long lease) => (byte[])[.. prefix, .. SuffixOf(lease)];
 
     /// <summary>Whether a key may be an entry. The lease of a deleted key is unknown, so this only checks its form.</summary>
     public bool MayBeEntry(ReadOnlySpan<byte> key) =>
@@ -69,5 +72,7 @@ internal sealed class LockQueue(ILutraClient client, string name)
         }
     }
 
-    private bool IsEntry(KeyValue candidate) => candidate.Lease != 0 && candidate.Key.Span.SequenceEqual(KeyOf(candidate.Lease).Span);
+    private static byte[] SuffixOf(long lease) => Encoding.ASCII.GetBytes(lease.ToString("x", CultureInfo.InvariantCulture));
+
+    private bool IsEntry(KeyValue candidate) => IsEntry(candidate.Key.Span[prefix.Length..], candidate.Lease);
 }

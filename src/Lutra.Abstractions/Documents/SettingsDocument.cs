@@ -31,6 +31,9 @@ internal sealed class SettingsDocument
 
     public IReadOnlyList<Setting> Settings => settings;
 
+    /// <summary>The size of its paths and values.</summary>
+    public long SizeBytes => sizeBytes;
+
     public static LutraException Fault(long line, string reason, LutraError error = LutraError.InvalidArgument) =>
         new(error, $"Line {line}: {reason}");
 

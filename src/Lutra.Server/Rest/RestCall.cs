@@ -84,6 +84,25 @@ internal sealed class RestCall(HttpContext http, RestApi api, RestRoute route, P
         return new WriteOptions(values[0]);
     }
 
+    /// <summary>For routes that take several steps, which the store cannot recognize as one request.</summary>
+    public void RequireNoIdempotencyKey()
+    {
+        if (WriteOptions().IdempotencyKey is not null)
+            throw new RefusedException(Problem.Malformed("This route does not support Idempotency-Key."));
+    }
+
+    /// <summary>Reads text with which keys begin from the path, and checks its size.</summary>
+    /// <param name="what">The start of a sentence, such as "The prefix".</param>
+    public string PrefixInPath(string what)
+    {
+        if (Path.First is not { IsEmpty: false } text || !PercentEncoding.TryDecode(text.Span, plusIsBlank: false, out var prefix)
+            || !System.Text.Unicode.Utf8.IsValid(prefix))
+            throw new RefusedException(Problem.Malformed($"{what} must be in the path, as percent-encoded UTF-8."));
+        CheckKeySize(prefix.Length);
+        Count(prefix);
+        return System.Text.Encoding.UTF8.GetString(prefix);
+    }
+
     /// <summary>Reads the key from the path, <c>key</c> or <c>key_base64</c>, and checks its size.</summary>
     public byte[] Key(QueryParameters query)
     {

@@ -1,10 +1,12 @@
 using Lutra.Server.Rest.Backup;
 using Lutra.Server.Rest.Cluster;
+using Lutra.Server.Rest.Config;
 using Lutra.Server.Rest.Following;
 using Lutra.Server.Rest.Health;
 using Lutra.Server.Rest.History;
 using Lutra.Server.Rest.Keys;
 using Lutra.Server.Rest.Leases;
+using Lutra.Server.Rest.Locks;
 using Lutra.Server.Rest.Metrics;
 using Lutra.Server.Rest.OlderClients;
 using Lutra.Server.Rest.OpenApi;
@@ -23,6 +25,8 @@ internal static class RestRoutes
     [
         .. KeyRoutes.All,
         .. KeyListRoutes.All,
+        .. ConfigRoutes.All,
+        .. LockRoutes.All,
         .. KvRoutes.All,
         .. TransactionRoutes.All,
         .. WatchRoutes.All,

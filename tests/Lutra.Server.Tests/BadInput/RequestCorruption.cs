@@ -73,7 +73,7 @@ internal static class RequestCorruption
                 : ["%", "%z1", "a%2", "caf\u00e9"];
             foreach (var value in wrong)
                 yield return operation.Ask(inPath: one => one == name ? value : null);
-            if (name == "key")
+            if (name is "key" or "prefix" or "name")
                 yield return operation.Ask(inPath: _ => new string('k', 64 * 1024 + 1));
         }
     }
@@ -82,9 +82,11 @@ internal static class RequestCorruption
     {
         string[] wrong =
         [
-            "[]", "\"\"", "0", "true", "{", "}", "{}{}", "{\"", "{\"nobody\":1}", "\0", "{\"value\":\"\u0001\"}", "\uFEFF\uFEFF{}", "<xml/>", "key=value", "{'value':1}", "// {}",
+            "[]", "\"\"", "0", "true", "{", "}", "{}{}", "{\"", "\0", "{\"value\":\"\u0001\"}", "\uFEFF\uFEFF{}", "<xml/>", "key=value", "{'value':1}", "// {}",
             "[" + string.Join(',', Enumerable.Repeat("1", 1000)) + "]", new string('[', 10_000), string.Concat(Enumerable.Repeat("{\"a\":", 1000)),
         ];
+        var takesAnyName = operation.Path.StartsWith("/config/", StringComparison.Ordinal);
+        yield return operation.Ask(body: """{"nobody":1}"""u8.ToArray(), isWrong: !takesAnyName);
         foreach (var text in wrong)
             yield return operation.Ask(body: Encoding.UTF8.GetBytes(text));
         yield return operation.Ask(body: [0xff, 0xfe, 0x00, 0x80]);

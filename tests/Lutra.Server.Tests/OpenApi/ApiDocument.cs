@@ -101,7 +101,7 @@ internal sealed class ApiDocument
     {
         for (var at = 0; at < template.Length; at++)
         {
-            if (template[at] == "{key}")
+            if (template[at] is "{key}" or "{prefix}" or "{name}")
                 return at < path.Length && (path.Length > at + 1 || path[at].Length > 0);
             if (at >= path.Length || (template[at][0] == '{' ? path[at].Length == 0 : template[at] != path[at]))
                 return false;

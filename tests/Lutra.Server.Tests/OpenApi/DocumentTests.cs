@@ -20,7 +20,7 @@ public sealed partial class DocumentTests
         application.MapLutra(new MemoryStore(), "/store");
         var mapped =
             from endpoint in ((IEndpointRouteBuilder)application).DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>()
-            let path = endpoint.RoutePattern.RawText!["/store".Length..].Replace("{**key}", "{key}", StringComparison.Ordinal)
+            let path = endpoint.RoutePattern.RawText!["/store".Length..].Replace("{**", "{", StringComparison.Ordinal)
             from verb in endpoint.Metadata.GetRequiredMetadata<RestPath>().Methods
             where verb != "HEAD"
             select $"{verb} {path}";

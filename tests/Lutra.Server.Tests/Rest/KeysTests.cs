@@ -113,7 +113,7 @@ public sealed class KeysTests
     [InlineData("GET", "?descending&after=", 400)]
     [InlineData("GET", "?keys_only=perhaps", 400)]
     [InlineData("GET", "/a", 404)]
-    [InlineData("DELETE", "?prefix=a", 405)]
+    [InlineData("PATCH", "?prefix=a", 405)]
     [InlineData("POST", "", 405)]
     public async Task What_makes_no_sense_is_refused(string method, string rest, int status)
     {

@@ -1,13 +1,19 @@
+using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
+using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
 
 namespace Lutra.Server.Rest.Keys;
 
-/// <summary>Returns a page of keys in order, and where the next page begins.</summary>
+/// <summary>Lists keys page by page, and deletes a prefix.</summary>
 internal static class KeyListRoutes
 {
-    public static RestRoute[] All => [RestRoute.Get("/keys", RequiredAccess.Keys, ListAsync)];
+    public static RestRoute[] All =>
+    [
+        RestRoute.Get("/keys", RequiredAccess.Keys, ListAsync),
+        RestRoute.Delete("/keys", RequiredAccess.Keys, DeleteAsync),
+    ];
 
     private static async Task ListAsync(RestCall call)
     {
@@ -16,5 +22,19 @@ internal static class KeyListRoutes
         using var sender = await call.RunAsync(page, new ResultJsonFormat(call.Http.Response, namesNext: page.Sort == SortTarget.Key), query.Consistency());
         await sender.MeasureAsync();
         await sender.SendAsync();
+    }
+
+    private static async Task DeleteAsync(RestCall call)
+    {
+        // An unset variable in a script must not delete everything.
+        if (call.ParseQuery(["prefix", "prefix_base64"]).Bytes("prefix", "prefix_base64") is not { Length: > 0 } prefix)
+            throw new RefusedException(Problem.Malformed("'prefix' is required and must not be empty. To delete all keys, use /txn."));
+        if (!Precondition.Read(call.Http.Request.Headers).IsEmpty)
+            throw new RefusedException(Problem.Malformed("This route has no entity tag. For a conditional deletion, use /txn."));
+        RestCall.CheckKeySize(prefix.Length);
+        call.Count(prefix);
+        var done = await call.Node.DeleteAsync(new DeleteOperation(KeyRange.Prefix(prefix)), call.WriteOptions(), call.Aborted);
+        call.SetRevision(done.Revision);
+        call.Reply(new DeleteReply(done.Revision.Value, done.Deleted, null), LutraJson.Lenient.DeleteReply);
     }
 }

@@ -6,12 +6,15 @@ namespace Lutra.Server.Rest.Requests;
 
 /// <summary>
 /// The value of <c>If-Match</c> or <c>If-None-Match</c> (RFC 9110, section 13.1): <c>*</c> or a list of entity tags. A key's tag is its
-/// revision; other tags match nothing.
+/// revision.
 /// </summary>
 /// <param name="IsAny">Every existing key matches.</param>
 internal readonly record struct EntityTags(bool IsAny, ImmutableArray<long> Revisions)
 {
     private const int TagsMax = 100;
+
+    /// <summary>All tags without their quotes, including those that are no revisions.</summary>
+    public ImmutableArray<string> Texts { get; private init; } = [];
 
     /// <param name="revision">The key's; 0 if it does not exist.</param>
     public bool Has(long revision) => revision > 0 && (IsAny || Revisions.Contains(revision));
@@ -25,6 +28,7 @@ internal readonly record struct EntityTags(bool IsAny, ImmutableArray<long> Revi
         if (rest.SequenceEqual("*"))
             return new EntityTags(true, []);
         var revisions = ImmutableArray.CreateBuilder<long>();
+        var texts = ImmutableArray.CreateBuilder<string>();
         var tags = 0;
         for (; !rest.IsEmpty; rest = rest.TrimStart(" \t"))
         {
@@ -39,6 +43,8 @@ internal readonly record struct EntityTags(bool IsAny, ImmutableArray<long> Revi
             var end = tag.StartsWith("\"") ? tag[1..].IndexOf('"') : -1;
             if (end < 0 || ++tags > TagsMax)
                 throw Malformed(header);
+            if (weakMatches || !isWeak)
+                texts.Add(tag.Slice(1, end).ToString());
             if ((weakMatches || !isWeak) && WholeNumber.TryParse(tag.Slice(1, end), out var revision) && revision > 0)
                 revisions.Add(revision);
             rest = tag[(end + 2)..].TrimStart(" \t");
@@ -46,7 +52,9 @@ internal readonly record struct EntityTags(bool IsAny, ImmutableArray<long> Revi
                 throw Malformed(header);
         }
 
-        return tags > 0 ? new EntityTags(false, revisions.DrainToImmutable()) : throw Malformed(header);
+        return tags > 0
+            ? new EntityTags(false, revisions.DrainToImmutable()) { Texts = texts.DrainToImmutable() }
+            : throw Malformed(header);
     }
 
     private static RefusedException Malformed(string header) =>

@@ -8,7 +8,8 @@ namespace Lutra.Server.Rest.Watches;
 
 /// <summary>
 /// Sends changes as Server-Sent Events, one message per revision with the revision as its id. A client that reconnects with
-/// <c>Last-Event-ID</c>, as browsers do, continues after that revision.
+/// <c>Last-Event-ID</c>, as browsers do, continues after that revision. With <c>initial</c>, every connection begins with
+/// the current keys instead.
 /// </summary>
 internal static class WatchRoutes
 {
@@ -17,45 +18,61 @@ internal static class WatchRoutes
 
     private static readonly string[] Parameters =
     [
-        "key", "key_base64", "prefix", "prefix_base64", "from", "from_base64", "to", "to_base64", "revision", "previous", "filter", "progress_seconds",
+        "key", "key_base64", "prefix", "prefix_base64", "from", "from_base64", "to", "to_base64",
+        "revision", "initial", "previous", "filter", "progress_seconds",
     ];
 
     public static RestRoute[] All => [RestRoute.Stream("/watch", RequiredAccess.Keys, WatchAsync)];
 
     private static async Task WatchAsync(RestCall call)
     {
-        var watch = Read(call) with { AllowPartialRevisions = true };
+        var query = call.ParseQuery(Parameters, repeatable: "filter");
+        var watch = Read(call, query) with { AllowPartialRevisions = true };
         call.Count(watch.Range.From.Span);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping);
-        var source = call.Node is CallerNode local
-            ? local.WatchAsync(watch, call.Http.Abort, either.Token)
-            : call.Node.WatchAsync(watch, either.Token).Select(static batch => new StrongBox<SharedBatch?>(SharedBatch.Uncharged(batch)));
-        await using var batches = source.GetAsyncEnumerator(either.Token);
-
-        // Wait for the first message before the answer starts, so that a refusal still gets its own status.
-        if (!await batches.MoveNextAsync())
-            return;
         var stream = new EventStreamWriter(call);
-        await stream.BeginAsync(batches.Current.Value!.Batch.Revision);
+        if (query.Flag("initial"))
+        {
+            if (query.Has("revision"))
+                throw new RefusedException(Problem.Malformed("'initial' begins with the current state. Omit it or 'revision'."));
+            watch = watch with { From = (await SendStateAsync(call, stream, watch.Range)).Next };
+        }
+
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping);
+        var response = call.Http.Response;
         try
         {
-            do
-                await stream.SendAsync(batches.Current.Value!, either.Token);
-            while (await batches.MoveNextAsync());
+            var batches = call.Node is CallerNode local
+                ? local.WatchAsync(watch, call.Http.Abort, either.Token)
+                : call.Node.WatchAsync(watch, either.Token).Select(static each => new StrongBox<SharedBatch?>(SharedBatch.Uncharged(each)));
+            await foreach (var batch in batches.WithCancellation(either.Token))
+            {
+                // The response starts with the first message, so that a refusal still gets its own status.
+                if (!response.HasStarted)
+                    await stream.BeginAsync(batch.Value!.Batch.Revision);
+                await stream.SendAsync(batch.Value!, either.Token);
+            }
         }
-        catch (LutraException ended)
+        catch (LutraException ended) when (response.HasStarted)
         {
             await stream.EndAsync(ErrorMap.ToProblem(ended), call.Aborted);
         }
-        catch (OperationCanceledException) when (!call.Aborted.IsCancellationRequested)
+        catch (OperationCanceledException) when (response.HasStarted && !call.Aborted.IsCancellationRequested)
         {
             // The server is stopping; the client continues at another node, after the last id.
         }
     }
 
-    private static WatchOperation Read(RestCall call)
+    private static async Task<Revision> SendStateAsync(RestCall call, EventStreamWriter stream, KeyRange range)
     {
-        var query = call.ParseQuery(Parameters, repeatable: "filter");
+        using var sender = await call.RunAsync(new RangeOperation(range), new InitialStateFormat(call.Http.Response));
+        await sender.MeasureAsync();
+        await stream.BeginAsync(sender.Root.Result.Revision);
+        await sender.SendAsync();
+        return sender.Root.Result.Revision;
+    }
+
+    private static WatchOperation Read(RestCall call, QueryParameters query)
+    {
         var range = KeyRangeParser.Of(
             query.Bytes("key", "key_base64"), query.Bytes("prefix", "prefix_base64"), query.Bytes("from", "from_base64"), query.Bytes("to", "to_base64"));
         var (noPuts, noDeletes) = (false, false);

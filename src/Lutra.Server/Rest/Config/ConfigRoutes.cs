@@ -1,0 +1,119 @@
+using System.Buffers;
+using System.Text.Json;
+using Lutra.Documents;
+using Lutra.Protocol;
+using Lutra.Server.Calls.Auth;
+using Lutra.Server.Calls.Errors;
+using Lutra.Server.Rest.Requests;
+using Microsoft.AspNetCore.Http;
+
+namespace Lutra.Server.Rest.Config;
+
+/// <summary>Reads and writes the keys under a prefix as one JSON document.</summary>
+internal static class ConfigRoutes
+{
+    // In each attempt, one of the concurrent writers succeeds.
+    private const int AttemptsMax = 20;
+
+    private static readonly Problem Changed = new(
+        StatusCodes.Status412PreconditionFailed, ProblemCodes.CompareFailed, "Compare failed",
+        "The keys under the prefix do not meet the precondition. Read the document again for its current ETag.");
+
+    public static RestRoute[] All =>
+    [
+        RestRoute.Get("/config/{**prefix}", RequiredAccess.Keys, GetAsync),
+        RestRoute.Put("/config/{**prefix}", RequiredAccess.Keys, PutAsync),
+    ];
+
+    private static async Task GetAsync(RestCall call)
+    {
+        var query = call.ParseQuery(["revision", "at", "consistency"]);
+        using var documents = new DocumentCall(call);
+
+        // The keys and their tree are garbage by the time the response waits for a slow client.
+        if (await TryEncodeAsync(call, query, documents))
+            await documents.SendAsync();
+        else
+            call.Http.Response.StatusCode = StatusCodes.Status304NotModified;
+    }
+
+    private static async Task<bool> TryEncodeAsync(RestCall call, QueryParameters query, DocumentCall documents)
+    {
+        var precondition = Precondition.Read(call.Http.Request.Headers);
+        var stored = await documents.ReadStoredAsync(query.Consistency(), await RevisionParameter.ReadAsync(call, query, "revision", "at"));
+        if (Matches(precondition.Match, stored) == false)
+            throw new RefusedException(Changed);
+        SetHeaders(call, stored);
+        if (Matches(precondition.NoneMatch, stored) == true)
+            return false;
+        documents.Output.Body.Write(JsonSettings.Write(stored.ToTree(), indented: true));
+        return true;
+    }
+
+    private static async Task PutAsync(RestCall call)
+    {
+        var query = call.ParseQuery(["prune", "dry_run"]);
+        call.RequireNoIdempotencyKey();
+        using var documents = new DocumentCall(call);
+        await ApplyAsync(call, documents, query.Flag("prune"), query.Flag("dry_run"));
+        await documents.SendAsync();
+    }
+
+    private static async Task ApplyAsync(RestCall call, DocumentCall documents, bool prunes, bool isDryRun)
+    {
+        var precondition = Precondition.Read(call.Http.Request.Headers);
+        var document = await documents.ReadBodyAsync();
+        for (var attempt = 0; attempt < AttemptsMax; attempt++)
+        {
+            var stored = await documents.ReadStoredAsync();
+            if (Matches(precondition.Match, stored) == false || Matches(precondition.NoneMatch, stored) == true)
+                throw new RefusedException(Changed);
+            var plan = new SettingsPlan(stored, document, prunes);
+            if ((isDryRun ? stored : await plan.WriteAsync(call.Node, call.Aborted)) is not { } after)
+                continue;
+            SetHeaders(call, after);
+            WritePlan(documents.Output.Body, plan, after.Revision);
+            return;
+        }
+
+        throw new LutraException(LutraError.Overloaded, "Others keep changing the keys under the prefix. Nothing was changed; try again.");
+    }
+
+    /// <returns>Null without the header.</returns>
+    private static bool? Matches(EntityTags? header, StoredSettings stored) =>
+        header is { IsAny: true } ? !stored.Keys.IsEmpty : header?.Texts.Contains(stored.Tag);
+
+    private static void SetHeaders(RestCall call, StoredSettings stored)
+    {
+        call.SetRevision(stored.Revision);
+        call.Http.Response.Headers.ETag = $"\"{stored.Tag}\"";
+    }
+
+    private static void WritePlan(IBufferWriter<byte> body, SettingsPlan plan, Revision revision)
+    {
+        using var json = new Utf8JsonWriter(body, LutraJson.WriterOptions);
+        json.WriteStartObject();
+        json.WriteNumber("revision"u8, revision.Value);
+        json.WriteNumber("unchanged"u8, plan.Unchanged);
+        json.WriteNumber("kept"u8, plan.Kept.Count);
+        json.WriteStartArray("changes"u8);
+        foreach (var change in plan.Changes)
+        {
+            json.WriteStartObject();
+            json.WriteString("type"u8, change.Before is null ? "create" : change.After is null ? "delete" : "update");
+            WriteBytes(json, "key", change.Key);
+            WriteBytes(json, "before", change.Before?.Value);
+            WriteBytes(json, "after", change.After?.Value);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        json.WriteEndObject();
+    }
+
+    private static void WriteBytes(Utf8JsonWriter json, string name, ReadOnlyMemory<byte>? bytes)
+    {
+        if (bytes is { } given)
+            BytesJson.Write(json, JsonEncodedText.Encode(name), JsonEncodedText.Encode($"{name}_base64"), given.Span);
+    }
+}

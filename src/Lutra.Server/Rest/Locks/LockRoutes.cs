@@ -1,0 +1,149 @@
+using System.Text;
+using System.Text.Json;
+using Lutra.Protocol;
+using Lutra.Server.Calls.Auth;
+using Lutra.Server.Calls.Errors;
+using Lutra.Server.Rest.Leases;
+using Lutra.Server.Rest.Replies;
+using Microsoft.AspNetCore.Http;
+
+namespace Lutra.Server.Rest.Locks;
+
+/// <summary>
+/// The locks of <see cref="LutraLocks"/>. Each request for one gets a lease of its own, which the node renews while the request waits,
+/// and the client from then on.
+/// </summary>
+internal static class LockRoutes
+{
+    private const int ValueBytesMax = 4096;
+    private const long WaitSecondsMax = 30 * 24 * 3600;
+
+    public static RestRoute[] All =>
+    [
+        RestRoute.Post("/locks/{**name}", RequiredAccess.Keys, AcquireAsync) with { IsLongRunning = true },
+        RestRoute.Get("/locks/{**name}", RequiredAccess.Keys, InspectAsync),
+        RestRoute.Put("/locks/{**name}", RequiredAccess.Keys, RenewAsync),
+        RestRoute.Delete("/locks/{**name}", RequiredAccess.Keys, ReleaseAsync),
+    ];
+
+    private static async Task AcquireAsync(RestCall call)
+    {
+        var request = ReadRequest(call);
+        var queue = new LockQueue(call.Node, request.Name);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping);
+        try
+        {
+            // A read refuses a busy lock without a lease or a write.
+            if (request.Wait == TimeSpan.Zero && await queue.FirstAsync(keysOnly: false, ended.Token) is ({ } holder, _))
+                throw Busy(holder);
+            if (!await TryAcquireAsync(call, request, ended.Token))
+                throw Busy((await queue.FirstAsync(keysOnly: false, ended.Token)).Holder);
+        }
+        catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
+        {
+            throw new LutraException(LutraError.Stopped, "The node is stopping. Request the lock from another node.");
+        }
+    }
+
+    private static async Task<bool> TryAcquireAsync(RestCall call, LockRequest request, CancellationToken ended)
+    {
+        using var timer = new CancellationTokenSource(request.Wait);
+        var entry = await QueueEntry.TakeAsync(call.Node, request.Name, request.Value, request.Hold, ended);
+        LeaseStatus? lease = null;
+        try
+        {
+            if (!await entry.TryHoldAsync(timer.Token, ended))
+                return false;
+
+            // The client gets the whole time to live, however long it waited.
+            lease = await call.Node.KeepAliveAsync(entry.Lease.Id, ended);
+        }
+        finally
+        {
+            if (lease is null)
+                await entry.DisposeAsync();
+        }
+
+        entry.Lease.Lose();
+        ReplyHeld(call, entry.Key, entry.Revision, lease);
+        return true;
+    }
+
+    private static async Task InspectAsync(RestCall call)
+    {
+        call.RequireNoQuery();
+        var keys = new LockQueue(call.Node, NameOf(call)).Range;
+        using var sender = await call.RunAsync(
+            new RangeOperation(keys, Sort: SortTarget.CreateRevision), new LockJsonFormat(call.Http.Response, keys.From.Length));
+        await sender.MeasureAsync();
+        await sender.SendAsync();
+    }
+
+    private static async Task RenewAsync(RestCall call)
+    {
+        var entry = await RequireHolderAsync(call);
+        ReplyHeld(call, entry.Key, entry.CreateRevision, await call.Node.KeepAliveAsync(entry.Lease, call.Aborted));
+    }
+
+    private static async Task ReleaseAsync(RestCall call)
+    {
+        var revoked = await call.Node.RevokeLeaseAsync((await RequireHolderAsync(call)).Lease, call.Aborted);
+        call.SetRevision(revoked.Revision);
+        call.Reply(new RevokeReply(revoked.Revision.Value), LutraJson.Lenient.RevokeReply);
+    }
+
+    // A lease outlives a key that somebody deletes, so the lease alone does not show that the lock is still held.
+    private static async Task<KeyValue> RequireHolderAsync(RestCall call)
+    {
+        var lease = call.ParseQuery(["lease"]).Number("lease");
+        if (lease == 0)
+            throw new RefusedException(Problem.Malformed("'lease' is required: the lease that was returned with the lock."));
+        var (holder, _) = await new LockQueue(call.Node, NameOf(call)).FirstAsync(keysOnly: true, call.Aborted);
+        return holder?.Lease == lease
+            ? holder
+            : throw new LutraException(LutraError.LeaseNotFound, $"Lease {lease} does not hold this lock. It may have expired.");
+    }
+
+    private static LockRequest ReadRequest(RestCall call)
+    {
+        var query = call.ParseQuery(["ttl", "wait", "value", "value_base64"]);
+        CrossSite.Refuse(call.Http.Request);
+        call.RequireNoIdempotencyKey();
+        if (call.Http.Request.ContentLength > 0 || call.Http.Request.Headers.TransferEncoding.Count > 0)
+            throw new RefusedException(Problem.Malformed("This route takes no body. Pass 'ttl', 'wait' and 'value' in the query."));
+        var seconds = query.Number("wait");
+        if (seconds > WaitSecondsMax)
+            throw new RefusedException(Problem.Malformed($"'wait' must be at most {WaitSecondsMax} seconds. Omit it to wait forever."));
+        var value = query.Bytes("value", "value_base64") ?? Encoding.UTF8.GetBytes(call.Client.Host);
+        if (value.Length > ValueBytesMax)
+            throw new RefusedException(Problem.TooLarge("The value of a lock", value.Length, ValueBytesMax, "bytes", null));
+        var hold = PutLease.TimeToLive(query) is { } life ? new HoldOptions { TimeToLive = life } : null;
+        return new LockRequest(NameOf(call), value, hold, query.Has("wait") ? TimeSpan.FromSeconds(seconds) : Timeout.InfiniteTimeSpan);
+    }
+
+    private static string NameOf(RestCall call) => call.PrefixInPath("The name of the lock");
+
+    private static RefusedException Busy(KeyValue? holder) => new(new Problem(
+        StatusCodes.Status409Conflict, ProblemCodes.LockBusy, "Lock busy",
+        holder switch
+        {
+            null => "The lock was held when the wait ended.",
+            { Value.IsEmpty: true } => $"The lock is held with lease {holder.Lease}.",
+            _ => $"The lock is held by {Quoted.Of(Encoding.UTF8.GetString(holder.Value.Span))} with lease {holder.Lease}.",
+        }));
+
+    private static void ReplyHeld(RestCall call, ReadOnlyMemory<byte> key, Revision token, LeaseStatus lease)
+    {
+        var output = new RestOutput(call.Http.Response, MediaTypes.Json);
+        using (var json = new Utf8JsonWriter(output.Body, LutraJson.WriterOptions))
+        {
+            LockJsonFormat.BeginEntry(json, key.Span, lease.Lease, token.Value);
+            json.WriteNumber("ttl"u8, lease.TtlSeconds);
+            json.WriteEndObject();
+        }
+
+        output.EndResult();
+    }
+
+    private sealed record LockRequest(string Name, byte[] Value, HoldOptions? Hold, TimeSpan Wait);
+}
