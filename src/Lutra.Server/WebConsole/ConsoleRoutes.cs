@@ -33,6 +33,7 @@ internal sealed class ConsoleRoutes
             RestRoute.Get("/console/cluster", RequiredAccess.User, SendClusterAsync) with { IsNodeStatus = true },
             RestRoute.Get("/console/tree", RequiredAccess.Keys, SendTreeAsync),
             RestRoute.Get("/console/search", RequiredAccess.Keys, SendMatchesAsync),
+            RestRoute.Get("/console/locks", RequiredAccess.Keys, SendLocksAsync),
             RestRoute.Get("/console/{file}", RequiredAccess.None, SendFileAsync),
             .. lab is null ? [] : LabRoutes(lab),
         ];
@@ -100,8 +101,19 @@ internal sealed class ConsoleRoutes
         access.Check(call);
         if (query.Text("contains") is not { Length: > 0 } wanted)
             throw new RefusedException(Problem.Malformed("The query parameter 'contains' is missing: the text to search for in keys."));
-        return KeySearch.SendAsync(call, query.Bytes("prefix", "prefix_base64") ?? [], query.Bytes("from", "from_base64"), wanted, Limit(query));
+        return SearchAsync(call, query, KeySearch.Containing(wanted));
     }
+
+    private Task SendLocksAsync(RestCall call)
+    {
+        var query = call.ParseQuery(["prefix", "prefix_base64", "from", "from_base64", "limit"]);
+        access.Check(call);
+        return SearchAsync(call, query, static found =>
+            found.Key.Span.LastIndexOf((byte)'/') is > 0 and var slash && LockQueue.IsEntry(found.Key.Span[(slash + 1)..], found.Lease));
+    }
+
+    private static Task SearchAsync(RestCall call, QueryParameters query, Predicate<KeyValue> isMatch) =>
+        KeySearch.SendAsync(call, query.Bytes("prefix", "prefix_base64") ?? [], query.Bytes("from", "from_base64"), isMatch, Limit(query));
 
     private static int Limit(QueryParameters query) => (int)Math.Clamp(query.Number("limit", EntriesDefault), 1, EntriesMax);
 }

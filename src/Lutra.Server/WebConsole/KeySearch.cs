@@ -6,7 +6,7 @@ using Lutra.Server.Rest;
 namespace Lutra.Server.WebConsole;
 
 /// <summary>
-/// Finds keys that contain a text, in any case of its ASCII letters. An answer looks at a limited number of keys, so that a search through
+/// Finds keys that match a condition. An answer looks at a limited number of keys, so that a search through
 /// a large store never holds up the node, and says where the next one continues.
 /// </summary>
 internal static class KeySearch
@@ -16,10 +16,16 @@ internal static class KeySearch
 
     private static readonly ReadOptions Local = new(Consistency.Local);
 
-    /// <param name="from">Where the previous answer ended; null: the beginning.</param>
-    public static async Task SendAsync(RestCall call, byte[] prefix, byte[]? from, string text, int limit)
+    /// <summary>Matches keys that contain a text, in any case of its ASCII letters.</summary>
+    public static Predicate<KeyValue> Containing(string text)
     {
         var wanted = Lower(Encoding.UTF8.GetBytes(text));
+        return found => Lower(found.Key.Span).AsSpan().IndexOf(wanted) >= 0;
+    }
+
+    /// <param name="from">Where the previous answer ended; null: the beginning.</param>
+    public static async Task SendAsync(RestCall call, byte[] prefix, byte[]? from, Predicate<KeyValue> isMatch, int limit)
+    {
         var whole = KeyRange.Prefix(prefix);
         var next = from is null || from.AsSpan().SequenceCompareTo(prefix) < 0 ? prefix : from;
         var matches = new List<ReadOnlyMemory<byte>>();
@@ -32,7 +38,7 @@ internal static class KeySearch
             foreach (var found in page.KeyValues)
             {
                 scanned++;
-                if (Lower(found.Key.Span).AsSpan().IndexOf(wanted) < 0)
+                if (!isMatch(found))
                     continue;
                 matches.Add(found.Key);
                 if (matches.Count < limit)

@@ -54,6 +54,7 @@ internal static class KeyTree
         json.WriteStartObject();
         json.WriteBase64String("key", key.Span);
         json.WriteNumber("revision", found.ModRevision.Value);
+        json.WriteNumber("create_revision", found.CreateRevision.Value);
         json.WriteNumber("version", found.Version);
         json.WriteNumber("lease", found.Lease);
         json.WriteNumber("size", found.Value.Length);

@@ -51,6 +51,8 @@ internal sealed class ConsolePage : IAsyncDisposable
 
     public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
+    public ILocator Link(string name) => Page.GetByRole(AriaRole.Link, new() { Name = name });
+
     public ILocator Field(string label) => Page.GetByLabel(label, new() { Exact = true });
 
     public void HasNoComplaints() => Assert.Empty(complaints);

@@ -242,7 +242,7 @@ public sealed class ConsoleTests
         await node.UntilAsync(() => node.Output.Contains("Listening on 0.0.0.0", StringComparison.Ordinal));
         using var http = new HttpClient { BaseAddress = new Uri($"http://localhost:{port}") };
         Assert.Contains("The console is not available at this address", await http.GetStringAsync("/console/"), StringComparison.Ordinal);
-        foreach (var path in new[] { "/console/me", "/console/cluster", "/console/tree", "/console/search?contains=a" })
+        foreach (var path in new[] { "/console/me", "/console/locks", "/console/cluster", "/console/tree", "/console/search?contains=a" })
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync(path)).StatusCode);
     }
 

@@ -33,35 +33,31 @@ export const token = {
 /** Called when the node no longer accepts the token. */
 export const onSignedOut = listener => listeners.push(listener);
 
-export async function send(method, path, { query = {}, json, headers = {}, signal } = {}) {
+export async function send(method, path, { query = {}, json, body = JSON.stringify(json), headers = {}, signal } = {}) {
   const url = new URL(path, root);
   for (const [name, value] of Object.entries(query)) {
     if (value !== undefined && value !== null)
       url.searchParams.set(name, value);
   }
-  if (token.get())
-    headers = { ...headers, Authorization: `Bearer ${token.get()}` };
-  if (json !== undefined)
+  const bearer = token.get();
+  if (bearer)
+    headers = { ...headers, Authorization: `Bearer ${bearer}` };
+  if (body !== undefined)
     headers = { ...headers, 'Content-Type': 'application/json' };
   let answer;
   try {
-    answer = await fetch(url, { method, headers, signal, body: json === undefined ? undefined : JSON.stringify(json), cache: 'no-store' });
+    answer = await fetch(url, { method, headers, signal, body, cache: 'no-store' });
   } catch (fault) {
     throw fault.name === 'AbortError' ? fault : new Unreachable();
   }
   if (answer.ok)
     return answer;
-  let body;
-  try {
-    body = await answer.json();
-  } catch {
-    body = null;
-  }
-  if (answer.status === 401 && token.get() && path !== 'auth/login') {
+  const problem = await answer.json().catch(() => null);
+  if (answer.status === 401 && bearer && bearer === token.get() && path !== 'auth/login') {
     token.set(null);
     listeners.forEach(listener => listener());
   }
-  throw new Problem(answer.status, body);
+  throw new Problem(answer.status, problem);
 }
 
 export async function get(path, query, signal) {

@@ -61,14 +61,15 @@ export function isEditableText(bytes) {
 export function kindOf(bytes) {
   if (!isEditableText(bytes))
     return 'binary';
-  const text = decode(bytes).trim();
-  if (!/^[[{]/.test(text))
-    return 'text';
+  return /^\s*[[{]/.test(decode(bytes)) && isJson(bytes) ? 'json' : 'text';
+}
+
+export function isJson(bytes) {
   try {
-    JSON.parse(text);
-    return 'json';
+    JSON.parse(decode(bytes)?.trim());
+    return true;
   } catch {
-    return 'text';
+    return false;
   }
 }
 

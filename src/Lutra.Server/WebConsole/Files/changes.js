@@ -4,6 +4,7 @@ import { get, watch } from './api.js';
 import { encode, field, fromBase64, show, toUrl } from './bytes.js';
 import { h, update } from './dom.js';
 import { clock, count } from './format.js';
+import { preview } from './secrets.js';
 
 const rowsMax = 300;
 const pastRevisions = 50;
@@ -92,7 +93,7 @@ export class ChangesPage {
       const kind = event.type === 'delete' ? 'deleted' : event.kv.version === 1 ? 'created' : 'changed';
       return h('tr', {}, h('td', { class: 'soft' }, clock(seen)), h('td', { class: 'number' }, count(revision)), h('td', {}, h('span', { class: `kind ${kind}` }, kind)),
         h('td', {}, h('a', { href: `#data/${toUrl(key)}` }, h('bdi', {}, show(key)))),
-        h('td', { class: 'preview' }, value && h('bdi', {}, event.type === 'delete' ? 'was: ' : '', show(value.subarray(0, 200)))));
+        h('td', { class: 'preview' }, value && h('bdi', {}, event.type === 'delete' ? 'was: ' : '', preview(key, value))));
     });
     this.waiting = [];
     this.rows.prepend(...rows);

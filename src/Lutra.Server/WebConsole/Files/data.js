@@ -1,10 +1,12 @@
 // The keys as a tree of folders, a search, and beside them the chosen key.
 
 import { get } from './api.js';
-import { fromBase64, show, toUrl, urlOf } from './bytes.js';
+import { encode, fromBase64, show, toUrl, urlOf } from './bytes.js';
 import { ask, attempt, h, update } from './dom.js';
+import { FolderPane, isDocumentPrefix } from './folder.js';
 import { count, counted, size } from './format.js';
 import { createKey, KeyPane } from './key.js';
+import { isSecret, mask } from './secrets.js';
 
 const pageEntries = 200;
 const entriesMax = 1000;
@@ -19,14 +21,15 @@ export class DataPage {
     this.tree = h('ul', { class: 'tree', role: 'tree', 'aria-label': 'Keys', onkeydown: event => this.move(event) });
     this.results = h('div', { class: 'results', hidden: true });
     this.search = h('input', { type: 'search', 'aria-label': 'Search in keys', placeholder: 'Search in keys', spellcheck: 'false', oninput: () => this.find() });
-    this.pane = h('section', { class: 'pane', 'aria-label': 'The selected key' });
+    this.pane = h('section', { class: 'pane', 'aria-label': 'The selected key or folder' });
     const delimiters = ['/', ':', '.', '-', '_', ''];
     place.append(
       h('section', { class: 'browser', 'aria-label': 'All keys' }, h('h1', { class: 'unseen' }, 'Data'),
         h('div', { class: 'tools' }, this.search,
           h('select', { 'aria-label': 'Folder separator', title: 'Folder separator', onchange: event => this.separate(event.target.value) },
             delimiters.map(one => h('option', { value: one, selected: one === this.delimiter }, one === '' ? 'no folders' : `folders by ${one}`))),
-          caller.may_write && h('button', { onclick: () => this.create() }, 'New key')),
+          caller.may_write && h('button', { onclick: () => this.create() }, 'New key'),
+          caller.may_write && h('button', { onclick: () => this.createFolder() }, 'New folder')),
         this.results, this.tree),
       this.pane);
     this.build();
@@ -37,27 +40,34 @@ export class DataPage {
   leave() {
     clearTimeout(this.timer);
     this.searching?.abort();
-    this.key?.close();
+    this.selected?.close();
     this.hasLeft = true;
   }
 
-  /** Opens the key of a link. */
-  show([encoded]) {
-    this.key?.close();
-    this.key = null;
-    this.opened = encoded;
+  get isChanged() {
+    return this.selected?.isChanged;
+  }
+
+  /** Opens the key or folder of a link, in a new element, so that a late response to the previous one cannot replace it. */
+  show([encoded, kind]) {
+    this.selected?.close();
+    this.selected = null;
+    this.pane.replaceWith(this.pane = this.pane.cloneNode());
+    this.opened = kind ? `${encoded}/${kind}` : encoded;
     document.querySelector('.page.data').classList.toggle('has-key', Boolean(encoded));
     this.mark();
     if (encoded) {
-      this.key = new KeyPane(this.pane, this.caller, fromBase64(encoded));
+      const name = fromBase64(encoded);
+      const Pane = kind === 'folder' && isDocumentPrefix(name) ? FolderPane : KeyPane;
+      this.selected = new Pane(this.pane, this.caller, name);
     } else {
-      update(this.pane, h('div', { class: 'empty' }, h('p', {}, 'Select a key to see its value and earlier versions.')));
+      update(this.pane, h('div', { class: 'empty' }, h('p', {}, 'Select a key, or open a folder to see its keys as one document.')));
     }
   }
 
   mark() {
     for (const row of this.tree.querySelectorAll('[aria-selected]'))
-      row.setAttribute('aria-selected', String(Boolean(this.opened) && row.dataset.key === this.opened));
+      row.setAttribute('aria-selected', String(Boolean(this.opened) && (row.dataset.key ?? row.dataset.path) === this.opened));
   }
 
   separate(delimiter) {
@@ -150,6 +160,19 @@ export class DataPage {
     });
   }
 
+  async createFolder() {
+    let prefix;
+    const isNamed = await ask({
+      title: 'New folder',
+      text: 'In the next step, write its keys as JSON or import a file.',
+      fields: [{ name: 'folder', label: 'Folder', required: true, value: this.currentFolder(), placeholder: 'shop/' }],
+      button: 'Next',
+      action: ({ folder }) => prefix = encode(folder.endsWith('/') ? folder : `${folder}/`),
+    });
+    if (isNamed)
+      location.hash = `data/${toUrl(prefix)}/folder`;
+  }
+
   currentFolder() {
     const row = this.tree.querySelector('[tabindex="0"]');
     return row?.dataset.folder ?? '';
@@ -190,8 +213,15 @@ class Folder {
       this.toggle();
     } }, h('bdi', { class: 'name' }, range ? `from ${name}` : name), this.total);
     this.group = h('ul', { role: 'group', hidden: true });
-    this.element = h('li', { role: 'treeitem', 'aria-expanded': 'false', 'aria-selected': 'false' }, this.row, this.group);
-    this.row.addEventListener('focus', () => this.page.tree.querySelectorAll('[tabindex="0"]').forEach(row => row.tabIndex = row === this.row ? 0 : -1));
+    const path = `${toUrl(prefix)}/folder`;
+    const link = !range && isDocumentPrefix(prefix)
+      && h('a', { class: 'open', tabindex: -1, href: `#data/${path}`, 'aria-label': `Open ${show(prefix)} as a document` }, 'Open');
+    this.element = h('li', { role: 'treeitem', 'aria-expanded': 'false', 'aria-selected': 'false', 'data-path': path },
+      this.row, link, this.group);
+    this.row.addEventListener('focus', () => {
+      this.page.tree.querySelectorAll('[tabindex="0"]').forEach(stop => stop.tabIndex = -1);
+      [this.row, link].filter(Boolean).forEach(stop => stop.tabIndex = 0);
+    });
   }
 
   toggle() {
@@ -290,9 +320,10 @@ function place(group, rows) {
 
 function keyLink(entry, prefix) {
   const bytes = fromBase64(entry.key);
+  const value = trimmed(fromBase64(entry.preview), entry.size);
   return h('a', { class: 'row', href: `#data/${urlOf(entry.key)}`, title: show(bytes) },
     h('bdi', { class: 'name' }, show(bytes.subarray(prefix.length)) || '(the folder itself)'),
-    h('bdi', { class: 'preview' }, show(trimmed(fromBase64(entry.preview), entry.size))),
+    h('bdi', { class: 'preview' }, isSecret(bytes, value) ? mask : show(value)),
     h('span', { class: 'count' }, size(entry.size)));
 }
 

@@ -40,6 +40,9 @@ export function update(parent, ...children) {
     parent.lastChild.remove();
 }
 
+/** Replaces the children of an element with the given ones, which may be nested or left out as in `h`. */
+export const fill = (parent, ...children) => parent.replaceChildren(...nodes(children));
+
 function sync(have, want) {
   if (have.nodeType === Node.TEXT_NODE) {
     if (have.data !== want.data)
@@ -85,9 +88,9 @@ export async function attempt(action) {
 
 /**
  * Asks in a dialog. `fields` are {name, label, type, value, hint, required, options}. `action` gets the values; the dialog stays open, with
- * the reason, until it succeeds.
+ * the reason, until it succeeds. A dialog in which the user has typed has the class `edited`.
  */
-export function ask({ title, text, fields = [], button, isDangerous, action }) {
+export function ask({ title, text, content, fields = [], button, cancel = 'Cancel', isDangerous, action = () => {} }) {
   return new Promise(resolve => {
     const fault = h('p', { class: 'fault', role: 'alert' });
     const inputs = fields.map(field => {
@@ -115,10 +118,18 @@ export function ask({ title, text, fields = [], button, isDangerous, action }) {
         submit.disabled = false;
       },
     },
-    h('h2', { id: 'dialog-title' }, title), [text].flat().map(line => h('p', {}, line)), inputs, fault,
-    h('div', { class: 'buttons' }, h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel'), submit));
+    h('h2', { id: 'dialog-title' }, title), [text].flat().map(line => h('p', {}, line)), content, inputs, fault,
+    h('div', { class: 'buttons' }, h('button', { type: 'button', onclick: () => dialog.close() }, cancel), submit));
     const dialog = h('dialog', {
       'aria-labelledby': 'dialog-title',
+      oninput: event => event.target.matches('select') || dialog.classList.add('edited'),
+      oncancel: event => {
+        const warning = 'Press Escape again to discard what you entered.';
+        if (dialog.matches('.edited') && fault.textContent !== warning) {
+          event.preventDefault();
+          fault.textContent = warning;
+        }
+      },
       onclose: () => {
         dialog.remove();
         resolve(dialog.returnValue === 'done');
@@ -127,6 +138,21 @@ export function ask({ title, text, fields = [], button, isDangerous, action }) {
     document.body.append(dialog);
     dialog.showModal();
   });
+}
+
+/** Whether an editor's content may be dropped. Asks if it has changes. */
+export const confirmDiscard = async isChanged => !isChanged || await ask({
+  title: 'Discard your changes?', text: 'They have not been saved.', button: 'Discard', cancel: 'Keep editing', isDangerous: true,
+});
+
+/** A button that lets the user choose a file, also the same one again. */
+export function fileButton(label, load) {
+  const input = h('input', { type: 'file', hidden: true, onchange: async () => {
+    if (input.files.length > 0)
+      await attempt(() => load(input.files[0]));
+    input.value = '';
+  } });
+  return [h('button', { class: 'quiet', onclick: () => input.click() }, label), input];
 }
 
 /** Gives the user a file. */

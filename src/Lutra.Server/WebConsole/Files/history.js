@@ -5,6 +5,7 @@ import { encode, field, fromBase64, show, toUrl } from './bytes.js';
 import { attempt, h, update } from './dom.js';
 import { count, counted, dateAndTime, parseLocalTime } from './format.js';
 import { revert, revertFrom, undo } from './revert.js';
+import { preview } from './secrets.js';
 
 const revisionsAtOnce = 50;
 const rowsAtOnce = 200;
@@ -98,7 +99,8 @@ const keyCell = body => {
   return h('td', {}, h('a', { href: `#history/${toUrl(key)}` }, h('bdi', {}, show(key))));
 };
 
-const valueCell = (body, lead) => h('td', { class: 'preview' }, body && h('bdi', {}, lead, show(field(body, 'value').subarray(0, 200))),
+const valueCell = (body, lead) => h('td', { class: 'preview' },
+  body && h('bdi', {}, lead, preview(field(body, 'key'), field(body, 'value'))),
   Number(body?.lease) ? h('div', {}, `lease ${body.lease}`) : null);
 
 const kindCell = (kind, text = kind) => h('td', {}, h('span', { class: `kind ${kind}` }, text));

@@ -1,11 +1,13 @@
 // One key: its value to read and change, its lease, and its earlier versions.
 
 import { change, get, watch } from './api.js';
-import { decode, diff, encode, field, fromHex, indentJson, isEditableText, kindOf, show, toBase64, toHex, toLetters, toUrl } from './bytes.js';
-import { ask, attempt, copyButton, download, h, tell, update } from './dom.js';
-import { count, counted, duration, size } from './format.js';
+import { decode, diff, encode, field, show, toBase64, toUrl } from './bytes.js';
+import { ask, attempt, confirmDiscard, copyButton, fill, h, tell, update } from './dom.js';
+import { confirmJson, renderValue, ValueEditor } from './editor.js';
+import { count, duration, size } from './format.js';
+import { undo } from './revert.js';
+import { isSecret, mask } from './secrets.js';
 
-const hexBytesMax = 32 * 1024;
 const versionsAtOnce = 10;
 const resumeMillis = 2000;
 
@@ -64,7 +66,7 @@ export class KeyPane {
   async read() {
     const { keys, revision } = await get('keys', { key_base64: toUrl(this.key) }, this.ended.signal);
     this.learn(keys[0], revision);
-    this.take(this.latest);
+    this.showLatest();
   }
 
   /** Notes the key as it was at a revision of the store. Responses and events arrive in any order: returns false if this is no news. */
@@ -75,12 +77,12 @@ export class KeyPane {
     return true;
   }
 
-  take(body) {
+  take(body, editor) {
     clearInterval(this.countdown);
     this.entry = body && { ...body, bytes: field(body, 'value') };
     this.notice.replaceChildren();
     this.versions.replaceChildren();
-    this.render();
+    this.render(editor);
   }
 
   /** Watches the key. A watch ends when the node restarts or its first revision was compacted; the key is then read again. */
@@ -108,12 +110,17 @@ export class KeyPane {
   /** Shows a change of others at once, unless the user is editing: then it says so. */
   showNews(body, revision) {
     const isSame = body?.revision === this.latest?.revision;
-    if (!this.learn(body, revision) || isSame)
-      return;
-    if (this.isChanged && !this.editorHasLatest)
-      this.warn();
-    else
+    if (this.learn(body, revision) && !isSame && !this.isSaving)
+      this.showLatest();
+  }
+
+  showLatest() {
+    if (!this.isChanged || this.editorHasLatest)
       this.take(this.latest);
+    else if (this.latest && this.latest.revision === this.written)
+      this.take(this.latest, this.editor); // The user typed on while saving.
+    else
+      this.warn();
   }
 
   warn() {
@@ -126,7 +133,7 @@ export class KeyPane {
         h('button', { onclick: () => this.save(latest?.revision ?? 0) }, 'Overwrite theirs'))));
   }
 
-  render() {
+  render(editor) {
     const { entry, key, caller } = this;
     const head = h('div', { class: 'title' },
       h('a', { class: 'back', href: '#data', 'aria-label': 'Back to the keys' }, '←'),
@@ -138,23 +145,27 @@ export class KeyPane {
       this.place.replaceChildren(head, this.notice, h('p', { class: 'soft' }, 'This key does not exist. It was deleted, or its lease expired.'));
       return;
     }
-    this.editor = new ValueEditor(entry.bytes, caller.may_write);
+    const isHidden = !this.isRevealed && !editor && isSecret(key, entry.bytes);
+    this.editor = editor ?? new ValueEditor(entry.bytes, caller.may_write);
     const lease = entry.lease !== '0' && h('dd', {}, `lease ${entry.lease}`);
     const fact = (name, value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
-    this.place.replaceChildren(head,
+    fill(this.place, head,
       h('dl', { class: 'facts' },
         fact('Revision', count(entry.revision)),
         fact('Version', `${count(entry.version)}${entry.version === 1 ? '' : `, created at revision ${count(entry.create_revision)}`}`),
         fact('Size', size(entry.bytes.length)),
         lease && h('div', {}, h('dt', {}, 'Deleted'), lease)),
       this.notice,
-      this.editor.element,
+      isHidden
+        ? h('p', { class: 'read' }, `${mask} `, h('button', { onclick: () => this.reveal() }, 'Show the value'))
+        : this.editor.element,
       caller.may_write && h('div', { class: 'buttons' },
-        h('button', { class: 'primary', onclick: () => this.save(this.entry.revision) }, 'Save'),
-        h('button', { onclick: () => this.take(this.entryBody()) }, 'Undo'),
+        !isHidden && h('button', { class: 'primary', onclick: () => this.save(this.entry.revision) }, 'Save'),
+        !isHidden && h('button', { onclick: () => this.take(this.latest) }, 'Discard changes'),
+        entry.revision === this.written && h('button', { onclick: () => attempt(() => this.undo()) }, 'Undo the save …'),
         h('span', { class: 'space' }),
         h('button', { class: 'danger', onclick: () => this.delete() }, 'Delete …')),
-      h('section', { class: 'history' }, h('div', { class: 'title' }, h('h3', {}, 'Earlier versions'),
+      !isHidden && h('section', { class: 'history' }, h('div', { class: 'title' }, h('h3', {}, 'Earlier versions'),
         entry.version > 1 && h('button', { onclick: event => {
           event.target.remove();
           attempt(() => this.readVersions());
@@ -164,9 +175,16 @@ export class KeyPane {
       attempt(() => this.countDown(lease));
   }
 
-  entryBody() {
-    const { bytes, ...body } = this.entry;
-    return body;
+  reveal() {
+    this.isRevealed = true;
+    this.take(this.latest);
+  }
+
+  async undo() {
+    if (!await confirmDiscard(this.isChanged))
+      return;
+    this.take(this.latest);
+    await undo(this.written, { key_base64: toUrl(this.key) });
   }
 
   async countDown(place) {
@@ -177,20 +195,29 @@ export class KeyPane {
     this.countdown = setInterval(tick, 1000);
   }
 
-  save(revision) {
-    return attempt(async () => {
-      const value = this.editor.value();
+  async save(revision) {
+    if (this.isSaving)
+      return;
+    this.isSaving = true;
+    await attempt(async () => {
+      const { editor } = this;
+      const value = editor.value();
+      if (this.latest && !await confirmJson([[this.key, field(this.latest, 'value'), value]]))
+        return;
       const { succeeded, results, revision: now } = await write(this.key, value, revision, { keepsLease: this.entry?.lease !== '0' && revision !== 0 });
-      if (!succeeded) {
+      if (succeeded) {
+        [editor.original, this.written, this.isRevealed] = [value, now, true];
+      } else {
         this.learn(results[0].get.keys[0], now);
-        if (!this.editorHasLatest) {
-          this.warn();
+        if (!this.editorHasLatest)
           return;
-        }
       }
       await this.read();
       tell('Saved.');
     });
+    this.isSaving = false;
+    if (this.latest?.revision !== this.entry?.revision)
+      this.showLatest();
   }
 
   delete() {
@@ -242,116 +269,17 @@ export class KeyPane {
     const [from, to] = [decode(bytes), decode(newer)];
     const lines = from !== null && to !== null && from.length < 200_000 ? diff(from, to) : null;
     return h('details', {},
-      h('summary', {}, h('strong', {}, `Version ${count(body.version)}`), ` revision ${count(body.revision)}, ${size(bytes.length)} `, h('bdi', { class: 'preview' }, show(bytes.subarray(0, 120)))),
+      h('summary', {}, h('strong', {}, `Version ${count(body.version)}`), ` revision ${count(body.revision)}, ${size(bytes.length)} `,
+        h('bdi', { class: 'preview' }, isSecret(this.key, bytes) ? mask : show(bytes.subarray(0, 120)))),
       renderValue(bytes),
       lines?.some(line => line.kind !== 'same') && h('div', {}, h('h4', {}, 'Changed by the next version'),
         h('pre', { class: 'diff', tabindex: 0 }, lines.map(line => h('span', { class: line.kind }, `${{ same: ' ', removed: '−', added: '+' }[line.kind]} ${line.text}\n`)))),
-      this.caller.may_write && h('button', { onclick: () => {
+      this.caller.may_write && h('button', { onclick: async () => {
+        if (!await confirmDiscard(this.isChanged))
+          return;
         this.editor.set(bytes);
         this.editor.element.scrollIntoView({ block: 'nearest' });
         tell('The editor now holds this version. Save it to restore it.');
       } }, 'Restore …'));
   }
 }
-
-/** Edits text, JSON or bytes. */
-class ValueEditor {
-  constructor(bytes, mayWrite) {
-    this.mayWrite = mayWrite;
-    this.element = h('div', { class: 'editor' });
-    this.original = bytes;
-    this.set(bytes);
-  }
-
-  set(bytes) {
-    this.bytes = bytes;
-    this.hasCrLf = (decode(bytes) ?? '').includes('\r\n');
-    this.show(isEditableText(bytes) ? 'text' : 'hex');
-  }
-
-  isChanged() {
-    return !this.has(this.original);
-  }
-
-  has(bytes) {
-    try {
-      const now = this.value();
-      return now.length === bytes.length && now.every((byte, at) => byte === bytes[at]);
-    } catch {
-      return false;
-    }
-  }
-
-  /** The edited bytes; throws where they are not complete. */
-  value() {
-    if (this.isPartial)
-      return this.bytes;
-    return this.mode === 'hex' ? fromHex(this.input.value) : encode(this.hasCrLf ? this.input.value.replaceAll('\n', '\r\n') : this.input.value);
-  }
-
-  show(mode) {
-    this.mode = mode;
-    this.isPartial = mode === 'hex' && this.bytes.length > hexBytesMax;
-    const shown = this.isPartial ? this.bytes.subarray(0, hexBytesMax) : this.bytes;
-    const kind = kindOf(this.bytes);
-    const lines = mode === 'hex' ? Math.ceil(shown.length / 16) : decode(shown).split('\n').length;
-    this.input = h('textarea', {
-      'aria-label': mode === 'hex' ? 'The value in hexadecimal' : 'The value', spellcheck: 'false', class: mode, wrap: mode === 'hex' ? 'off' : null,
-      rows: Math.min(24, Math.max(3, lines + 1)), readonly: !this.mayWrite || this.isPartial, value: mode === 'hex' ? toHex(shown) : decode(shown), oninput: () => this.judge(),
-    });
-    this.letters = mode === 'hex' && h('pre', { class: 'letters', 'aria-hidden': 'true' }, toLetters(shown));
-    this.state = h('span', { class: 'soft', role: 'status' }, { json: 'JSON', text: 'Text', binary: 'Binary' }[kind]);
-    const file = h('input', { type: 'file', class: 'unseen', tabindex: -1, 'aria-hidden': 'true', onchange: () => attempt(() => this.load(file.files[0])) });
-    this.element.replaceChildren(
-      h('div', { class: 'tools' }, this.state, h('span', { class: 'space' }),
-        this.mayWrite && h('button', { class: 'quiet', onclick: () => this.indent(), hidden: mode === 'hex' }, 'Indent JSON'),
-        h('button', { class: 'quiet', onclick: () => attempt(() => this.switch()) }, mode === 'hex' ? 'As text' : 'As bytes'),
-        h('button', { class: 'quiet', onclick: () => this.download() }, 'Download'),
-        this.mayWrite && h('button', { class: 'quiet', onclick: () => file.click() }, 'Load a file'), file),
-      h('div', { class: 'value' }, this.input, this.letters),
-      this.isPartial ? h('p', { class: 'soft' }, `The first ${size(hexBytesMax)} of ${size(this.bytes.length)}. Download it to see all, and load a file to change it.`) : '');
-  }
-
-  judge() {
-    try {
-      const bytes = this.value();
-      if (this.letters)
-        this.letters.textContent = toLetters(bytes);
-      const kind = kindOf(bytes);
-      const looksLikeJson = kind === 'text' && /^\s*[[{]/.test(this.input.value);
-      this.state.textContent = `${looksLikeJson ? 'Text (not valid JSON)' : { json: 'JSON', text: 'Text', binary: 'Binary' }[kind]}, ${size(bytes.length)}`;
-    } catch (fault) {
-      this.state.textContent = fault.message;
-    }
-  }
-
-  switch() {
-    const bytes = this.value();
-    if (this.mode === 'hex' && !isEditableText(bytes))
-      throw new Error('These bytes are not plain text, so a text field would change them.');
-    this.bytes = bytes;
-    this.show(this.mode === 'hex' ? 'text' : 'hex');
-  }
-
-  indent() {
-    try {
-      this.input.value = indentJson(this.input.value);
-      this.judge();
-    } catch (fault) {
-      tell(`This is not valid JSON: ${fault.message}`, 'failed');
-    }
-  }
-
-  download() {
-    download('value', new Blob([this.value()]));
-  }
-
-  async load(file) {
-    if (!file)
-      return;
-    this.set(new Uint8Array(await file.arrayBuffer()));
-    tell(`${file.name} (${counted(file.size, 'byte')}) is in the editor. Save it to store it.`);
-  }
-}
-
-const renderValue = bytes => h('pre', { class: 'read', tabindex: 0 }, isEditableText(bytes) ? decode(bytes) : toHex(bytes.subarray(0, hexBytesMax)));

@@ -1,12 +1,13 @@
 // The frame around the pages: navigation, sign-in, and the light or dark theme.
 
 import { change, get, onSignedOut, token } from './api.js';
-import { attempt, h, tell, update } from './dom.js';
+import { ask, attempt, confirmDiscard, h, tell, update } from './dom.js';
 import { ClusterPage } from './cluster.js';
 import { DataPage } from './data.js';
 import { ChangesPage } from './changes.js';
 import { HistoryPage } from './history.js';
 import { LeasesPage } from './leases.js';
+import { LocksPage } from './locks.js';
 import { UsersPage } from './users.js';
 
 const pages = [
@@ -14,6 +15,7 @@ const pages = [
   ['data', 'Data', DataPage],
   ['changes', 'Changes', ChangesPage],
   ['history', 'History', HistoryPage],
+  ['locks', 'Locks', LocksPage],
   ['leases', 'Leases', LeasesPage],
   ['users', 'Users', UsersPage],
 ];
@@ -23,14 +25,46 @@ const themeName = 'lutra-theme';
 
 let caller;
 let open;
+let shownUrl;
+
+const hasEdits = () => Boolean(open?.page.isChanged || document.querySelector('dialog.edited[open]'));
 
 async function start() {
   applyTheme(localStorage.getItem(themeName));
-  onSignedOut(() => {
-    tell('Your session has expired. Sign in again.', 'failed');
-    enter();
-  });
-  addEventListener('hashchange', navigate);
+  onSignedOut(renewSession);
+  addEventListener('hashchange', followLink);
+  addEventListener('beforeunload', event => hasEdits() && event.preventDefault());
+  document.querySelector('.skip').onclick = event => {
+    event.preventDefault();
+    main.focus();
+  };
+  await enter();
+}
+
+/** The address has changed already, so it is put back if the user keeps editing. */
+async function followLink() {
+  if (await confirmDiscard(open?.page.isChanged))
+    navigate();
+  else
+    history.pushState(null, '', shownUrl);
+}
+
+/** With unsaved changes, the user signs in again above the page. */
+async function renewSession() {
+  while (hasEdits()) {
+    const isSignedIn = await ask({
+      title: 'Your session has expired',
+      text: `Sign in again as ${caller.user} to keep your changes.`,
+      fields: [{ name: 'again', label: 'Password', type: 'password', required: true, autocomplete: 'current-password' }],
+      button: 'Sign in',
+      action: ({ again }) => signIn(caller.user, again),
+    });
+    if (isSignedIn)
+      return;
+    if (await confirmDiscard(true))
+      break;
+  }
+  tell('Your session has expired. Sign in again.', 'failed');
   await enter();
 }
 
@@ -60,6 +94,7 @@ function leave() {
 function navigate() {
   if (!caller || caller.must_sign_in)
     return;
+  shownUrl = location.href;
   const [name, ...rest] = location.hash.slice(1).split('/');
   const [id, title, Page] = pages.find(([one]) => one === name) ?? pages[0];
   document.title = `${title} – Lutra`;
@@ -98,7 +133,7 @@ function showSignIn() {
       fault.textContent = '';
       try {
         const { name, password } = form.elements;
-        token.set((await change('POST', 'auth/login', { name: name.value, password: password.value })).token);
+        await signIn(name.value, password.value);
         await enter();
       } catch (problem) {
         fault.textContent = problem.message;
@@ -115,7 +150,13 @@ function showSignIn() {
   form.elements.name.focus();
 }
 
-function signOut() {
+async function signIn(name, password) {
+  token.set((await change('POST', 'auth/login', { name, password })).token);
+}
+
+async function signOut() {
+  if (!await confirmDiscard(hasEdits()))
+    return;
   token.set(null);
   attempt(enter);
 }
