@@ -1,0 +1,137 @@
+using System.Text.RegularExpressions;
+using Lutra.Acceptance.Processes;
+
+namespace Lutra.Acceptance.Dev;
+
+/// <summary>Runs the examples of recipes.md as printed, except for the node's address and nginx's directory.</summary>
+public sealed partial class RecipeTests : IAsyncLifetime
+{
+    private readonly ProcessFolder folder = new();
+    private RealCluster cluster = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        cluster = await RealCluster.StartAsync(1);
+        Save("lutra", $"#!/bin/sh\nexec '{string.Join("' '", LutraProcess.Program)}' \"$@\"");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        folder.Dispose();
+        await cluster.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_cron_job_runs_once()
+    {
+        Save("report.sh", "#!/bin/sh\necho reported");
+        Assert.Contains("reported", await FinishAsync(Start(Example("--cooldown"))), StringComparison.Ordinal);
+        Assert.DoesNotContain("reported", await FinishAsync(Start(Example("--cooldown")), exitCode: 75), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_standby_in_Python_takes_over_from_a_command()
+    {
+        Tools.Require("python3");
+        Save("scheduler", "#!/bin/sh\necho scheduling; exec cat");
+        Save("standby.py", Example("/locks/"));
+        var active = Start(Example("./scheduler"));
+        await PrintsAsync(active, "scheduling");
+        var standby = Start("python3 -u standby.py");
+        await Poll.UntilAsync(async () => await cluster.Client.ListAsync("scheduler/").CountAsync() == 2);
+        Assert.Empty(standby.Output.Trim());
+        await FinishAsync(active);
+        Assert.Contains("step 2 with token 3", await FinishAsync(standby), StringComparison.Ordinal);
+        Assert.Empty(await cluster.Client.ListAsync("scheduler/").ToListAsync());
+    }
+
+    [Fact]
+    public async Task An_applied_file_reaches_running_programs_also_after_a_restart_of_the_node()
+    {
+        Tools.Require("python3");
+        Save("shop", "#!/bin/sh\necho \"host=$Mail__Host\"; exec sleep 600");
+        Save("live.py", Example("&initial"));
+        await cluster.Client.PutAsync("shop/Mail/Host", "first");
+        await cluster.Client.PutAsync("shop/Old", "x");
+        var (shop, live) = (Start(Example("lutra run")), Start("python3 live.py"));
+        await PrintsAsync(shop, "host=first");
+        await PrintsAsync(live, "{'shop/Mail/Host': 'first', 'shop/Old': 'x'}");
+
+        Save("shop.yaml", "Mail:\n  Host: second\n");
+        await FinishAsync(Start(Example("lutra apply")));
+        await PrintsAsync(shop, "host=second");
+        await PrintsAsync(live, "{'shop/Mail/Host': 'second'}");
+
+        cluster.Process(0).Kill();
+        cluster.Start(0);
+        await cluster.ReadyAsync(0);
+        await cluster.Client.PutAsync("shop/Mail/Host", "third");
+        await PrintsAsync(live, "{'shop/Mail/Host': 'third'}");
+    }
+
+    [Fact]
+    public async Task A_service_that_Node_registers_is_found_by_Go_and_nginx()
+    {
+        foreach (var tool in (string[])["node", "go", "nginx", "jq"])
+            Tools.Require(tool);
+        var (front, service) = ($"127.0.0.1:{LoopbackPorts.Next()}", $"127.0.0.1:{LoopbackPorts.Next()}");
+        Save("register.mjs", Example("process.argv"));
+        Save("main.go", Example("package main"));
+        Save("reload.sh", Example("-s reload"));
+        Save("web.servers", $"server {service} down;");
+        Save("nginx.conf", $$"""
+            daemon off; pid {{folder.Path}}/nginx.pid; error_log stderr notice; events {}
+            http {
+                access_log off;
+                {{string.Concat("client_body proxy fastcgi uwsgi scgi".Split(' ').Select(use => $"{use}_temp_path {folder.Path}/temp;"))}}
+                upstream web { include web.servers; }
+                server { listen {{front}}; location / { proxy_pass http://web; } }
+                server { listen {{service}}; return 200; }
+            }
+            """);
+        await PrintsAsync(Start("nginx -c \"$PWD/nginx.conf\""), "start worker process");
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{front}"), DefaultRequestHeaders = { ConnectionClose = true } };
+        Assert.False((await http.GetAsync("/")).IsSuccessStatusCode);
+
+        await cluster.Client.PutAsync("services/web/bad", "} not an address");
+        Start(Example("lutra watch"));
+        Start($"node register.mjs {service}");
+        await Poll.UntilAsync(async () => (await http.GetAsync("/")).IsSuccessStatusCode);
+        Assert.Contains(service, await FinishAsync(Start("go run main.go")), StringComparison.Ordinal);
+
+        await cluster.Client.RevokeLeaseAsync((await cluster.Client.GetAsync($"services/web/{service}"))!.Lease);
+        await Poll.UntilAsync(async () => await cluster.Client.GetAsync($"services/web/{service}") is not null);
+    }
+
+    private static Task PrintsAsync(LutraProcess process, string text) =>
+        process.UntilAsync(() => process.Output.Contains(text, StringComparison.Ordinal));
+
+    private static async Task<string> FinishAsync(LutraProcess process, int exitCode = 0)
+    {
+        process.EndInput();
+        await process.ExitedAsync(TimeSpan.FromMinutes(3));
+        Assert.True(process.ExitCode == exitCode, $"Exit code {process.ExitCode}: {process.Output}");
+        return process.Output;
+    }
+
+    private string Example(string containing)
+    {
+        var page = File.ReadAllText(Path.Combine(Repository.Root(), "docs/getting-started/recipes.md"));
+        return Assert.Single(CodeBlock().Matches(page), block => block.Value.Contains(containing, StringComparison.Ordinal)).Groups[1].Value
+            .Replace("localhost:2379", cluster.Address(0), StringComparison.Ordinal)
+            .Replace("/etc/nginx", folder.Path, StringComparison.Ordinal);
+    }
+
+    // Not written by this process: a child that another test starts meanwhile could keep the file open, and it could not be executed.
+    private void Save(string name, string text) => Assert.Equal(
+        0, Tool.Run("sh", "-c", """printf %s "$1" > "$0" && chmod +x -- "$0";""", Path.Combine(folder.Path, name), text).ExitCode);
+
+    private LutraProcess Start(string command) => folder.Add(LutraProcess.Run(
+    [
+        "sh", "-c", $"cd \"$0\"; export PATH=\"$0:$PATH\" LUTRA_ENDPOINTS=$1 no_proxy='*'; exec {command}",
+        folder.Path, cluster.Address(0),
+    ]));
+
+    [GeneratedRegex(@"```\w+\n(.*?)```", RegexOptions.Singleline)]
+    private static partial Regex CodeBlock();
+}
