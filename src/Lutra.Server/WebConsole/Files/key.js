@@ -110,7 +110,7 @@ export class KeyPane {
   /** Shows a change of others at once, unless the user is editing: then it says so. */
   showNews(body, revision) {
     const isSame = body?.revision === this.latest?.revision;
-    if (this.learn(body, revision) && !isSame && !this.isSaving)
+    if (this.learn(body, revision) && !isSame)
       this.showLatest();
   }
 
@@ -195,11 +195,8 @@ export class KeyPane {
     this.countdown = setInterval(tick, 1000);
   }
 
-  async save(revision) {
-    if (this.isSaving)
-      return;
-    this.isSaving = true;
-    await attempt(async () => {
+  save(revision) {
+    return attempt(async () => {
       const { editor } = this;
       const value = editor.value();
       if (this.latest && !await confirmJson([[this.key, field(this.latest, 'value'), value]]))
@@ -209,15 +206,14 @@ export class KeyPane {
         [editor.original, this.written, this.isRevealed] = [value, now, true];
       } else {
         this.learn(results[0].get.keys[0], now);
-        if (!this.editorHasLatest)
+        if (!this.editorHasLatest) {
+          this.warn();
           return;
+        }
       }
       await this.read();
       tell('Saved.');
     });
-    this.isSaving = false;
-    if (this.latest?.revision !== this.entry?.revision)
-      this.showLatest();
   }
 
   delete() {
