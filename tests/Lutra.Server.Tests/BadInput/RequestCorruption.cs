@@ -82,7 +82,8 @@ internal static class RequestCorruption
     {
         string[] wrong =
         [
-            "[]", "\"\"", "0", "true", "{", "}", "{}{}", "{\"", "\0", "{\"value\":\"\u0001\"}", "\uFEFF\uFEFF{}", "<xml/>", "key=value", "{'value':1}", "// {}",
+            "[]", "\"\"", "0", "true", "{", "}", "{}{}", "{\"", "\0", "{\"value\":\"\u0001\"}", "\uFEFF\uFEFF{}",
+            "<xml/>", "key=value", "{'value':1}", "// {}",
             "[" + string.Join(',', Enumerable.Repeat("1", 1000)) + "]", new string('[', 10_000), string.Concat(Enumerable.Repeat("{\"a\":", 1000)),
         ];
         var takesAnyName = operation.Path.StartsWith("/config/", StringComparison.Ordinal);
