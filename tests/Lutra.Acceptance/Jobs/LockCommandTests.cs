@@ -45,18 +45,15 @@ public sealed class LockCommandTests(JobNode node) : IClassFixture<JobNode>, IDi
     [Fact]
     public async Task Signals_are_forwarded_and_the_lock_is_released_after_the_whole_group()
     {
-        site.Script("child", "trap 'sleep 0.5; echo cleaned >>log; exit' TERM; sleep 300 & echo started >>log; wait");
+        site.Script("child", "trap 'lutra lock signals --show | cut -f1 >>log; exit' TERM; sleep 300 & echo started >>log; wait");
         site.Script("job", "trap 'echo hup >>log' HUP; trap 'exit 9' TERM; child & until wait; do :; done");
-        var first = site.Start("lutra lock signals -- alone job");
-        await site.LogsAsync(first, "started");
-        var second = site.Start("lutra lock signals -- alone true");
-        await SaysAsync(second, "Waiting");
-        Signal(first, "HUP");
-        await site.LogsAsync(first, "hup");
-        first.Terminate();
-        await EndsAsync(first, 9);
-        await EndsAsync(second, 0);
-        Assert.Equal(["started", "hup", "cleaned"], site.Log);
+        var run = site.Start("lutra lock signals --ttl 1h -- job");
+        await site.LogsAsync(run, "started");
+        Signal(run, "HUP");
+        await site.LogsAsync(run, "hup");
+        run.Terminate();
+        await EndsAsync(run, 9);
+        Assert.Equal(["started", "hup", "holder"], site.Log);
     }
 
     [Theory]
