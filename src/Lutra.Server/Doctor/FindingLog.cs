@@ -17,14 +17,14 @@ internal sealed class FindingLog(ILogger logger, TimeProvider time)
     private readonly Dictionary<(string Code, string? Subject), Condition> conditions = [];
 
     /// <summary>Takes what is wrong now. A finding counts from the second time in a row, because an election or a restart is over at once.</summary>
-    public void Update(IReadOnlyList<Finding> findings)
+    public void Update(IReadOnlyList<Finding> findings, ClusterView cluster)
     {
         var now = time.GetUtcNow();
         foreach (var finding in findings.Where(finding => finding.Over is not null).DistinctBy(finding => (finding.Code, finding.Subject)))
         {
             if (!conditions.TryGetValue((finding.Code, finding.Subject), out var condition))
                 conditions.Add((finding.Code, finding.Subject), condition = new Condition());
-            (condition.LastSeen, condition.Over) = (now, finding.Over!);
+            (condition.LastSeen, condition.Last) = (now, (finding, cluster));
             if (++condition.SeenInRow < 2 || condition.Logged <= finding.Level)
                 continue;
             condition.Logged = finding.Level;
@@ -36,7 +36,8 @@ internal sealed class FindingLog(ILogger logger, TimeProvider time)
             condition.SeenInRow = 0;
             if (condition.Logged is not null && now - condition.LastSeen >= condition.Away)
             {
-                logger.Ends(condition.Over);
+                var (finding, seenIn) = condition.Last;
+                logger.Ends(CanJudge(finding, seenIn, cluster) ? finding.Over! : $"This node can no longer check this: {finding.Text}");
                 condition.Logged = null;
                 condition.Away = TimeSpan.FromTicks(Math.Min(AwayMax.Ticks, condition.Away.Ticks * 2));
             }
@@ -46,11 +47,23 @@ internal sealed class FindingLog(ILogger logger, TimeProvider time)
         }
     }
 
+    /// <summary>A finding also disappears when its member is gone, or with the leadership through which this node knew of it.</summary>
+    private static bool CanJudge(Finding finding, ClusterView seenIn, ClusterView now)
+    {
+        var member = seenIn.Members.FirstOrDefault(each => each.Name == finding.Subject)?.Member;
+        if (member is not null && !now.Members.Any(each => (each.Member.Id == member.Id || each.Name == finding.Subject) && !each.IsSilent))
+            return false;
+        var needsLeadership = finding.Code is "quota" or "data_differs" or "follower_behind" or "transfer_stuck"
+            or "backup_failing" or "source_failing" or "standby_behind" or "former_source_writable" or "former_source_readable"
+            or "former_source_replaced";
+        return !needsLeadership || seenIn.Leader is null || now.Leader is not null;
+    }
+
     private sealed class Condition
     {
         public DateTimeOffset LastSeen { get; set; }
 
-        public string Over { get; set; } = "";
+        public (Finding Finding, ClusterView SeenIn) Last { get; set; }
 
         public int SeenInRow { get; set; }
 

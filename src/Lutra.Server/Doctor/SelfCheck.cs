@@ -68,7 +68,7 @@ internal sealed class SelfCheck : IAsyncDisposable
             var own = ReportedMember.Own(local.Standing, members, report);
             ReportedMember[] all = [.. members.Select(member => member.Id == own.Member.Id ? own : ReportedMember.SeenBy(report, member))];
             var cluster = new ClusterView(report, all, local.Options.Names);
-            findings.Update(ClusterCheck.Run(cluster));
+            findings.Update(ClusterCheck.Run(cluster), cluster);
             if (status.LeaderLabel is null || (summarized is { } last && time.GetElapsedTime(last) < SummaryInterval))
                 return;
             summarized = time.GetTimestamp();

@@ -37,6 +37,20 @@ public sealed class UploadTests
         Assert.All(backup.Cluster.Nodes, node => Assert.True(node.Backup!.Running!.Status is { IsRestorable: true, Age.TotalSeconds: <= 1 }));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_end_of_an_outage_is_logged_only_if_it_has_ended(bool ends)
+    {
+        var backup = new BackedUpCluster();
+        backup.Destination.Fails = _ => true;
+        backup.Count(1, 3);
+        backup.Destination.Fails = _ => !ends;
+        backup.Run(seconds: 2);
+        backup.Leader.Backup!.Running!.FinishLog();
+        Assert.Equal(ends, backup.LogLines.Any(line => line.Contains("Uploading the log works again", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void After_an_outage_another_leader_uploads_the_log_that_it_retained()
     {

@@ -269,7 +269,7 @@ public sealed class ClusterCheckTests
     private static IReadOnlyList<Finding> Check(params string?[] reports) => ClusterCheck.Run(View(reports));
 
     /// <param name="reports">The members' reports as JSON without braces; null: not connected. The first member is asked.</param>
-    private static ClusterView View(params string?[] reports)
+    internal static ClusterView View(params string?[] reports)
     {
         ReportedMember[] members = [.. reports.Select((json, at) => Member($"{at + 1}", json))];
         return new ClusterView(members[0].Report!, members, OptionNames.Serve);

@@ -16,6 +16,7 @@ public sealed class FindingLogTests
     private readonly ManualTime time = new();
     private readonly ListLogger lines = new();
     private readonly FindingLog log;
+    private ClusterView cluster = ClusterCheckTests.View("\"leader\":\"1\"", "", "");
 
     public FindingLogTests() => log = new FindingLog(lines, time);
 
@@ -72,12 +73,27 @@ public sealed class FindingLogTests
         Assert.Empty(lines.Taken());
     }
 
+    [Theory]
+    [InlineData("disk_space", "1", true)]
+    [InlineData("quota", "1", false)]
+    [InlineData("disk_space", "2", false)]
+    [InlineData("unreachable", "3", false)]
+    public void What_a_node_no_longer_sees_is_not_logged_as_recovered(string code, string subject, bool isOver)
+    {
+        Check(5, Full with { Code = code, Subject = subject });
+
+        // Node 1 no longer leads, node 2 is down, and node 3 was removed.
+        cluster = ClusterCheckTests.View("\"leader\":null", null);
+        Check(5);
+        Assert.Equal(isOver ? Full.Over : $"This node can no longer check this: {Full.Text}", lines.Taken()[^1]);
+    }
+
     private void Check(int times, params Finding[] found)
     {
         for (; times > 0; times--)
         {
             time.Pass(TimeSpan.FromSeconds(2));
-            log.Update(found);
+            log.Update(found, cluster);
         }
     }
 

@@ -84,7 +84,8 @@ internal sealed class ArchiveKeeper(BackupContext context, Archive archive, LogS
                 break;
             case KeeperStep.Tidy:
                 retention.Record(surveyed);
-                merging.Run(() => merger.Round(survey, log.Head, context.Clock.NowMillis, damage.Add));
+                var hasMerged = false;
+                merging.Run(() => hasMerged = merger.Round(survey, log.Head, context.Clock.NowMillis, damage.Add), () => hasMerged);
                 renewing.Run(() => renewal.Finish(survey, damage, Log));
                 break;
         }

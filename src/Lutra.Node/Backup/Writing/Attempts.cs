@@ -5,22 +5,28 @@ namespace Lutra.Node.Backup;
 internal sealed class Attempts(BackupContext context, string what, long pauseMillisMax)
 {
     private volatile string? failure;
+    private bool hasWarned;
     private long failingSinceMillis;
     private long nextMillis;
 
     /// <summary>Thread-safe.</summary>
     public string? Failure => failure;
 
-    public void Run(Action work)
+    public void Run(Action work) => Run(work, static () => true);
+
+    /// <param name="hasWorked">False if the work returned without doing what had failed, which is no recovery.</param>
+    public void Run(Action work, Func<bool> hasWorked)
     {
         if (context.Clock.NowMillis < nextMillis)
             return;
         try
         {
             work();
-            if (failure is not null)
-                context.Log(new NodeEvent(NodeEventLevel.Information, $"{what} works again."));
             failure = null;
+            if (!hasWarned || !hasWorked())
+                return;
+            hasWarned = false;
+            context.Log(new NodeEvent(NodeEventLevel.Information, $"{what} works again."));
         }
         catch (LutraException)
         {
@@ -40,7 +46,7 @@ internal sealed class Attempts(BackupContext context, string what, long pauseMil
         var nowMillis = context.Clock.NowMillis;
         if (failure is null)
         {
-            failingSinceMillis = nowMillis;
+            (hasWarned, failingSinceMillis) = (true, nowMillis);
             context.Log(new NodeEvent(NodeEventLevel.Warning, $"{what} failed and will be retried: {reason}"));
         }
 

@@ -50,7 +50,7 @@ internal sealed class ContinuousBackup : IDisposable
             (context.Backup.Destination as DirectoryDestination)?.ExpectBackup();
 
         // An idle shipper would not notice that the destination is gone, and would claim that it has every write.
-        shipping.Run(() => shipper.Round(isInDoubt: keeping.Failure is not null));
+        shipping.Run(() => shipper.Round(isInDoubt: keeping.Failure is not null), () => shipper.IsUploading);
         if (shipping.Failure is null)
             context.Agreement.Progressed();
         Announce();
@@ -59,7 +59,7 @@ internal sealed class ContinuousBackup : IDisposable
     /// <summary>Called instead of <see cref="ShipLog"/> when the node stops.</summary>
     public void FinishLog()
     {
-        shipping.Run(shipper.Finish);
+        shipping.Run(shipper.Finish, () => shipper.IsUploading);
         context.Agreement.Save();
     }
 
@@ -83,7 +83,7 @@ internal sealed class ContinuousBackup : IDisposable
             // The status must show the losses that a verification has seen.
             if (verification?.Round(known, keeper.RequestBase) == true)
                 keeper.Resurvey();
-        });
+        }, () => keeper is { Surveyed: not null, IsWritingBase: false });
         Announce();
     }
 

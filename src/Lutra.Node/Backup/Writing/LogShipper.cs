@@ -29,6 +29,9 @@ internal sealed class LogShipper
     public bool IsBehind => Shipped is { Term: > 0, Head.End: var end } own && own.Term == context.Replica.Standing?.Term
         && (end.Revision < context.Replica.Keyspace.Revision.Value || (ulong)end.ClearedAt < context.Replica.Keyspace.ClearedAt);
 
+    /// <summary>This node is the writer, and its last round succeeded.</summary>
+    public bool IsUploading => state == WriterState.Uploading;
+
     /// <summary>Asks the destination again what it has, unless that has happened since this many takeovers. Thread-safe.</summary>
     public void RequestTakeover(int after) => outdatedTakeovers = after;
 
