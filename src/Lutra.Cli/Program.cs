@@ -17,6 +17,8 @@ KubernetesCommand.PrepareProcess(args);
 string[] words = ProgramName.IsEtcd ? ["etcd", .. args] : args;
 if (words is ["serve" or "etcd", ..])
     InterruptSignal.StopIgnoring();
+if (words is ["serve" or "etcd" or "bench" or "backup" or "snapshot" or "recover", ..])
+    OpenFiles.RaiseLimit();
 
 // Otherwise .NET sends an escape sequence to a terminal before the first line, and test harnesses read etcd's JSON log through one.
 if (words is ["etcd", ..])

@@ -25,7 +25,7 @@ internal static class OpenFileLimit
         : (int)Math.Clamp(limit - Math.Clamp(limit / 4, KeptForFilesMin, KeptForFilesMax), ConnectionsMin, ConnectionsMax);
 
     /// <summary>
-    /// Returns the current limit, which the runtime has raised to the permitted maximum. Null: unknown or unlimited. Linux only.
+    /// Returns the current limit, which the process has raised to the permitted maximum. Null: unknown or unlimited. Linux only.
     /// </summary>
     public static long? Current()
     {
