@@ -61,6 +61,8 @@ internal sealed class ForeignKeys(TableStore tables, LeaseTable leases)
         tableKey.Clear();
         tableKey.Byte(TableKeys.User);
         tableKey.Raw(key);
-        return tables.TryGet(tableKey.Written, ulong.MaxValue, out var revision, out var bytes) ? KeyVersion.Read(revision, bytes) : null;
+        return tables.TryGet(tableKey.Written, ulong.MaxValue, ValuePart.Head, out var revision, out var bytes)
+            ? KeyVersion.Read(revision, bytes, ValuePart.Head)
+            : null;
     }
 }

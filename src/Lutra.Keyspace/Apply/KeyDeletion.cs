@@ -42,7 +42,7 @@ internal sealed class KeyDeletion(KeyTable keys)
         using var view = keys.Pin();
         var walk = new LiveKeyCursor(view, remaining, keys.Revision) { Budget = SliceBudget };
         var needsLease = LeaseReader.MayHaveKeys(view);
-        for (; needsLease ? walk.MoveNext() : walk.MoveNextKey(); Deleted++)
+        for (; needsLease ? walk.MoveNext(withValue: false) : walk.MoveNextKey(); Deleted++)
         {
             keys.Delete(walk.Key, needsLease ? walk.Version.Lease : 0);
             if (keys.IsSliceFull)

@@ -48,11 +48,11 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
     }
 
     /// <summary>Finds the live version at <paramref name="revision"/>. Its value is valid until the next call.</summary>
-    public bool TryFind(ReadOnlySpan<byte> key, long revision, out KeyVersion found)
+    public bool TryFind(ReadOnlySpan<byte> key, long revision, out KeyVersion found, ValuePart part = ValuePart.All)
     {
-        if (tables.TryGet(TableKey(key), (ulong)revision, out var version, out var value))
+        if (tables.TryGet(TableKey(key), (ulong)revision, part, out var version, out var value))
         {
-            found = KeyVersion.Read(version, value);
+            found = KeyVersion.Read(version, value, part);
             return !found.IsTombstone;
         }
 
@@ -67,7 +67,7 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
         CoveragePoints.RecentKeyFound.HitIf(isRecent);
         if (isRecent)
             return live;
-        live = TryFind(key, Revision, out var found) ? found.Live : default;
+        live = TryFind(key, Revision, out var found, ValuePart.Head) ? found.Live : default;
         recent.Set(key, live);
         return live;
     }

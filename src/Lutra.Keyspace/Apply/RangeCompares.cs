@@ -58,7 +58,7 @@ internal sealed class RangeCompares
     private void Walk(LiveKeyCursor walk, Check[] open)
     {
         var valueBytes = open.Max(static check => CompareEvaluator.BytesRead(check.Compare));
-        while (open.Length > 0 && walk.MoveNext())
+        while (open.Length > 0 && walk.MoveNext(withValue: valueBytes > 0))
         {
             keys.ReportProgress();
             var (live, failedBefore) = (walk.Version.Live, failed.Count);

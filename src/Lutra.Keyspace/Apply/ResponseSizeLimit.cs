@@ -78,7 +78,7 @@ internal sealed class ResponseSizeLimit(KeyTable keys, TransactionPath path, lon
         var revision = range.Revision.Value == 0 ? keys.Revision : range.Revision.Value;
         using var view = keys.Pin();
         var walk = new LiveKeyCursor(view, range.Range, revision);
-        while (responseBytes <= bytesMax && walk.MoveNext())
+        while (responseBytes <= bytesMax && walk.MoveNext(withValue: !range.KeysOnly))
         {
             keys.ReportProgress();
             if (!RevisionFilter.Passes(range, walk.Version))

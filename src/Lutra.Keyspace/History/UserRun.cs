@@ -17,7 +17,7 @@ internal readonly record struct UserRun(long Before, long End)
     public static bool TryFind(TableView view, KeyCursor key, string user, long first, long last, ref UserRun run, ref long budget)
     {
         run = run.Before == 0 ? new UserRun(last, 0) : run;
-        while (key.TryGet((ulong)run.Before, out var version, out _) && (long)version > first)
+        while (key.TryGet((ulong)run.Before, ValuePart.Head, out var version, out _) && (long)version > first)
         {
             var isOwn = UserOf(view, key, version) == user;
             if (!isOwn && run.End != 0)
@@ -35,7 +35,8 @@ internal readonly record struct UserRun(long Before, long End)
     // An expiry has no user of its own, and counts for the one who last wrote the key.
     private static string? UserOf(TableView view, KeyCursor key, ulong version) => RevisionStamp.Find(view, (long)version) switch
     {
-        { Cause: RevisionCause.LeaseExpired } when key.TryGet(version - 1, out var put, out _) => RevisionStamp.Find(view, (long)put)?.User,
+        { Cause: RevisionCause.LeaseExpired } when key.TryGet(version - 1, ValuePart.Head, out var put, out _) =>
+            RevisionStamp.Find(view, (long)put)?.User,
         var stamp => stamp?.User,
     };
 }

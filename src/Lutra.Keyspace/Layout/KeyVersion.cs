@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Lutra.Storage.Bytes;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace;
 
@@ -53,6 +54,10 @@ internal readonly record struct KeyVersion(
             _ => throw new FormatException($"A key version has the unknown record type {kind}."),
         };
     }
+
+    /// <summary>Without <see cref="ValuePart.All"/> the result has no value. The metadata has at most 36 bytes, like a head.</summary>
+    public static KeyVersion Read(ulong revision, ReadOnlyMemory<byte> bytes, ValuePart part) =>
+        part == ValuePart.All ? Read(revision, bytes) : Read(revision, bytes) with { StoredValue = default, IsCompressed = false };
 
     public static bool IsTombstoneRecord(ReadOnlySpan<byte> bytes) => bytes is [Tombstone, ..];
 

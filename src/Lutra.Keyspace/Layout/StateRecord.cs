@@ -22,6 +22,7 @@ internal readonly record struct StateRecord(
     /// <summary>The newest format that every member reads.</summary>
     public TableFormat TableFormat => FeatureLevel switch
     {
+        >= KeyspaceLimits.BlobHeadsFeatureLevel => TableFormat.Version5,
         >= KeyspaceLimits.BlobsFeatureLevel => TableFormat.Version4,
         >= KeyspaceLimits.CompressionFeatureLevel => TableFormat.Version3,
         _ => TableFormat.Version2,

@@ -6,7 +6,7 @@ namespace Lutra.Keyspace;
 public static class KeyspaceLimits
 {
     /// <summary>The highest feature level that this build knows. A log entry that needs a higher one stops the node.</summary>
-    public const uint FeatureLevel = 5;
+    public const uint FeatureLevel = 6;
 
     /// <summary>From this level on entries name their caller and change users and roles.</summary>
     public const uint AuthFeatureLevel = 2;
@@ -40,6 +40,9 @@ public static class KeyspaceLimits
 
     /// <summary>From this level on a cluster may follow another store.</summary>
     internal const uint FollowingFeatureLevel = 5;
+
+    /// <summary>From this level on, the reference to a blob has the metadata of its key.</summary>
+    internal const uint BlobHeadsFeatureLevel = 6;
 
     /// <summary>The limit for keys and for the ends of ranges.</summary>
     public const int KeyBytesMax = LutraLimits.KeySizeBytesMax;

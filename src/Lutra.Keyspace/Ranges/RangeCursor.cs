@@ -51,6 +51,8 @@ internal sealed class RangeCursor : ResultCursor
     // With a filter, versions are read beyond the limit until one passes, because only that one sets More.
     private bool OnlyCounts => range.CountOnly || (IsFull && (More || !isFiltered));
 
+    private bool ScansValues => sorted is null ? !range.KeysOnly && !IsFull : range.Sort == SortTarget.Value;
+
     public override void Read(TableView view, IKeySink sink, ref long budget, long memoryBytesMax)
     {
         if (IsSingleKey)
@@ -84,7 +86,7 @@ internal sealed class RangeCursor : ResultCursor
             next = counter.Start(view, ref budget);
         var walk = new LiveKeyCursor(view, new KeyRange(next, end), at) { Budget = budget - LookupCost };
         var (isInterrupted, isEmpty) = (false, seen == 0);
-        for (bool onlyCounts; (onlyCounts = OnlyCounts) ? walk.MoveNextKey() : walk.MoveNext(); seen++)
+        for (bool onlyCounts; (onlyCounts = OnlyCounts) ? walk.MoveNextKey() : walk.MoveNext(ScansValues); seen++)
         {
             if (seen == 0)
             {
@@ -169,6 +171,9 @@ internal sealed class RangeCursor : ResultCursor
         return found is { IsTombstone: false } ? found : null;
     }
 
-    private static KeyVersion? FindAt(TableView view, ReadOnlySpan<byte> tableKey, long revision) =>
-        view.TryGet(tableKey, (ulong)revision, out var version, out var bytes) ? KeyVersion.Read(version, bytes) : null;
+    private KeyVersion? FindAt(TableView view, ReadOnlySpan<byte> tableKey, long revision)
+    {
+        var part = range.KeysOnly || range.CountOnly ? ValuePart.Head : ValuePart.All;
+        return view.TryGet(tableKey, (ulong)revision, part, out var version, out var bytes) ? KeyVersion.Read(version, bytes, part) : null;
+    }
 }

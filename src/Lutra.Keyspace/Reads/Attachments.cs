@@ -28,7 +28,7 @@ internal static class Attachments
     private static (SortedSet<byte[]> Portion, byte[]? FirstOmitted) Lowest(TableView tables, long revision, byte[] from, long bytesMax)
     {
         var (portion, bytes, firstOmitted) = (new SortedSet<byte[]>(Order), 0L, default(byte[]));
-        for (var live = new LiveKeyCursor(tables, KeyRange.All, revision); live.MoveNext();)
+        for (var live = new LiveKeyCursor(tables, KeyRange.All, revision); live.MoveNext(withValue: false);)
         {
             if (live.Version.Lease == 0)
                 continue;

@@ -48,10 +48,10 @@ internal sealed class LiveKeyCursor
     /// <summary>Its value is valid as long as the view.</summary>
     public KeyVersion Version { get; private set; }
 
-    public bool MoveNext() => Move(withVersion: true);
+    public bool MoveNext(bool withValue = true) => Move(withValue ? ValuePart.All : ValuePart.Head);
 
     /// <summary>The same without <see cref="Version"/>, so that large values are not read.</summary>
-    public bool MoveNextKey() => Move(withVersion: false);
+    public bool MoveNextKey() => Move(ValuePart.None);
 
     /// <summary>Moves to the end and returns the number of keys after the current one.</summary>
     public long CountRest()
@@ -62,7 +62,7 @@ internal sealed class LiveKeyCursor
         return count;
     }
 
-    private bool Move(bool withVersion)
+    private bool Move(ValuePart part)
     {
         var isValid = hasBegun ? cursor.Next() : cursor.Seek(from);
         hasBegun = true;
@@ -71,21 +71,21 @@ internal sealed class LiveKeyCursor
             IsPaused = Budget-- <= 0;
             if (IsPaused)
                 return false;
-            if (!withVersion && at.IsWholeRevision && cursor.UnreadBytes((ulong)at.Revision) > KeyVersion.TombstoneBytesMax)
+            if (part == ValuePart.None && at.IsWholeRevision && cursor.UnreadBytes((ulong)at.Revision) > KeyVersion.TombstoneBytesMax)
                 return true;
-            if (TryRead(at.Revision) && (!at.Hides(Version) || TryRead(at.Revision - 1)) && !Version.IsTombstone)
+            if (TryRead(at.Revision, part) && (!at.Hides(Version) || TryRead(at.Revision - 1, part)) && !Version.IsTombstone)
                 return true;
         }
 
         return false;
     }
 
-    private bool TryRead(long revision)
+    private bool TryRead(long revision, ValuePart part)
     {
-        if (!cursor.TryGet((ulong)revision, out var version, out var value))
+        if (!cursor.TryGet((ulong)revision, part == ValuePart.All ? part : ValuePart.Head, out var version, out var value))
             return false;
-        Version = KeyVersion.Read(version, value);
-        Budget -= Version.ValueBytes / BytesPerCost;
+        Version = KeyVersion.Read(version, value, part);
+        Budget -= (part == ValuePart.All ? Version.ValueBytes : value.Length) / BytesPerCost;
         if (Version.IsTombstone && ++Tombstones % TombstoneSample == 0 && Version.ModRevision < StateRecord.Load(view).Floor)
             view.ReportSkipped(TombstoneSample);
         return true;

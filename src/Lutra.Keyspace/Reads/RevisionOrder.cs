@@ -107,7 +107,7 @@ internal sealed class RevisionOrder : IDisposable
     private byte[]? Scan(Pass pass, byte[] from)
     {
         var walk = new LiveKeyCursor(tables, KeyRange.All with { From = from }, keptAt) { Budget = SliceKeys };
-        while (walk.MoveNext())
+        while (walk.MoveNext(withValue: false))
         {
             if (walk.Version.ModRevision < changesFrom)
                 pass.Offer(walk.Key, new Place(walk.Version.ModRevision, walk.Version.Sub, []));

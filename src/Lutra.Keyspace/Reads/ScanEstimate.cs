@@ -31,7 +31,8 @@ internal sealed class ScanEstimate(Operation operation, bool readsResult, long r
         {
             var (range, compare, deletes) = scans[current];
             var walk = new LiveKeyCursor(view, next is null ? range : range with { From = next }, revision) { Budget = budget };
-            while (compare is null ? walk.MoveNextKey() : walk.MoveNext() && CompareEvaluator.HoldsFor(compare, walk.Version))
+            var withValue = compare is { Target: CompareTarget.Value };
+            while (compare is null ? walk.MoveNextKey() : walk.MoveNext(withValue) && CompareEvaluator.HoldsFor(compare, walk.Version))
                 Cost += deletes ? OperationCost : 0;
             var spent = budget - walk.Budget + OperationCost;
             (Cost, budget) = (Cost + spent, budget - spent);

@@ -62,7 +62,8 @@ public sealed class SnapshotSource : ISnapshotEntries, IDisposable
                 return true;
             if (cursor.Key[0] >= TableKeys.Revisions)
                 break;
-            if (alive.Keep(cursor.Key, cursor.Version, cursor.Value.Span) && !IsOmitted() && Exists())
+            // Older versions of clients' keys are passed without reading their values.
+            if ((cursor.Key[0] == TableKeys.User || alive.Keep(cursor.Key, cursor.Version, cursor.Value.Span)) && !IsOmitted() && Exists())
                 return true;
         }
         isAtState = false;

@@ -16,7 +16,7 @@ public interface IMergeRule
 
     /// <summary>
     /// Whether a large value of this key may be stored in a blob table, which merges do not read. The rule and its passes may then get only
-    /// the first four bytes of the value.
+    /// the first bytes of the value, at least four.
     /// </summary>
     bool AllowsBlob(ReadOnlySpan<byte> key) => false;
 }

@@ -11,4 +11,7 @@ public enum TableFormat
 
     /// <summary>Since 0.4.0. Values above 8 KiB may be in blob tables, so that merges do not rewrite them.</summary>
     Version4 = 4,
+
+    /// <summary>Since 0.5.0. The reference to a blob has its first 36 bytes instead of four.</summary>
+    Version5 = 5,
 }

@@ -170,7 +170,7 @@ public sealed class TableStore : IDisposable
 
     /// <summary>
     /// Interrupts a batch, and spills it to disk if it is large. Put more once <see cref="HasRoom"/> is true. Values from
-    /// <see cref="TryGet"/> become invalid. Applier only.
+    /// <c>TryGet</c> become invalid. Applier only.
     /// </summary>
     public void EndSlice()
     {
@@ -209,13 +209,16 @@ public sealed class TableStore : IDisposable
     /// Finds the newest version of <paramref name="key"/> at or below <paramref name="versionMax"/>, including unpublished ones. The value
     /// is valid until the applier publishes. Applier only.
     /// </summary>
-    public bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value)
+    public bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value) =>
+        TryGet(key, versionMax, ValuePart.All, out version, out value);
+
+    internal bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, ValuePart part, out ulong version, out ReadOnlyMemory<byte> value)
     {
         read ??= cache.Enter();
         var held = HoldUnpublished();
         try
         {
-            return held.TryGet(key, versionMax, held.Active.Count, out version, out value);
+            return held.TryGet(key, versionMax, held.Active.Count, out version, out value, part);
         }
         finally
         {

@@ -17,12 +17,12 @@ internal sealed class TableTarget : FuzzTarget
     {
         var count = random.Next(1, 60);
         var (blockBytes, format) = (random.Next(64, 600), (TableFormat)random.Next(2, 5));
-        var hasBlobs = format == TableFormat.Version4 && random.Next(2) == 0;
+        var hasBlobs = format >= TableFormat.Version4 && random.Next(2) == 0;
         var writer = hasBlobs ? TableWriter.ForBlobs(blockBytes) : new TableWriter(blockBytes, count, format);
         for (var number = 0; number < count; number++)
         {
             byte[] key = [.. new byte[hasBlobs ? BlobReference.GroupBytes : 0], 1, (byte)number, (byte)random.Next(3)];
-            var isReference = format == TableFormat.Version4 && !hasBlobs && random.Next(2) == 0;
+            var isReference = format >= TableFormat.Version4 && !hasBlobs && random.Next(2) == 0;
             var valueBytes = random.Next(30) == 0 ? TreeWriter.SharedValueBytesMax + 1 : random.Next(hasBlobs ? 1 : 0, 40);
             writer.Append(key, (ulong)random.Next(1, 1000), new byte[isReference ? BlobReference.SizeBytes : valueBytes], isReference);
         }

@@ -65,13 +65,13 @@ public sealed class BlobTests
     }
 
     [Fact]
-    public void A_merge_that_begins_before_the_format_is_set_writes_format_4_for_its_references()
+    public void A_merge_that_begins_before_the_format_is_set_keeps_the_format_of_its_references()
     {
         using var fixture = WithFlushes(2);
         fixture.Restart().Format = TableFormat.Version2;
         fixture.Store.MergeAll();
         fixture.Settle();
-        Assert.Equal(4, fixture.Disk.ReadAll(Assert.Single(fixture.TablePaths.Except(fixture.BlobPaths)))[8]);
+        Assert.Equal(5, fixture.Disk.ReadAll(Assert.Single(fixture.TablePaths.Except(fixture.BlobPaths)))[8]);
         fixture.AssertShown(new Random(1));
     }
 

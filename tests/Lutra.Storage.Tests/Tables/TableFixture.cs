@@ -72,7 +72,7 @@ internal sealed class TableFixture : IDisposable
         var events = new TableEvents(Flushed.Add, () => RoomAgainCount++, Failures.Add, OutOfSpace.Add) { Damaged = TakesDamage ? Damages.Add : null };
         store = TableStore.Open(Files, Process, options, rule, events);
         if (options.InlineValueBytesMax < Small.InlineValueBytesMax)
-            store.Format = TableFormat.Version4;
+            store.Format = TableFormat.Version5;
         Assert.True(States.ContainsKey(store.Applied), $"Nothing was published at {store.Applied}.");
         Assert.Equal(store.Durable, store.Applied);
         GoOnFrom(store.Applied);

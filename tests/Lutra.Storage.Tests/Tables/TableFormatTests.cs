@@ -42,7 +42,7 @@ public sealed class TableFormatTests
     public void Format_4_has_a_reference_in_place_of_a_blob()
     {
         using var fixture = new TableFixture(options: TableFixture.WithBlobs with { InlineValueBytesMax = 5 });
-        fixture.Open();
+        fixture.Open().Format = TableFormat.Version4;
         fixture.Put("a"u8.ToArray(), "short"u8.ToArray());
         fixture.Put("b"u8.ToArray(), "longer"u8.ToArray());
         fixture.Publish();

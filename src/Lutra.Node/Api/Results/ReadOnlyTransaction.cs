@@ -33,7 +33,8 @@ internal sealed class ReadOnlyTransaction(ReadState state, ResultReader reader, 
     {
         foreach (var compare in compares)
         {
-            var (cursor, keys) = (new RangeCursor(new RangeOperation(compare.Range), new ReadPoint(state.Revision)), new CompareSink(compare));
+            var keys = new CompareSink(compare);
+            var cursor = new RangeCursor(new RangeOperation(compare.Range, KeysOnly: !keys.ReadsValues), new ReadPoint(state.Revision));
             while (!cursor.IsDone && !keys.HasFailed)
                 await reader.ReadSliceAsync(cursor, keys, cancellationToken).ConfigureAwait(false);
             if (!keys.Holds)

@@ -4,7 +4,7 @@ namespace Lutra.Storage.Tables;
 /// Divides the entries of a memtable between a blob table and the table that refers to it. Each method is an <see cref="EntryCopy"/>.
 /// </summary>
 /// <param name="valueBytesMax">A longer value becomes a blob if the rule allows it.</param>
-internal sealed class BlobSeparation(ulong group, int valueBytesMax, IMergeRule rule)
+internal sealed class BlobSeparation(ulong group, int valueBytesMax, IMergeRule rule, TableFormat format)
 {
     public int CopyBlob(TableCursor source, TableWriter writer)
     {
@@ -28,12 +28,13 @@ internal sealed class BlobSeparation(ulong group, int valueBytesMax, IMergeRule 
             writer.Append(key, source.Version, value);
             return value.Length;
         }
-        Span<byte> reference = stackalloc byte[BlobReference.SizeBytes];
+        Span<byte> reference = stackalloc byte[BlobReference.SizeOf(format)];
         BlobReference.Write(reference, group, value);
         writer.Append(key, source.Version, reference, isReference: true);
         return reference.Length;
     }
 
     private bool IsBlob(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        value.Length > Math.Max(valueBytesMax, BlobReference.HeadBytes) && key.Length <= BlobReference.KeyBytesMax && rule.AllowsBlob(key);
+        value.Length > Math.Max(valueBytesMax, BlobReference.HeadBytesOf(format))
+        && key.Length <= BlobReference.KeyBytesMax && rule.AllowsBlob(key);
 }

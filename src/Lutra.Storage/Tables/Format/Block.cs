@@ -15,8 +15,8 @@ internal sealed class Block
 {
     public const int EntryHeaderBytes = 16;
 
-    /// <summary>The value length of an entry that has a <see cref="BlobReference"/>: its size, and the highest bit.</summary>
-    public const int ReferenceMark = int.MinValue | BlobReference.SizeBytes;
+    /// <summary>Set in the value length of an entry that has a <see cref="BlobReference"/>.</summary>
+    public const int ReferenceMark = int.MinValue;
 
     public const int TrailerBytes = sizeof(int) + BlockChecksum.SizeBytes;
 
@@ -76,7 +76,7 @@ internal sealed class Block
     public bool IsReference(int entry)
     {
         var bytes = Bytes;
-        return Int(bytes, Place(bytes, entry) + 4) == ReferenceMark;
+        return Int(bytes, Place(bytes, entry) + 4) < 0;
     }
 
     public ReadOnlyMemory<byte> Value(int entry)
@@ -130,8 +130,9 @@ internal sealed class Block
             if (Place(bytes, entry) != end || end + EntryHeaderBytes > placesAt)
                 return false;
             var (keyBytes, valueBytes) = (Int(bytes, (int)end), Int(bytes, (int)end + 4));
-            if (valueBytes == ReferenceMark && keyBytes <= BlobReference.KeyBytesMax)
-                valueBytes = BlobReference.SizeBytes;
+            var isReference = (valueBytes ^ ReferenceMark) is BlobReference.SizeBytes or BlobReference.ShortSizeBytes;
+            if (isReference && keyBytes <= BlobReference.KeyBytesMax)
+                valueBytes ^= ReferenceMark;
             if (keyBytes < 0 || valueBytes < 0)
                 return false;
             end += EntryHeaderBytes + (long)keyBytes + valueBytes;

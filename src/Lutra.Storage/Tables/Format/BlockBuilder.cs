@@ -29,6 +29,14 @@ internal sealed class BlockBuilder
         BlockChecksum.Seal(target, fileOffset);
     }
 
+    /// <summary>A block in memory with one entry, which has no value.</summary>
+    public static Block OfKey(ReadOnlySpan<byte> key, ulong version)
+    {
+        var bytes = new byte[SizeOfSingle(key.Length, 0)];
+        WriteSingle(bytes, 0, key, version, []);
+        return Block.Parse(bytes, "", 0);
+    }
+
     /// <summary>The size of the block with one more entry.</summary>
     public long SizeWith(int keyBytes, int valueBytes) =>
         (long)length + Block.EntryHeaderBytes + keyBytes + valueBytes + ((Count + 1) * sizeof(int)) + Block.TrailerBytes;
@@ -61,7 +69,7 @@ internal sealed class BlockBuilder
     private static int WriteEntry(Span<byte> target, ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value, bool isReference)
     {
         BinaryPrimitives.WriteInt32LittleEndian(target, key.Length);
-        BinaryPrimitives.WriteInt32LittleEndian(target[4..], isReference ? Block.ReferenceMark : value.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(target[4..], isReference ? Block.ReferenceMark | value.Length : value.Length);
         BinaryPrimitives.WriteUInt64LittleEndian(target[8..], version);
         key.CopyTo(target[Block.EntryHeaderBytes..]);
         value.CopyTo(target[(Block.EntryHeaderBytes + key.Length)..]);

@@ -5,6 +5,9 @@ namespace Lutra.Storage.Tables;
 internal readonly record struct StoredEntry(ulong Version, ReadOnlyMemory<byte> Value = default, bool IsReference = false)
 {
     /// <summary>The value, which is read from its blob table if necessary.</summary>
-    public ReadOnlyMemory<byte> Resolve(ReadOnlySpan<byte> key, BlobTables blobs) =>
-        IsReference ? blobs.Read(key, Version, Value.Span, keeps: true).Value(0) : Value;
+    public ReadOnlyMemory<byte> Resolve(ReadOnlySpan<byte> key, BlobTables blobs, ValuePart part) =>
+        part == ValuePart.None ? default
+        : !IsReference ? Value
+        : part == ValuePart.Head && Value.Length == BlobReference.SizeBytes ? Value[^BlobReference.HeadBytes..]
+        : blobs.Read(key, Version, Value.Span, keeps: true).Value(0);
 }

@@ -27,7 +27,7 @@ internal sealed class Table
         this.file = file;
         this.cache = cache;
         this.unused = unused;
-        (HasBlobs, Footer) = ReadEnds(file);
+        (Format, HasBlobs, Footer) = ReadEnds(file);
         Newest = new TableTree(this, Footer.Newest);
         Older = Footer.Older == default ? null : new TableTree(this, Footer.Older);
     }
@@ -35,6 +35,8 @@ internal sealed class Table
     public string Path { get; }
 
     public ManifestTable Record { get; }
+
+    public TableFormat Format { get; }
 
     public TableFooter Footer { get; }
 
@@ -77,17 +79,17 @@ internal sealed class Table
         }
     }
 
-    private static (bool HasBlobs, TableFooter Footer) ReadEnds(IFile file)
+    private static (TableFormat Format, bool HasBlobs, TableFooter Footer) ReadEnds(IFile file)
     {
         var length = file.Length;
         if (length < TableHeader.SizeBytes + TableFooter.SizeBytes)
             throw new DamagedFileException(file.Path, length, "too short for a table");
         Span<byte> header = stackalloc byte[TableHeader.SizeBytes];
         file.Read(header, 0);
-        var hasBlobs = TableHeader.Check(header, file.Path);
+        var (format, hasBlobs) = TableHeader.Check(header, file.Path);
         Span<byte> footer = stackalloc byte[TableFooter.SizeBytes];
         file.Read(footer, length - TableFooter.SizeBytes);
-        return (hasBlobs, TableFooter.Read(footer, file.Path, length - TableFooter.SizeBytes));
+        return (format, hasBlobs, TableFooter.Read(footer, file.Path, length - TableFooter.SizeBytes));
     }
 
     public void Hold() => Interlocked.Increment(ref holders);
@@ -131,16 +133,18 @@ internal sealed class Table
     /// <summary>
     /// The block of entries at this offset. Null if something else is there, and for a few blocks that the index finds only by key.
     /// </summary>
-    public Block? FindBlockAt(long offset) => Newest.FindBlockAt(offset) ?? Older?.FindBlockAt(offset);
+    /// <param name="skipsLarge">Leaves out a large value instead of reading it. A blob is never read.</param>
+    public Block? FindBlockAt(long offset, bool skipsLarge) =>
+        Newest.FindBlockAt(offset, skipsLarge || HasBlobs) ?? Older?.FindBlockAt(offset, skipsLarge || HasBlobs);
 
     /// <summary>The same for a position in several tables, as if they were concatenated.</summary>
     /// <returns>The index of the table, and its block.</returns>
-    public static (int Table, Block? Block) FindBlockIn(Table[] tables, long place)
+    public static (int Table, Block? Block) FindBlockIn(Table[] tables, long place, bool skipsLarge = false)
     {
         var table = 0;
         while (place >= tables[table].Record.LengthBytes)
             place -= tables[table++].Record.LengthBytes;
-        return (table, tables[table].FindBlockAt(place));
+        return (table, tables[table].FindBlockAt(place, skipsLarge));
     }
 
     public TableFilter Filter() =>

@@ -23,8 +23,7 @@ internal static class TableHeader
     }
 
     /// <summary>Throws unless the bytes begin a table that this build can read.</summary>
-    /// <returns>Whether it is a blob table.</returns>
-    public static bool Check(ReadOnlySpan<byte> source, string path)
+    public static (TableFormat Format, bool HasBlobs) Check(ReadOnlySpan<byte> source, string path)
     {
         var hasBlobs = source.StartsWith(BlobMagic);
         if (source.Length < SizeBytes || !(hasBlobs || source.StartsWith(Magic)))
@@ -34,7 +33,7 @@ internal static class TableHeader
         var version = BinaryPrimitives.ReadUInt32LittleEndian(source[8..]);
         if (!Enum.IsDefined((TableFormat)version))
             throw new DiskException(
-                path, "read", $"the table has format version {version}, this build reads 2 to 4; upgrade Lutra");
-        return hasBlobs;
+                path, "read", $"the table has format version {version}, this build reads 2 to 5; upgrade Lutra");
+        return ((TableFormat)version, hasBlobs);
     }
 }

@@ -82,7 +82,7 @@ internal sealed class TableTree(Table table, TreeRoot start)
     }
 
     /// <inheritdoc cref="Table.FindBlockAt"/>
-    public Block? FindBlockAt(long offset)
+    public Block? FindBlockAt(long offset, bool skipsLarge)
     {
         var scan = new ScanMemory();
         var block = Root();
@@ -98,6 +98,8 @@ internal sealed class TableTree(Table table, TreeRoot start)
             }
             if (level == IndexLevels - 1 && handle.Offset > offset)
                 return null;
+            if (level == IndexLevels - 1 && handle.IsLarge && skipsLarge)
+                return BlockBuilder.OfKey(block.Key(child), block.Version(child));
             block = Child(block, child, scan);
         }
         return block;

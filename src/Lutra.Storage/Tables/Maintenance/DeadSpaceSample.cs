@@ -80,7 +80,9 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
         {
             var key = hasBlobs ? BlobReference.KeyOf(block.Key(entry)) : block.Key(entry);
             var version = block.Version(entry);
-            var value = BlobReference.VisiblePart(block.ValueSpan(entry), block.IsReference(entry));
+            var value = hasBlobs && view.Runs[run.Value].TryGet(key, KeyHash.Of(key), version, skipsLarge: true, out var reference)
+                ? BlobReference.VisiblePart(reference.Value.Span, isReference: true)
+                : BlobReference.VisiblePart(block.ValueSpan(entry), block.IsReference(entry));
             var entryBytes = Block.EntryHeaderBytes + key.Length + block.ValueSpan(entry).Length;
             var isCopied = !hasBlobs && IsCopied(table, key, version);
             if (isCopied && isMerging)

@@ -177,7 +177,7 @@ internal sealed class MergeScheduler(
     private TableBuild BeginBuild(Merge merge)
     {
         // The sources may have references although the owner of the store has not set the format yet.
-        var format = current.Latest.TableVersion.Blobs.Tables.Length > 0 ? TableFormat.Version4 : current.Format;
+        var format = merge.Sources.Select(table => table.Format).Append(current.Format).Max();
         var writer = new TableWriter(options.BlockBytes, merge.KeyCount, format);
         var pass = rule.Begin(merge.IncludesOldest);
         if (!merge.NextKey.IsEmpty)

@@ -334,9 +334,9 @@ internal sealed class TableMaintenance : IStage
             var build = memtable.Count == 0 ? null : BeginBuild(memtable, TableBuild.Keeping(null));
             return new FlushJob(memtable, build, blobs: null, open, current, events);
         }
-        var separation = new BlobSeparation(current.Latest.TableVersion.Blobs.NextGroup, options.InlineValueBytesMax, rule);
+        var separation = new BlobSeparation(current.Latest.TableVersion.Blobs.NextGroup, options.InlineValueBytesMax, rule, current.Format);
         var blobs = BeginBuild(memtable, separation.CopyBlob, TableWriter.ForBlobs(options.BlockBytes));
-        var entries = BeginBuild(memtable, separation.CopyEntry, new TableWriter(options.BlockBytes, memtable.Count, TableFormat.Version4));
+        var entries = BeginBuild(memtable, separation.CopyEntry);
         return new FlushJob(memtable, entries, blobs, open, current, events);
     }
 

@@ -14,7 +14,7 @@ internal sealed class MemtableKeySource(Memtable memtable, uint visible) : KeySo
 
     public override void Next() => node = FirstVisible(memtable.AfterKey(node));
 
-    public override bool TryGet(ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value)
+    public override bool TryGet(ulong versionMax, ValuePart part, out ulong version, out ReadOnlyMemory<byte> value)
     {
         (version, value) = (memtable.VersionOf(node), memtable.ValueOf(node));
         return version <= versionMax || memtable.TryGet(Key, versionMax, visible, out version, out value);

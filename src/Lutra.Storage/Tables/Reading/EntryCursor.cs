@@ -13,6 +13,9 @@ internal abstract class EntryCursor
     /// <summary>Valid as long as the view; in a scan until the cursor moves.</summary>
     public abstract ReadOnlyMemory<byte> Value { get; }
 
+    /// <inheritdoc cref="ValuePart.Head"/>
+    public virtual ReadOnlyMemory<byte> Head => Value;
+
     /// <summary>The value is stored as a <see cref="BlobReference"/>.</summary>
     public virtual bool IsReference => false;
 

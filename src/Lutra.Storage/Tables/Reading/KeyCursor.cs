@@ -49,11 +49,14 @@ public sealed class KeyCursor
     /// to put, so the newest source that has one is right.
     /// </summary>
     /// <param name="value">Valid as long as the view.</param>
-    public bool TryGet(ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value)
+    public bool TryGet(ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value) =>
+        TryGet(versionMax, ValuePart.All, out version, out value);
+
+    internal bool TryGet(ulong versionMax, ValuePart part, out ulong version, out ReadOnlyMemory<byte> value)
     {
         foreach (var source in Nearest)
         {
-            if (sources[source].TryGet(versionMax, out version, out value))
+            if (sources[source].TryGet(versionMax, part, out version, out value))
                 return true;
         }
 

@@ -17,5 +17,5 @@ internal abstract class KeySource
     public virtual int UnreadBytes(ulong versionMax) => 0;
 
     /// <summary>Finds the newest version of the current key at or below <paramref name="versionMax"/> in this source.</summary>
-    public abstract bool TryGet(ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value);
+    public abstract bool TryGet(ulong versionMax, ValuePart part, out ulong version, out ReadOnlyMemory<byte> value);
 }

@@ -15,6 +15,8 @@ internal sealed class RunCursor(TableRun run, bool ofOlder, ScanMemory? scan, Bl
 
     public override ReadOnlyMemory<byte> Value => current!.Value;
 
+    public override ReadOnlyMemory<byte> Head => current!.Head;
+
     public override bool IsReference => current!.IsReference;
 
     public override int UnreadBytes => current!.UnreadBytes;

@@ -21,7 +21,7 @@ internal static class SpaceSample
         var stepBytes = Math.Max(BlockBytes, lengthBytes / BlocksMax);
         for (var place = stepBytes / 2; place < lengthBytes; place += stepBytes)
         {
-            if (Table.FindBlockIn(version.Tables, place) is not (var table, { Count: > 0 } block))
+            if (Table.FindBlockIn(version.Tables, place, skipsLarge: true) is not (var table, { Count: > 0 } block))
                 continue;
             var key = block.Key(block.Count / 2);
             yield return ((version.Tables[table].HasBlobs ? BlobReference.KeyOf(key) : key).ToArray(), stepBytes);

@@ -15,16 +15,16 @@ internal sealed class TableKeySource(TableRun run, BlobTables blobs) : KeySource
 
     public override int UnreadBytes(ulong versionMax) => cursor.Version <= versionMax ? cursor.UnreadBytes : 0;
 
-    public override bool TryGet(ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value)
+    public override bool TryGet(ulong versionMax, ValuePart part, out ulong version, out ReadOnlyMemory<byte> value)
     {
         version = cursor.Version;
         if (version <= versionMax)
         {
-            value = cursor.Value;
+            value = part == ValuePart.All ? cursor.Value : cursor.Head;
             return true;
         }
         var exists = run.TryGetOlder(cursor.Key, versionMax, out var older);
-        (version, value) = (older.Version, older.Resolve(cursor.Key, blobs));
+        (version, value) = (older.Version, older.Resolve(cursor.Key, blobs, part));
         return exists;
     }
 }

@@ -74,9 +74,8 @@ internal sealed class TableVersion
     /// newest source that has one is right.
     /// </summary>
     /// <param name="visible">The number of visible puts in the active memtable.</param>
-    /// <param name="skipsLarge">Leaves out a large value in a table instead of reading it.</param>
     public bool TryGet(
-        ReadOnlySpan<byte> key, ulong versionMax, uint visible, out ulong version, out ReadOnlyMemory<byte> value, bool skipsLarge = false)
+        ReadOnlySpan<byte> key, ulong versionMax, uint visible, out ulong version, out ReadOnlyMemory<byte> value, ValuePart part)
     {
         if (Active.TryGet(key, versionMax, visible, out version, out value))
             return true;
@@ -90,9 +89,9 @@ internal sealed class TableVersion
         var hash = KeyHash.Of(key);
         foreach (var run in readableRuns)
         {
-            if (!run.TryGet(key, hash, versionMax, skipsLarge, out var found))
+            if (!run.TryGet(key, hash, versionMax, skipsLarge: part == ValuePart.None, out var found))
                 continue;
-            (version, value) = (found.Version, skipsLarge ? default : found.Resolve(key, Blobs));
+            (version, value) = (found.Version, found.Resolve(key, Blobs, part));
             return true;
         }
         return false;

@@ -37,11 +37,14 @@ public sealed class TableView : IDisposable
     /// view.
     /// </summary>
     public bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value) =>
-        Held.TryGet(key, versionMax, visible, out version, out value);
+        TryGet(key, versionMax, ValuePart.All, out version, out value);
+
+    internal bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, ValuePart part, out ulong version, out ReadOnlyMemory<byte> value) =>
+        Held.TryGet(key, versionMax, visible, out version, out value, part);
 
     /// <summary>The same for the version alone, so that a large value is not read.</summary>
     public bool TryGetVersion(ReadOnlySpan<byte> key, ulong versionMax, out ulong version) =>
-        Held.TryGet(key, versionMax, visible, out version, out _, skipsLarge: true);
+        Held.TryGet(key, versionMax, visible, out version, out _, ValuePart.None);
 
     /// <inheritdoc cref="TableVersion.FindReference"/>
     internal int? FindReference(ReadOnlySpan<byte> blobKey, ulong version) => Held.FindReference(blobKey, version);

@@ -1,0 +1,84 @@
+using Lutra.Keyspace.Commands;
+using Lutra.Keyspace.Snapshots;
+using Lutra.Storage.Files;
+
+namespace Lutra.Keyspace.Tests;
+
+/// <summary>What needs only the metadata of keys reads no blob. The blobs are damaged here, so reading one throws.</summary>
+public sealed class MetadataTests
+{
+    private const long Lease = long.MaxValue;
+
+    [Fact]
+    public void Lists_of_keys_and_estimates_read_no_blob()
+    {
+        using var fixture = WithBlobs(KeyspaceLimits.FeatureLevel);
+        DamageBlobs(fixture);
+
+        foreach (var sort in (SortTarget[])[SortTarget.Key, SortTarget.ModRevision])
+        {
+            var keys = fixture.Range(new RangeOperation(KeyRange.All, KeysOnly: true, Sort: sort)).KeyValues;
+            Assert.Equal([(2, Lease), (3, Lease), (4, Lease)], keys.Select(key => ((int)key.CreateRevision.Value, key.Lease)));
+        }
+
+        Assert.Equal(1, fixture.Range(Text.Get("p/a") with { CountOnly = true }).Count);
+        using var view = fixture.Store.Pin();
+        Assert.Equal("p/"u8, Assert.Single(view.LargestPrefixes(5)).Prefix.Span);
+        Assert.Throws<DamagedFileException>(() => fixture.Get("p/a"));
+    }
+
+    [Fact]
+    public void Puts_deletes_and_snapshots_read_no_old_blob()
+    {
+        using var fixture = WithBlobs(KeyspaceLimits.FeatureLevel);
+        DamageBlobs(fixture);
+
+        fixture.Put("p/a", "new");
+        Assert.Equal(2, fixture.Range(Text.Get("p/a")).KeyValues[0].Version);
+        Assert.Equal(1, fixture.Delete("p/b").Deleted);
+        Assert.Equal(2, fixture.Result<DeleteResult>(new DeleteOperation(KeyRange.All)).Deleted);
+
+        using var view = fixture.Store.Pin();
+        using var snapshot = new SnapshotSource(view, default, 0);
+        while (snapshot.Next())
+            Assert.True(snapshot.Key[0] < TableKeys.LeaseKeys);
+    }
+
+    [Fact]
+    public void References_of_both_formats_are_merged_and_the_earlier_one_has_its_metadata_in_the_blob()
+    {
+        using var fixture = WithBlobs(KeyspaceLimits.BlobsFeatureLevel);
+        Assert.All(TablesOf(fixture), path => Assert.Equal(4, fixture.Disk.ReadAll(path)[8]));
+        fixture.Do(new SetFeatureLevelCommand(KeyspaceLimits.BlobHeadsFeatureLevel));
+        fixture.Put("p/d", new string('v', 20_000), Lease);
+        var before = fixture.All();
+
+        fixture.Tables.MergeAll();
+        fixture.Flush();
+
+        Assert.Equal(before, fixture.All());
+        Assert.Equal(4, fixture.Range(new RangeOperation(KeyRange.All, KeysOnly: true)).KeyValues.Count(key => key.Lease == Lease));
+    }
+
+    private static KeyspaceFixture WithBlobs(uint level)
+    {
+        var fixture = new KeyspaceFixture();
+        fixture.Do(new SetFeatureLevelCommand(level));
+        fixture.Do(new GrantLeaseCommand(Lease, 60));
+        foreach (var key in "abc")
+            fixture.Put($"p/{key}", new string('v', 20_000), Lease);
+        fixture.Flush();
+        return fixture;
+    }
+
+    private static IEnumerable<string> TablesOf(KeyspaceFixture fixture) =>
+        fixture.Disk.Paths.Where(path => path.EndsWith(".table", StringComparison.Ordinal));
+
+    private static void DamageBlobs(KeyspaceFixture fixture)
+    {
+        var blobs = TablesOf(fixture).Single(path => fixture.Disk.ReadAll(path).AsSpan().StartsWith("LutraBlb"u8));
+        for (var offset = 10_000; offset < 60_000; offset += 20_000)
+            fixture.Disk.Corrupt(blobs, offset, 1);
+        fixture.Restart();
+    }
+}
