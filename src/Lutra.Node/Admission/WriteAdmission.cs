@@ -4,6 +4,8 @@ using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Following;
 using Lutra.Node.Loop;
+using Lutra.Storage.Files;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Admission;
 
@@ -16,6 +18,9 @@ internal readonly record struct AdmittedWrite(ulong Number, byte[] Command);
 /// </summary>
 internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOptions options, ulong origin)
 {
+    // Ranges are probed on the caller's thread, so only this far unless damage is known.
+    private const long ProbeBudget = 1024;
+
     private readonly RequestLimit admission = new(options.RequestsMax, options.RequestBytesMax);
     private readonly RequestMetrics measures = loop.Metrics.Writes;
     private readonly int commandBytesMax =
@@ -47,6 +52,8 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
             throw new LutraException(tooLarge.Error, tooLarge.Message);
         if (loop.Replica is not { Keyspace.FeatureLevel: >= KeyspaceLimits.LargeRequestsFeatureLevel })
             CheckForOlderMembers(command, encoded.Length, uncompressedBytes);
+        if (command is WriteCommand write && loop.Replica is { Storage.CanBeRepaired: false } alone)
+            RequireIntact(alone.Tables, write.Operation);
         measures.Made.Add();
         if (admission.TryEnter(encoded.Length))
             return new AdmittedWrite(number, encoded);
@@ -58,6 +65,30 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
 
     /// <summary>Called once for each admitted write, when it has ended.</summary>
     public void Leave(int commandBytes) => admission.Leave(commandBytes);
+
+    private static void RequireIntact(TableStore tables, Operation operation)
+    {
+        try
+        {
+            using var view = tables.Pin();
+            var budget = tables.Damage is null ? ProbeBudget : long.MaxValue;
+            WriteProbe.Read(view, operation, ref budget);
+        }
+        catch (DamagedFileException damage)
+        {
+            tables.ReportDamage(damage);
+            throw new LutraException(
+                LutraError.Corrupt, $"The write needs data that is corrupt. Nothing was changed. ({damage.Message})", damage);
+        }
+        catch (DiskException fault)
+        {
+            throw new LutraException(LutraError.Unavailable, $"{fault.Message}. Nothing was changed.", fault);
+        }
+        catch (ObjectDisposedException closed)
+        {
+            throw new LutraException(LutraError.Stopped, "The node has stopped. Nothing was changed.", closed);
+        }
+    }
 
     // Older members have only the default limits, and do not extend a segment for an entry.
     private void CheckForOlderMembers(Command command, int encodedBytes, int uncompressedBytes)

@@ -74,7 +74,9 @@ internal static class StoreMetrics
         text.One("lutra_log_start_index", MetricKind.Gauge, "Index of the last entry removed by log compaction.", report.State?.LogStartIndex);
         text.One("lutra_tables", MetricKind.Gauge, "Number of sorted tables.", tables?.Tables);
         text.One("lutra_tables_bytes", MetricKind.Gauge, "Total size of the table files.", tables?.TableBytes);
-        text.One("lutra_damaged", MetricKind.Gauge, "1 while corrupt or divergent tables are being replaced from another member, otherwise 0.", report.IsDamaged ? 1 : 0);
+        text.One(
+            "lutra_damaged", MetricKind.Gauge, "1 while the node has corrupt or divergent data, otherwise 0.",
+            report.IsDamaged || (report.TableDamage ?? report.LogDamage) is not null ? 1 : 0);
         text.One("lutra_scrubbed_bytes", MetricKind.Gauge, "Table bytes verified in the current scrub pass.", report.State?.ScrubbedBytes);
         text.One(
             "lutra_scrubbed_timestamp_seconds", MetricKind.Gauge, "Unix time of the last completed scrub pass, or 0 if none since startup.",

@@ -9,6 +9,7 @@ using Lutra.Node.Leases;
 using Lutra.Node.Loop;
 using Lutra.Node.Peers;
 using Lutra.Simulation.Recording;
+using Lutra.Storage.Files;
 
 namespace Lutra.Simulation.Cluster;
 
@@ -83,7 +84,9 @@ internal sealed class SimulatedRequests(
         return response with { Result = view.Resolve(response.Result) };
     }
 
-    private static Response ResponseOf(LutraException refused) => new(null, refused.Error, refused.Message);
+    // Workloads take Corrupt for the alarm of that name.
+    private static Response ResponseOf(LutraException refused) =>
+        new(null, refused.InnerException is DamagedFileException ? LutraError.Unavailable : refused.Error, refused.Message);
 
     private sealed class PendingWrite : ClientWrite
     {

@@ -11,7 +11,7 @@ public sealed class DiskFaults
     /// <summary>This write fails with EIO after half of its bytes. 0: none.</summary>
     public int FailWriteIn { get; set; }
 
-    /// <summary>This read fails with EIO. 0: none.</summary>
+    /// <summary>This read times out, although the data are intact. 0: none.</summary>
     public int FailReadIn { get; set; }
 
     /// <summary>This read returns a wrong byte. 0: none.</summary>

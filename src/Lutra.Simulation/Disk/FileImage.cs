@@ -14,11 +14,18 @@ internal sealed class FileImage
     private readonly Dictionary<int, List<byte[]>> unsynced = [];
     // The previous contents of durable sectors.
     private readonly Dictionary<int, byte[]> older = [];
+    private readonly SortedSet<int> bad = [];
     private byte[][] durable = [];
     private byte[][] current = [];
     private long durableLength;
 
     public long Length { get; private set; }
+
+    /// <summary>Reads of this sector fail until all of it is written again, which makes a disk remap it.</summary>
+    public void MarkBad(long offset) => bad.Add((int)(offset / SectorBytes));
+
+    public bool HasBadSector(long offset, long count) =>
+        bad.Count > 0 && count > 0 && bad.GetViewBetween((int)(offset / SectorBytes), (int)((offset + count - 1) / SectorBytes)).Count > 0;
 
     public int Read(Span<byte> target, long offset)
     {
@@ -43,6 +50,8 @@ internal sealed class FileImage
         {
             var (sector, within) = ((int)(offset / SectorBytes), (int)(offset % SectorBytes));
             var piece = Math.Min(SectorBytes - within, source.Length);
+            if (piece == SectorBytes)
+                bad.Remove(sector);
             Replace(sector, Changed(current[sector], source[..piece], within));
             offset += piece;
             source = source[piece..];
@@ -140,6 +149,7 @@ internal sealed class FileImage
             copy.unsynced.Add(sector, [.. versions]);
         foreach (var (sector, version) in older)
             copy.older.Add(sector, version);
+        copy.bad.UnionWith(bad);
         return copy;
     }
 

@@ -110,7 +110,9 @@ internal sealed class MountedFiles(SimulatedDisk disk, SimulatedProcess process,
     {
         RequireAlive();
         if (disk.Faults.IsReadFailing())
-            throw new DiskException(file.Path, "read", "Input/output error (simulated)");
+            throw new DiskException(file.Path, "read", "Connection timed out (simulated)");
+        if (file.Image.HasBadSector(offset, target.Length))
+            throw new DamagedFileException(file.Path, offset, "Input/output error (simulated)");
         disk.Reads++;
         var count = file.Image.Read(target, offset);
         if (count > 0 && disk.Faults.IsMisreading())

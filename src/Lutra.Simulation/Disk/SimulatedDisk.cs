@@ -91,6 +91,9 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, string name)
     /// <summary>Flips the bits of <paramref name="mask"/> in one byte on the medium.</summary>
     public void Corrupt(string path, long offsetBytes, byte mask) => Find(path).Corrupt(offsetBytes, mask);
 
+    /// <summary>Makes the sector with this byte unreadable, also after restarts.</summary>
+    public void MarkBad(string path, long offsetBytes) => Find(path).MarkBad(offsetBytes);
+
     /// <summary>Reverts a durable sector to what it held before its last write.</summary>
     internal void RevertSector(string path, int sector) => Find(path).LoseWrite(sector, all: false);
 

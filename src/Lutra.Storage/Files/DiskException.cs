@@ -22,7 +22,7 @@ public sealed class DiskStuckException(string path, string operation, int second
 public sealed class FolderInUseException(string location, string? holder)
     : DiskException(location, "lock", $"the directory is in use by another process{(holder is null ? "" : $" ({holder})")}");
 
-/// <summary>The bytes on disk are not the bytes that were written: the checksum, the format or the order is wrong.</summary>
+/// <summary>The bytes that were written are lost: they are unreadable, or their checksum, format or order is wrong.</summary>
 public class DamagedFileException(string path, long offsetBytes, string reason)
     : DiskException(path, "read", $"corrupt at byte {offsetBytes}: {reason}")
 {

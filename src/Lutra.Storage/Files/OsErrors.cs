@@ -27,6 +27,15 @@ internal static class OsErrors
         _ => new DiskException(path, operation, exception.Message, exception),
     };
 
+    /// <summary>An unreadable sector is damage, like a wrong checksum. btrfs and ZFS report all damage in this way.</summary>
+    public static DiskException OfRead(string path, long offsetBytes, Exception exception)
+    {
+        var error = exception is IOException ? exception.HResult & 0xffff : 0;
+        return (OperatingSystem.IsWindows() ? WindowsCalls.IsDamage(error) : UnixCalls.IsDamage(error))
+            ? new DamagedFileException(path, offsetBytes, $"{Marshal.GetPInvokeErrorMessage(error)} (error {error})")
+            : Of(path, "read", exception);
+    }
+
     /// <summary>Whether <see cref="Of(string, string, Exception)"/> can convert the exception.</summary>
     public static bool IsKnown(Exception exception) => exception is IOException or UnauthorizedAccessException;
 

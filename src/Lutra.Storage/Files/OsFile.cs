@@ -70,7 +70,7 @@ internal sealed class OsFile : IFile
         }
         catch (Exception exception) when (OsErrors.IsKnown(exception))
         {
-            throw OsErrors.Of(Path, "read", exception);
+            throw OsErrors.OfRead(Path, offset, exception);
         }
     }
 

@@ -24,6 +24,9 @@ internal static partial class UnixCalls
 
     public static bool IsNoSpace(int error) => error == 28 || error == (OperatingSystem.IsMacOS() ? 69 : 122);
 
+    /// <summary>EIO, and on Linux also ENODATA, EBADMSG, EILSEQ and EUCLEAN, which its block layer and file systems use.</summary>
+    public static bool IsDamage(int error) => error == 5 || (OperatingSystem.IsLinux() && error is 61 or 74 or 84 or 117);
+
     public static bool IsNoPermission(int error) => error is 1 or 13;
 
     /// <summary>EBUSY, EXDEV, EINVAL or ENOTSUP.</summary>

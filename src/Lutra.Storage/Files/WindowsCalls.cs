@@ -24,6 +24,9 @@ internal static partial class WindowsCalls
 
     public static bool IsNoSpace(int error) => error is DiskFull or HandleDiskFull or DiskQuotaExceeded;
 
+    /// <summary>ERROR_CRC, _SECTOR_NOT_FOUND, _READ_FAULT, _DATA_CHECKSUM_ERROR, _IO_DEVICE and _FILE_CORRUPT.</summary>
+    public static bool IsDamage(int error) => error is 23 or 27 or 30 or 323 or 1117 or 1392;
+
     public static bool IsNoPermission(int error) => error == AccessDenied;
 
     /// <summary>Syncs a file that is open for writing, with its metadata.</summary>

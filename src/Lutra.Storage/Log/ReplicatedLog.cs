@@ -51,13 +51,20 @@ public sealed class ReplicatedLog : IStage, IDisposable
     /// else throws <see cref="DamagedFileException"/>.
     /// </summary>
     public static ReplicatedLog Open(
-        IFiles files, IScheduler scheduler, LogIdentity identity, LogOptions options, LogEvents events, LogMeasures? measures = null)
+        IFiles files, IScheduler scheduler, LogIdentity identity, LogOptions options, LogEvents events, LogMeasures? measures = null) =>
+        Open(files, scheduler, identity, options, LogPosition.Zero, events, measures);
+
+    /// <param name="contained">The position of the durable tables. Damage up to there is skipped: the log then starts after it.</param>
+    internal static ReplicatedLog Open(
+        IFiles files, IScheduler scheduler, LogIdentity identity, LogOptions options, LogPosition contained, LogEvents events,
+        LogMeasures? measures = null)
     {
         ArgumentNullException.ThrowIfNull(files);
         ArgumentNullException.ThrowIfNull(scheduler);
         ArgumentNullException.ThrowIfNull(options);
         options.Validate();
-        return new ReplicatedLog(files, scheduler, identity, options, events, measures, LogRecovery.Run(files, identity, options));
+        var recovered = LogRecovery.Run(files, identity, options, contained);
+        return new ReplicatedLog(files, scheduler, identity, options, events, measures, recovered);
     }
 
     /// <summary>
@@ -203,6 +210,18 @@ public sealed class ReplicatedLog : IStage, IDisposable
             queue.AddReset(start, durable.Epoch, gone);
         }
         scheduler.Ready(this);
+    }
+
+    /// <summary>Damage that a read or the opening has found in a segment that is still in use, or null. Thread-safe.</summary>
+    internal DamagedFileException? Damage => durable.Damage;
+
+    /// <summary>Like <see cref="Cut"/>, but also drops the last segment if the tables contain all of it. Loop only.</summary>
+    internal void CutAll(LogPosition upTo)
+    {
+        if (upTo == Last && durable.EndsAt(upTo.Index))
+            Reset(upTo);
+        else
+            Cut(upTo);
     }
 
     public string Name => "log writer";

@@ -51,7 +51,6 @@ public sealed class TableStore : IDisposable
     public static TableStore Open(IFiles files, IScheduler scheduler, TableOptions options, IMergeRule rule, TableEvents events)
     {
         var manifest = ManifestFile.ReadOrCreate(files);
-        var nextNumber = ManifestFile.DeleteUnreferenced(files, manifest);
         var cache = new BlockCache(options.BlockCacheBytes);
         var retired = new ConcurrentQueue<Table>();
         TableMaintenance? maintenance = null;
@@ -69,11 +68,13 @@ public sealed class TableStore : IDisposable
         {
             foreach (var record in manifest.Tables)
                 tables.Add(OpenTable(record));
+            // Only now: if a listed table is missing, the others may be all that is left of its data.
+            var nextNumber = ManifestFile.DeleteUnreferenced(files, manifest);
             var current = new CurrentTableVersion(options, [.. tables], manifest.Applied);
             maintenance = new TableMaintenance(
                 files, scheduler, options, rule, events, manifest, nextNumber, current, () => Pin(current, cache, maintenance!), OpenTable, retired);
             maintenance.Wake();
-            var scrubber = new TableScrubber(files, scheduler, current, maintenance.CheckManifest, events.Damaged ?? events.Failed);
+            var scrubber = new TableScrubber(files, scheduler, current, maintenance.CheckManifest, maintenance.ReportDamage);
             return new TableStore(options, current, maintenance, scrubber, cache);
         }
         finally
@@ -271,6 +272,15 @@ public sealed class TableStore : IDisposable
         if (current.Latest.TableVersion.Waiting.Length == 0)
             scrubber.Allow(bytes);
     }
+
+    /// <summary>Passes damage that a reader has found to <see cref="TableEvents.Damaged"/>. Thread-safe.</summary>
+    internal void ReportDamage(DamagedFileException damage) => maintenance.ReportDamage(damage);
+
+    /// <summary>Remembers damage that is not being repaired, until a whole round of the scrubber finds none. Thread-safe.</summary>
+    internal void NoteDamage(DamagedFileException damage) => scrubber.Note(damage);
+
+    /// <summary>The first damage that is remembered, or null. Thread-safe.</summary>
+    internal DamagedFileException? Damage => scrubber.Damage;
 
     /// <summary>The progress of the scrubber. Thread-safe.</summary>
     public ScrubProgress ScrubProgress => scrubber.Progress;

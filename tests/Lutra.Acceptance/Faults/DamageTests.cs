@@ -65,7 +65,9 @@ public sealed class DamageTests
             cluster.Kill(node);
             var log = FilesOf(cluster, node).First(path => path.EndsWith("0001.log", StringComparison.Ordinal));
             saved[log] = await File.ReadAllBytesAsync(log);
-            await File.WriteAllBytesAsync(log, Damaged(saved[log], SectorBytes + 100, new Random(1)));
+
+            // It loses all its entries. It could do without those that its tables contain.
+            await File.WriteAllBytesAsync(log, [.. saved[log].AsSpan(0, SectorBytes), .. new byte[saved[log].Length - SectorBytes]]);
             cluster.Start(node);
             Assert.False(await cluster.StartsAsync(node));
             Assert.Contains(log, cluster.Process(node).Output, StringComparison.Ordinal);

@@ -1,5 +1,4 @@
 using System.Text;
-using Lutra.Storage.Files;
 
 namespace Lutra.Node.Tests.Embedding;
 
@@ -25,15 +24,16 @@ public sealed class DamagedTableTests : IDisposable
     [InlineData(Reading.Range)]
     [InlineData(Reading.Snapshot)]
     [InlineData(Reading.Watch)]
-    public async Task D04_a_reader_that_meets_damage_nobody_can_heal_is_told_that_the_node_stops_and_it_does(Reading reading)
+    public async Task D04_a_reader_that_meets_damage_nobody_can_heal_is_told_so_and_the_node_serves_the_rest(Reading reading)
     {
         await FillAsync(segmentBytes: 128 * 1024, untilLogIsCut: true);
         await DamageTablesAsync();
         await using var damaged = await StartAsync(segmentBytes: 128 * 1024);
         var refused = await Assert.ThrowsAsync<LutraException>(() => ReadAsync(damaged, reading));
-        Assert.Equal(LutraError.Stopped, refused.Error);
+        Assert.Equal(LutraError.Corrupt, refused.Error);
         Assert.Contains(".table", refused.Message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<DamagedFileException>(() => damaged.Stopped);
+        Assert.NotNull(await damaged.GetAsync($"key {Keys - 1}"));
+        Assert.Contains(".table", (await damaged.StatusAsync()).Health, StringComparison.Ordinal);
     }
 
     [Fact]

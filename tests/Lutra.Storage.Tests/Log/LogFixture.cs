@@ -40,6 +40,9 @@ internal sealed class LogFixture
     /// <summary>The last acknowledged position, of any process.</summary>
     public LogPosition Persisted { get; set; }
 
+    /// <summary>The position of the tables.</summary>
+    public LogPosition Contained { get; set; }
+
     public HardState HardState { get; private set; }
 
     public DiskException? Failure { get; private set; }
@@ -52,7 +55,7 @@ internal sealed class LogFixture
         Crash = null;
         Process = Scheduler.StartProcess("n1", exception => Crash = exception);
         Files = Disk.Mount(Process);
-        Log = ReplicatedLog.Open(Files, Process, Identity, options, new LogEvents(
+        Log = ReplicatedLog.Open(Files, Process, Identity, options, Contained, new LogEvents(
             HardStatePersisted: state =>
             {
                 HardState = state;

@@ -1,3 +1,5 @@
+using Lutra.Storage.Files;
+
 namespace Lutra.Storage.Tests.Tables;
 
 /// <summary>The scrubber finds damage in tables that nobody reads.</summary>
@@ -26,6 +28,34 @@ public sealed class ScrubTests
         fixture.Disk.Corrupt(fixture.TablePaths[1], fixture.Disk.ReadAll(fixture.TablePaths[1]).Length - 1, 1);
         Rounds(fixture, 1);
         Assert.Equal(fixture.TablePaths, fixture.Damages.Select(damage => damage.Path));
+    }
+
+    [Fact]
+    public void An_unreadable_sector_is_damage_and_other_errors_of_a_read_are_not()
+    {
+        using var fixture = WithTables(2);
+        fixture.Disk.Faults.FailReadIn = 1;
+        fixture.Disk.MarkBad(fixture.TablePaths[1], 100);
+
+        Rounds(fixture, 1);
+
+        Assert.Equal(fixture.TablePaths[1], Assert.Single(fixture.Damages).Path);
+        Assert.IsType<DamagedFileException>(OsErrors.OfRead("file", 0, new IOException("", OperatingSystem.IsWindows() ? 23 : 5)));
+        Assert.IsType<DiskException>(OsErrors.OfRead("file", 0, new IOException("", 110)));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Damage_is_remembered_until_a_whole_round_finds_none(byte mask)
+    {
+        using var fixture = WithTables(1);
+        fixture.Disk.Corrupt(fixture.TablePaths[0], 100, mask);
+        fixture.Store.NoteDamage(new DamagedFileException(fixture.TablePaths[0], 100, "found by a reader"));
+
+        Rounds(fixture, 3);
+
+        Assert.Equal(mask == 0, fixture.Store.Damage is null);
     }
 
     [Fact]

@@ -1,10 +1,11 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Api;
 
 /// <summary>
 /// Reads run on their callers' threads and may be the first to find corrupt data. The read is then refused, and the data replaced by that of
-/// another member; without one the node stops with the name of the file.
+/// another member if there is one.
 /// </summary>
 /// <param name="repair">Has a damaged table replaced; false if nobody can.</param>
 /// <param name="fail">Stops the node.</param>
@@ -12,6 +13,7 @@ internal sealed class CorruptionGuard(Func<DamagedFileException, bool> repair, A
 {
     /// <exception cref="LutraException">
     /// <see cref="LutraError.Unavailable"/>: the data is damaged here, and will be replaced. <see cref="LutraError.Stopped"/>: the disk failed.
+    /// <see cref="LutraError.Corrupt"/>: it is damaged and cannot be replaced.
     /// </exception>
     public T Read<TState, T>(TState state, Func<TState, T> read)
     {
@@ -23,6 +25,11 @@ internal sealed class CorruptionGuard(Func<DamagedFileException, bool> repair, A
         {
             throw new LutraException(
                 LutraError.Unavailable, $"This node's copy of the data is corrupt and is being replaced; use another node. ({damage.Message})", damage);
+        }
+        catch (DamagedFileException damage) when (TableStore.Owns(damage))
+        {
+            throw new LutraException(
+                LutraError.Corrupt, $"The request needs data that is corrupt, and no other member has a copy. ({damage.Message})", damage);
         }
         catch (ObjectDisposedException closed)
         {

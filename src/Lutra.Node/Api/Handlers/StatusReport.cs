@@ -62,6 +62,7 @@ internal static class StatusReport
 
     private static string HealthOf(Replica replica) =>
         replica.Raft.Leader is null ? "no leader is known"
+        : (replica.Tables.Damage ?? replica.Log.Damage) is { } damage ? damage.Message
         : replica.Maintenance.Space.Problem is { } trouble ? trouble
         : replica.State.Watchdog.IsStalled ? "committed entries are not being applied"
         : replica.Maintenance.DifferentMembers is { Count: > 0 } different ? $"the data of nodes {string.Join(", ", different)} differs, and no majority agrees on one copy"

@@ -7,6 +7,7 @@ using Lutra.Node.Maintenance;
 using Lutra.Node.Peers;
 using Lutra.Node.Platform;
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables;
 using Lutra.Tls;
 
 namespace Lutra.Node.Api;
@@ -60,7 +61,7 @@ internal sealed class NodeHost : IDisposable
             throw;
         }
 
-        Damage = new CorruptionGuard(loop.TryRepair, Fail);
+        Damage = new CorruptionGuard(TryRepair, Fail);
         Writes = new WriteHandler(loop, clock, options, origin);
         Reads = new ReadHandler(loop, clock, options);
         CatchUp = new CatchUp(loop, Reads, clock, options);
@@ -258,6 +259,9 @@ internal sealed class NodeHost : IDisposable
         {
             YieldedException => new NodeEvent(NodeEventLevel.Information, reason.Message),
             RepairException => new NodeEvent(NodeEventLevel.Warning, reason.Message),
+            DamagedFileException or { InnerException: DamagedFileException } => new NodeEvent(
+                NodeEventLevel.Error,
+                $"The node is stopping: {reason.Message}. If it has the only copy, 'lutra recover' salvages what is readable."),
             _ => new NodeEvent(NodeEventLevel.Error, $"The node is stopping: {reason.Message}"),
         });
         lock (making)
@@ -269,6 +273,14 @@ internal sealed class NodeHost : IDisposable
         }
 
         EndAfter(reason);
+    }
+
+    private bool TryRepair(DamagedFileException damage)
+    {
+        var isRepairable = loop.TryRepair(damage);
+        if (!isRepairable && TableStore.Owns(damage))
+            loop.Replica?.Tables.ReportDamage(damage);
+        return isRepairable;
     }
 
     private void Warn(string line) => log(new NodeEvent(NodeEventLevel.Warning, line));

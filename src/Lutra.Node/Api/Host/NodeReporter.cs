@@ -25,6 +25,8 @@ internal static class NodeReporter
             Following = host.Following.Report(isForRoot: false),
             Refusals = loop.Formation.Guard.Refusals,
             IsDamaged = loop.Repair is not null,
+            TableDamage = loop.Replica?.Tables.Damage?.Message,
+            LogDamage = loop.Replica?.Log.Damage?.Message,
             LeasesRenewed = measures.LeasesRenewed.Value,
             LeasesExpired = measures.LeasesExpired.Value,
         };

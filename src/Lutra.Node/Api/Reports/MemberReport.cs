@@ -75,6 +75,12 @@ internal sealed record MemberReport
     /// <summary>The member is replacing corrupt data; <see cref="Health"/> has the progress. Since 0.4.0.</summary>
     public bool Repairing { get; set; }
 
+    /// <summary>Damage in a table that no other copy can replace. Since 0.5.0.</summary>
+    public string? TableDamage { get; set; }
+
+    /// <summary>Damage in a part of the log that is not dropped yet. Since 0.5.0.</summary>
+    public string? LogDamage { get; set; }
+
     /// <summary>The disk is full or the quota is reached.</summary>
     public bool OutOfSpace { get; set; }
 

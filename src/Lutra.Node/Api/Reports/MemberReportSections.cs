@@ -47,6 +47,8 @@ internal static class MemberReportSections
         report.Hangs = !metrics.LoopAnswered;
         report.CleartextPeers = metrics.IsPeerAddressExposed;
         report.Repairing = metrics.IsDamaged;
+        report.TableDamage = metrics.TableDamage;
+        report.LogDamage = metrics.LogDamage;
         report.Quota = metrics.QuotaBytes;
         report.LeaderChanges = metrics.LeaderChanges;
         report.WritesWaiting = metrics.Writes.Waiting;

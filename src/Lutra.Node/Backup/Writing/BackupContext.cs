@@ -43,7 +43,7 @@ internal sealed record BackupContext(
         }
         catch (Storage.Files.DamagedFileException)
         {
-            // The scrubber reports it and has the segment deleted.
+            // The log has noted it, and the segment is going to be dropped.
             return null;
         }
     }

@@ -21,6 +21,12 @@ public sealed record NodeReport(
     /// <summary>Tables are damaged, and are being replaced by those of another member.</summary>
     public bool IsDamaged { get; init; }
 
+    /// <summary>Damage in a table that no other copy can replace, or null.</summary>
+    internal string? TableDamage { get; init; }
+
+    /// <summary>Damage in a part of the log that is not dropped yet, or null.</summary>
+    internal string? LogDamage { get; init; }
+
     /// <summary>Leader only: leases renewed by their holders.</summary>
     public long LeasesRenewed { get; init; }
 

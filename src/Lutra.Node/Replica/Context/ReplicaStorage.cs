@@ -27,7 +27,8 @@ internal sealed class ReplicaStorage : IDisposable
         if (!Keyspace.HasBegun)
             Begin(identity.Initial);
         Log = ReplicatedLog.Open(
-            context.Files, context.Scheduler, new LogIdentity(identity.Cluster, identity.Node), tuning.LogOf(options), logEvents, metrics);
+            context.Files, context.Scheduler, new LogIdentity(identity.Cluster, identity.Node), tuning.LogOf(options), Tables.Durable,
+            logEvents, metrics);
         Recovered = LogRecovery.Recover(Log, Keyspace);
         Commits = new CommitFile(context.Files, context.Scheduler, new LogIdentity(identity.Cluster, identity.Node), failure => context.Log(
             NodeEventLevel.Warning,

@@ -164,11 +164,11 @@ internal sealed class Replica : IDisposable
             failed,
             isOut => context.OnLoop(() => Maintenance.Space.TablesOutOfSpace(isOut)))
         {
-            Damaged = damage =>
+            Damaged = damage => context.OnLoop(() =>
             {
                 if (!repair(damage))
-                    failed(damage);
-            },
+                    Maintenance.Tolerate(damage);
+            }),
         };
         var logEvents = new LogEvents(
             hardState => context.OnLoop(() => Replication.HardStatePersisted(hardState)),

@@ -6,14 +6,13 @@ using Lutra.Storage.Scheduling;
 namespace Lutra.Node.Maintenance;
 
 /// <summary>Reads the log once a round, as much at a time as it is allowed to, because reading checks it.</summary>
-/// <param name="damaged">Called for the first damage of a round.</param>
-internal sealed class LogScrubber(ReplicatedLog log, IScheduler scheduler, Action<DamagedFileException> damaged) : IStage
+internal sealed class LogScrubber(ReplicatedLog log, IScheduler scheduler) : IStage
 {
     private const int StepBytes = 256 * 1024;
 
     private LogIndex next;
     private long allowedBytes;
-    private volatile bool isDone;
+    private volatile bool isDone = true;
 
     public string Name => "log scrubber";
 
@@ -47,13 +46,9 @@ internal sealed class LogScrubber(ReplicatedLog log, IScheduler scheduler, Actio
                 return true;
             }
         }
-        catch (DamagedFileException damage)
-        {
-            damaged(damage);
-        }
         catch (DiskException)
         {
-            // Whoever needs what cannot be read will report it.
+            // The log itself notes damage.
         }
 
         (next, isDone) = (LogIndex.Zero, true);

@@ -37,7 +37,7 @@ internal sealed class ReplicaMaintenance : IDisposable
         Space = new SpaceMonitor(raft, disk, new Quota(options.QuotaBytes, storage.Tables, storage.Keyspace), replica.Peers);
         History = new HistoryAges(replica, storage.Keyspace);
         Capacity = new CapacityMonitor(replica, storage, raft, watches, History);
-        scrubbing = new Scrubbing(storage.Tables, new LogScrubber(storage.Log, context.Scheduler, LogDamaged), context.Clock, tuning, tickMillis);
+        scrubbing = new Scrubbing(storage.Tables, new LogScrubber(storage.Log, context.Scheduler), context.Clock, tuning, tickMillis);
         hashing = new HashStage(storage.Keyspace, context.Scheduler);
         comparison = new DataComparison(context, raft, replica.Peers, hashing, tuning, tickMillis, replica.OnLoop, Differs);
         comparisonAnswers = new ComparisonAnswers(raft, replica.Peers, hashing, replica.OnLoop, Differs);
@@ -149,15 +149,19 @@ internal sealed class ReplicaMaintenance : IDisposable
         context.Failed(new RepairException("The data of this node differs from that of the majority, although its checksums are valid") { Different = found });
     }
 
-    /// <summary>
-    /// What the log holds is applied or will be: once the tables contain it, the damaged segment is dropped, and the node can start again.
-    /// </summary>
-    private void LogDamaged(DamagedFileException damage)
+    /// <summary>No other copy can replace a damaged table, so the node goes on without that part of it.</summary>
+    public void Tolerate(DamagedFileException damage)
     {
-        context.Log(
-            NodeEventLevel.Warning,
-            $"{damage.Message}. Flushing its entries to tables so that the segment can be deleted. Do not restart this node until the "
-            + "file is gone.");
-        storage.Tables.RequestFlush();
+        if (storage.Tables.Damage is null)
+        {
+            context.Log(
+                NodeEventLevel.Error,
+                $"{damage.Message}. No other member has a copy. Requests that need these data fail; run 'lutra doctor' for advice.");
+
+            // After a restart, replaying the log might need what is damaged.
+            storage.Tables.RequestFlush();
+        }
+
+        storage.Tables.NoteDamage(damage);
     }
 }

@@ -24,17 +24,18 @@ internal sealed class Scrubbing(TableStore tables, LogScrubber log, NodeClock cl
     public void Tick()
     {
         var nowMillis = clock.NowMillis;
+        // The log may take longer than the tables.
+        log.Allow(bytesPerTick);
         if (nowMillis < beginsMillis)
             return;
         if (tables.ScrubProgress.Rounds == rounds)
         {
-            roundTicks++;
+            if (roundTicks++ == 0)
+                log.BeginRound();
             tables.Scrub(bytesPerTick);
-            log.Allow(bytesPerTick);
             return;
         }
 
-        log.BeginRound();
         rounds = tables.ScrubProgress.Rounds;
         Volatile.Write(ref lastWallMillis, clock.WallMillis);
         beginsMillis = nowMillis + Math.Max(tuning.ScrubPauseMillisMin, PausePerRound * roundTicks * tickMillis);

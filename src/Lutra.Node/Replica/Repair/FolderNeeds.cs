@@ -38,9 +38,10 @@ internal sealed record FolderNeeds(LogIndex AtLeast, bool AllCommitted, bool Has
     {
         LogPosition start, last;
         IReadOnlyList<TermRun> terms;
-        using (var log = ReplicatedLog.Open(files, new IdleScheduler(), identity, options, new LogEvents(_ => { }, _ => { }, _ => { }, _ => { })))
-            (start, last, terms) = (log.Start, log.Last, log.TermRuns());
         var durable = TableStore.DurableIn(files);
+        var events = new LogEvents(_ => { }, _ => { }, _ => { }, _ => { });
+        using (var log = ReplicatedLog.Open(files, new IdleScheduler(), identity, options, durable ?? LogPosition.Zero, events))
+            (start, last, terms) = (log.Start, log.Last, log.TermRuns());
         var tables = durable?.Index;
         // After a state was installed, the tables are ahead of the log until the log was reset.
         var isLogAhead = tables is { } known ? known <= last.Index : isAlone;
@@ -48,7 +49,7 @@ internal sealed record FolderNeeds(LogIndex AtLeast, bool AllCommitted, bool Has
             tables > last.Index ? tables.Value : start.Index, AllCommitted: tables is null && !isAlone,
             HasWholeLog: start == LogPosition.Zero && !isRestored && isLogAhead)
         {
-            Committed = durable is { } contained && contained.Index > start.Index ? contained : start,
+            Committed = durable is { } contained && contained.Index >= start.Index ? contained : start,
             terms = terms,
         };
     }

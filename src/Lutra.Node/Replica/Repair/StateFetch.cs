@@ -43,6 +43,9 @@ internal sealed class StateFetch : IDisposable
     /// <summary>The label of the member that gives its state now; null: none can.</summary>
     public string? Giver => giver is { } node ? peers.HelloOf(node)?.Label : null;
 
+    /// <summary>Why the last transfer ended early, or null.</summary>
+    public string? Failure { get; private set; }
+
     public void Tick(long nowMillis)
     {
         if (isDone)
@@ -73,7 +76,7 @@ internal sealed class StateFetch : IDisposable
                 return true;
             case TransferEndedFrame ended when Is(from, ended.Transfer):
                 if (!isDone)
-                    GiveUp();
+                    GiveUp(ended);
                 return true;
             default:
                 return false;
@@ -109,11 +112,11 @@ internal sealed class StateFetch : IDisposable
         peers.Send(to, frame);
         // What came was damaged, or could not be written.
         if (frame is TransferEndedFrame ended && Is(to, ended.Transfer))
-            GiveUp();
+            GiveUp(ended);
     }
 
     // The next tick asks another member.
-    private void GiveUp() => (hasBegun, heardMillis) = (false, long.MinValue / 2);
+    private void GiveUp(TransferEndedFrame ended) => (Failure, hasBegun, heardMillis) = (ended.Reason, false, long.MinValue / 2);
 
     private void Complete(IncomingTransfer received)
     {

@@ -24,8 +24,11 @@ internal sealed class TableRepair(NodeContext context, PeerConnections peers, st
 
     /// <summary>What happens now, for users.</summary>
     public string Progress => installation is not null ? "Installing the data received from another member."
-        : fetch?.Giver is { } giver ? $"Receiving a new copy from node {giver}."
+        : fetch?.Giver is { } giver ? $"Receiving a new copy from node {giver}.{Failure}"
         : "Waiting for a member that can send its data. If all others are permanently lost, run 'lutra recover'.";
+
+    private string Failure =>
+        fetch?.Failure is { } reason ? $" The last attempt failed: {reason}. If no member has intact data, run 'lutra recover'." : "";
 
     /// <summary>The replica is open and goes on: only fetches a state, and gives it to <paramref name="received"/>.</summary>
     /// <param name="atLeast">The tables contain the log up to here, and it may have been cut.</param>

@@ -1,4 +1,5 @@
 using Lutra.Raft;
+using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Scheduling;
 
@@ -30,7 +31,20 @@ internal sealed class LogReader(ReplicatedLog log, IScheduler scheduler, Action<
                 return false;
         }
 
-        read(wanted.Follower, wanted.First, log.Read(wanted.First, wanted.Last, wanted.BytesMax));
+        read(wanted.Follower, wanted.First, Read(wanted));
         return true;
+    }
+
+    private IReadOnlyList<Entry> Read(EntriesWanted wanted)
+    {
+        try
+        {
+            return log.Read(wanted.First, wanted.Last, wanted.BytesMax);
+        }
+        catch (DamagedFileException)
+        {
+            // The damaged segment is going to be dropped. The follower then gets a snapshot.
+            return [];
+        }
     }
 }

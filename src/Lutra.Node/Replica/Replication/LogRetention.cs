@@ -10,6 +10,7 @@ namespace Lutra.Node.Replication;
 /// </summary>
 internal sealed class LogRetention(ReplicaContext context, ReplicaStorage storage, ReplicationLags lags)
 {
+    private readonly LogRepair repair = new(context.Node, storage);
     private LogPosition flushed;
     private LogIndex truncated;
     private bool isSuspended;
@@ -33,6 +34,8 @@ internal sealed class LogRetention(ReplicaContext context, ReplicaStorage storag
     {
         lags.Tick(nowMillis, flushed.Index);
         Truncate(isDiskShort);
+        if (!isSuspended)
+            repair.Tick(nowMillis, flushed);
     }
 
     private void Truncate(bool isDiskShort)

@@ -1,5 +1,7 @@
 using Lutra.Node.Peers;
 using Lutra.Raft;
+using Lutra.Storage.Checksums;
+using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Transfer;
@@ -13,6 +15,9 @@ internal sealed class OutgoingTransfer(ulong id, NodeId follower, PinnedTables t
     private readonly Lock gate = new();
     private bool isReading;
     private bool isOver;
+
+    // How much of each file was read, and its checksum so far. The sender's stage only.
+    private readonly (long Bytes, uint Checksum)[] verified = new (long, uint)[tables.Files.Count];
 
     public ulong Id => id;
 
@@ -35,6 +40,19 @@ internal sealed class OutgoingTransfer(ulong id, NodeId follower, PinnedTables t
             isReading = !isOver;
             return isReading;
         }
+    }
+
+    /// <exception cref="DamagedFileException">The chunk is unreadable, or ends a file whose checksum is wrong.</exception>
+    public byte[] Read(Chunk chunk)
+    {
+        var (file, bytes) = (tables.Files[chunk.File], new byte[chunk.LengthBytes]);
+        tables.Read(file, bytes, chunk.OffsetBytes);
+        ref var read = ref verified[chunk.File];
+        if (read.Bytes == chunk.OffsetBytes)
+            read = (read.Bytes + bytes.Length, Crc32C.Extend(read.Checksum, bytes));
+        return read.Bytes < file.LengthBytes || read.Checksum == file.Checksum
+            ? bytes
+            : throw new DamagedFileException(file.Path, 0, "the table checksum does not match the manifest");
     }
 
     public void EndReading()

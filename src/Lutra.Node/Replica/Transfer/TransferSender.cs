@@ -1,5 +1,6 @@
 using Lutra.Node.Peers;
 using Lutra.Raft;
+using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 
@@ -9,8 +10,10 @@ namespace Lutra.Node.Transfer;
 /// Sends the state to followers that need entries no longer in the log. Tables are immutable, so writes continue meanwhile. Files are read
 /// on a stage of its own; everything else is loop only.
 /// </summary>
+/// <param name="aborted">Gets the end of a transfer whose files are damaged, from the stage.</param>
 internal sealed class TransferSender(
-    TableStore tables, RaftNode raft, PeerConnections peers, ConfigurationHistory configurations, Random random, NodeTuning tuning, TransferEvents events)
+    TableStore tables, RaftNode raft, PeerConnections peers, ConfigurationHistory configurations, Random random, NodeTuning tuning, TransferEvents events,
+    Action<NodeId, TransferEndedFrame> aborted)
     : IStage, IDisposable
 {
     /// <summary>The receiver acknowledges after this many chunks.</summary>
@@ -35,6 +38,8 @@ internal sealed class TransferSender(
     public string Name => "transfer sender";
 
     public StageKind Kind => StageKind.Dedicated;
+
+    public TransferBackoff Backoff { get; } = new();
 
     /// <summary>The transfer that the core requested for a follower, or null.</summary>
     public OutgoingTransfer? To(NodeId follower) => transfers.GetValueOrDefault(follower);
@@ -82,6 +87,8 @@ internal sealed class TransferSender(
         // Without the other one's vote there may be no leader to say so.
         raft.CommittedElsewhere(wanted.Committed);
         var atLeast = wanted.AtLeast == StateWantedFrame.AllCommitted ? CommittedWhenAsked(member, wanted.Transfer) : wanted.AtLeast;
+        if (Backoff.Delays(member, nowMillis))
+            return;
         if (atLeast is not { } index || tables.Applied.Index < index || tables.Applied == LogPosition.Zero)
             return;
         if (tables.Durable.Index < index || tables.Durable == LogPosition.Zero)
@@ -107,6 +114,8 @@ internal sealed class TransferSender(
         }
 
         CoveragePoints.TransferHasEverything.HitIf(wanted.File == transfer.Tables.Files.Count);
+        if (wanted.File == transfer.Tables.Files.Count)
+            Backoff.Reset(from);
         if (!transfer.Window.HasStarted && transfer == To(from))
             attempts[from] = AttemptsOf(from) + 1;
         silentSince.Remove(from);
@@ -120,15 +129,19 @@ internal sealed class TransferSender(
     public void Lost(NodeId member)
     {
         silentSince.Remove(member);
+        Backoff.Reset(member);
         transfers.GetValueOrDefault(member)?.Window.Interrupt();
         given.GetValueOrDefault(member)?.Window.Interrupt();
     }
 
-    public void Receive(NodeId from, TransferEndedFrame ended)
+    public void Receive(NodeId from, TransferEndedFrame ended, long nowMillis)
     {
-        if (transfers.TryGetValue(from, out var transfer) && transfer.Id == ended.Transfer)
+        if (Find(from, ended.Transfer) is not { } transfer)
+            return;
+        Backoff.Failed(from, transfer.Window.AcknowledgedBytes, nowMillis);
+        if (transfer == To(from))
             Fail(from);
-        else if (given.TryGetValue(from, out transfer) && transfer.Id == ended.Transfer)
+        else
             EndGiven(from);
     }
 
@@ -185,10 +198,16 @@ internal sealed class TransferSender(
 
         if (transfer.Window.TakeChunk() is not { } chunk || !transfer.TryBeginReading())
             return true;
-        var bytes = new byte[chunk.LengthBytes];
+        byte[] bytes;
         try
         {
-            transfer.Tables.Read(transfer.Tables.Files[chunk.File], bytes, chunk.OffsetBytes);
+            bytes = transfer.Read(chunk);
+        }
+        catch (DamagedFileException damage)
+        {
+            tables.ReportDamage(damage);
+            aborted(transfer.Follower, new TransferEndedFrame(transfer.Id, "the sender's data is corrupt"));
+            return true;
         }
         finally
         {

@@ -35,7 +35,13 @@ internal sealed class Transfers : IDisposable
             (to, frame) => peers.Send(to, frame),
             (to, frame) => replica.OnLoop(() => peers.Send(to, frame)),
             transfer => replica.OnLoop(() => Complete(transfer)));
-        sender = new TransferSender(storage.Tables, raft, peers, configurations, context.Random, replica.Options.Tuning, events);
+        sender = new TransferSender(
+            storage.Tables, raft, peers, configurations, context.Random, replica.Options.Tuning, events,
+            aborted: (to, ended) => replica.OnLoop(() =>
+            {
+                peers.Send(to, ended);
+                sender!.Receive(to, ended, context.Clock.NowMillis);
+            }));
         receiver = new TransferReceiver(context.Files, events);
     }
 
@@ -49,6 +55,8 @@ internal sealed class Transfers : IDisposable
 
     public void Start(NodeId follower)
     {
+        if (sender.Backoff.Delays(follower, context.Clock.NowMillis))
+            return;
         if (sender.To(follower) is null)
             context.Log(NodeEventLevel.Information, $"Node {follower} is too far behind to catch up from the log; sending a snapshot.");
         sender.Start(follower, log.Start, context.Clock.NowMillis);
@@ -81,7 +89,7 @@ internal sealed class Transfers : IDisposable
                 sender.Give(from, wanted, nowMillis);
                 break;
             case TransferEndedFrame ended:
-                sender.Receive(from, ended);
+                sender.Receive(from, ended, nowMillis);
                 // The files of a state being installed are complete and must stay.
                 if (installing is null)
                     receiver.Receive(from, ended);

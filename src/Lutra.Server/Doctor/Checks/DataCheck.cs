@@ -7,6 +7,27 @@ internal static class DataCheck
 {
     public static IEnumerable<Finding> Of(ClusterView cluster)
     {
+        foreach (var node in cluster.Reports.Where(node => node.TableDamage is not null))
+        {
+            yield return new Finding(
+                "corrupt_table", node.Name, FindingLevel.Problem, $"Node {node.Name} has corrupt data, and no other member has a copy.",
+                $"{node.TableDamage}. Requests that need these data fail. Check the disk. Restore a backup, or stop the node and run "
+                + "'lutra recover', which keeps what is readable.")
+            {
+                Over = $"Node {node.Name} has no corrupt data any more.",
+            };
+        }
+
+        foreach (var node in cluster.Reports.Where(node => node.LogDamage is not null))
+        {
+            yield return new Finding(
+                "corrupt_log", node.Name, FindingLevel.Warning, $"A part of the log of node {node.Name} is corrupt.",
+                $"{node.LogDamage}. The node drops it once its tables contain the entries; do not restart it before. Check the disk.")
+            {
+                Over = $"Node {node.Name} has dropped the corrupt part of its log.",
+            };
+        }
+
         foreach (var node in cluster.Reports.DefaultIfEmpty(cluster.Own).Where(node => node.Repairing))
         {
             yield return new Finding(

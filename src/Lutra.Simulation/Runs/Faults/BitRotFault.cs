@@ -34,6 +34,10 @@ internal sealed class BitRotFault(FaultContext context)
             offset = Random.Next(last + 1);
         Context.Note(node, $"byte {offset} of {path} changes");
         node.Disk.Corrupt(path, offset, (byte)(1 << Random.Next(8)));
+        if (Random.Next(3) > 0)
+            return;
+        Context.Note(node, "its sector becomes unreadable");
+        node.Disk.MarkBad(path, offset);
     }
 
     private void Misdirect(Cluster.SimulatedNode node, string path, byte[] bytes)

@@ -5,6 +5,7 @@ using Lutra.Simulation.Runs.Invariants;
 using Lutra.Storage.Log;
 using Lutra.Storage.Log.Format;
 using Lutra.Storage.Log.Slots;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Simulation.Runs.Faults;
 
@@ -25,7 +26,8 @@ internal sealed class LostSectorFault(FaultContext context)
             return;
         node.Kill();
         node.Disk.WriteBack();
-        if (LastConfirmedSector(node.Disk) is { } sector && Context.Supervisor.MayDamage(node))
+        var contained = TableStore.DurableIn(node.Disk.Mount(Context.Cluster.Scheduler.StartProcess(Title)));
+        if (LastConfirmedSector(node.Disk, contained?.Index.Value ?? ulong.MaxValue) is { } sector && Context.Supervisor.MayDamage(node))
         {
             Context.Note(node, $"killed, and sector {sector.Number} of {sector.Path}, the end of its log, is lost");
             Empty(node.Disk, sector.Path, sector.Number);
@@ -40,7 +42,8 @@ internal sealed class LostSectorFault(FaultContext context)
     }
 
     /// <summary>The end of the log's last record; null if it may not be durable, or if nothing was written since the log began.</summary>
-    private static (string Path, int Number)? LastConfirmedSector(SimulatedDisk disk)
+    /// <param name="contained">The tables have the entries up to here, so the node can do without them.</param>
+    private static (string Path, int Number)? LastConfirmedSector(SimulatedDisk disk, ulong contained)
     {
         var files = disk.Image.Current.Files;
         Span<byte> start = stackalloc byte[LogStart.ValueBytes];
@@ -52,10 +55,10 @@ internal sealed class LostSectorFault(FaultContext context)
         var newest = files.Keys.LastOrDefault(path => IsSegment(path) && IsBegun(files[path]));
         if (newest is null)
             return null;
-        var (segment, batch, end) = ReadToItsEnd(files[newest]);
+        var (segment, batch, index, end) = ReadToItsEnd(files[newest]);
         if (segment < LogStart.Read(start).Segment || end == SegmentHeader.SizeBytes || batch != BinaryPrimitives.ReadUInt64LittleEndian(confirmed))
             return null;
-        return (newest, (int)((end - 1) / FileImage.SectorBytes));
+        return index <= contained ? null : (newest, (int)((end - 1) / FileImage.SectorBytes));
     }
 
     internal static bool IsSegment(string path) => path.EndsWith(".log", StringComparison.Ordinal);
@@ -66,7 +69,7 @@ internal sealed class LostSectorFault(FaultContext context)
         return file.Read(first, 0) == first.Length && first.ContainsAnyExcept((byte)0);
     }
 
-    private static (ulong Segment, ulong Batch, long End) ReadToItsEnd(FileImage file)
+    private static (ulong Segment, ulong Batch, ulong Index, long End) ReadToItsEnd(FileImage file)
     {
         Span<byte> first = stackalloc byte[SegmentHeader.UsedBytes];
         file.Read(first, 0);
@@ -74,14 +77,14 @@ internal sealed class LostSectorFault(FaultContext context)
             new ClusterId(BinaryPrimitives.ReadUInt128LittleEndian(first[16..])), new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(first[32..])));
         var number = BinaryPrimitives.ReadUInt64LittleEndian(first[40..]);
         Span<byte> bytes = stackalloc byte[RecordHeader.SizeBytes];
-        var (batch, end) = (0ul, (long)SegmentHeader.SizeBytes);
+        var (batch, index, end) = (0ul, 0ul, (long)SegmentHeader.SizeBytes);
         while (file.Read(bytes, end) == bytes.Length && RecordHeader.TryRead(bytes, identity.Seed(number), out var record))
         {
-            batch = record.Batch;
+            (batch, index) = (record.Batch, record.Index);
             end += RecordHeader.RecordBytes(record.PayloadLength);
         }
 
-        return (number, batch, end);
+        return (number, batch, index, end);
     }
 
     private static void Empty(SimulatedDisk disk, string path, int sector)

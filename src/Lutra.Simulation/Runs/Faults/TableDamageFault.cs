@@ -34,6 +34,12 @@ internal sealed class TableDamageFault(FaultContext context)
         var offset = Random.Next(length);
         Context.Note(node, $"byte {offset} of {path} changes, and must heal");
         node.Disk.Corrupt(path, offset, (byte)(1 << Random.Next(8)));
+        if (Random.Next(3) == 0)
+        {
+            Context.Note(node, "its sector becomes unreadable");
+            node.Disk.MarkBad(path, offset);
+        }
+
         Context.Supervisor.TableDamaged(node, path);
     }
 }

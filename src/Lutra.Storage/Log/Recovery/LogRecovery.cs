@@ -17,7 +17,7 @@ internal sealed class LogRecovery
     private readonly LogOptions options;
     private readonly List<Segment> opened = [];
     private readonly EntryIndex index = new();
-    private readonly IndexPoints indexPoints = new();
+    private IndexPoints indexPoints = new();
     private readonly List<(RecordHeader Header, long Offset)> batch = [];
     private LogStart start;
     private TermRuns terms = new(LogPosition.Zero);
@@ -28,13 +28,13 @@ internal sealed class LogRecovery
     private LogRecovery(IFiles files, LogIdentity identity, LogOptions options) =>
         (this.files, this.identity, this.options) = (files, identity, options);
 
-    public static RecoveredLog Run(IFiles files, LogIdentity identity, LogOptions options)
+    public static RecoveredLog Run(IFiles files, LogIdentity identity, LogOptions options, LogPosition contained)
     {
         LogCreation.CreateIfMissing(files, identity);
-        return new LogRecovery(files, identity, options).Open();
+        return new LogRecovery(files, identity, options).Open(contained);
     }
 
-    private RecoveredLog Open()
+    private RecoveredLog Open(LogPosition contained)
     {
         List<IDisposable> slots = [];
         try
@@ -56,9 +56,7 @@ internal sealed class LogRecovery
                 files.Delete(SegmentName.Unfinished);
             }
             var leftovers = OpenSegments();
-            var (used, endOffset) = ReadAll();
-            var tail = new Tail(files, identity, opened, used, endOffset, lastBatch, confirmed.Batches);
-            tail.Settle();
+            var (used, endOffset) = ReadNeeded(contained, confirmed.Batches);
             // A segment whose first batch was torn becomes a spare again.
             if (used > 0)
                 MakeDurable(opened[used - 1], endOffset);
@@ -105,10 +103,35 @@ internal sealed class LogRecovery
     }
 
     /// <summary>Returns the number of segments with batches, and the end of the last one.</summary>
-    private (int Used, long EndOffset) ReadAll()
+    private (int Used, long EndOffset) ReadNeeded(LogPosition contained, ulong confirmedBatches)
     {
-        long end = 0;
-        for (var at = 0; at < opened.Count; at++)
+        try
+        {
+            return Settle(ReadFrom(0, 0));
+        }
+        catch (DamagedFileException damage) when (contained.Index > start.Position.Index)
+        {
+            if (ResumePoint.Find(opened, identity, contained) is not { } resume || resume.Position.Index <= start.Position.Index)
+                throw;
+            var next = opened.IndexOf(resume.Segment) + 1;
+            opened[..next].ForEach(segment => segment.Damage = damage);
+            index.Clear();
+            (indexPoints, terms) = (new(), new TermRuns(resume.Position));
+            (lastBatch, link, lastBatchOffset) = (resume.Batches, resume.Link, resume.Offset);
+            return Settle(ReadFrom(next, ReadBatches(resume.Segment, resume.Offset, firstOffset: 0)));
+        }
+
+        (int, long) Settle((int Used, long EndOffset) read)
+        {
+            new Tail(files, identity, opened, read.Used, read.EndOffset, lastBatch, confirmedBatches).Settle();
+            return read;
+        }
+    }
+
+    /// <param name="end">The end of the segment before <paramref name="first"/>.</param>
+    private (int Used, long EndOffset) ReadFrom(int first, long end)
+    {
+        for (var at = first; at < opened.Count; at++)
         {
             if (ReadHeader(opened[at]) is not { } header)
                 return (at, end);
@@ -122,7 +145,7 @@ internal sealed class LogRecovery
             }
             opened[at].FirstBatch = header.FirstBatch;
             var batchesBefore = lastBatch;
-            var endHere = ReadBatches(opened[at], at == 0 ? start.FirstOffset : 0);
+            var endHere = ReadBatches(opened[at], SegmentHeader.SizeBytes, at == 0 ? start.FirstOffset : 0);
             // A header without a complete batch was written by a torn write.
             if (lastBatch == batchesBefore)
             {
@@ -158,11 +181,11 @@ internal sealed class LogRecovery
     }
 
     /// <summary>Reads every complete batch of a segment; returns the end of the last one.</summary>
-    private long ReadBatches(Segment segment, long firstOffset)
+    private long ReadBatches(Segment segment, long from, long firstOffset)
     {
-        var scanner = new RecordScanner(segment.File, identity.Seed(segment.Number), SegmentHeader.SizeBytes, segment.SizeBytes, keepsPayloads: false);
+        var scanner = new RecordScanner(segment.File, identity.Seed(segment.Number), from, segment.SizeBytes, keepsPayloads: false);
         var previous = link;
-        long end = SegmentHeader.SizeBytes;
+        var end = from;
         batch.Clear();
         while (true)
         {
@@ -204,7 +227,7 @@ internal sealed class LogRecovery
     /// <remarks>Checks what it reads, so that a transient read error is not written back to the disk.</remarks>
     private void MakeDurable(Segment segment, long endOffset)
     {
-        if (lastBatchOffset == SegmentHeader.SizeBytes)
+        if (lastBatchOffset == SegmentHeader.SizeBytes && segment.Damage is null)
             WriteHeaderAgain(segment);
         var seed = identity.Seed(segment.Number);
         var scanner = new RecordScanner(segment.File, seed, lastBatchOffset, endOffset, keepsPayloads: false);

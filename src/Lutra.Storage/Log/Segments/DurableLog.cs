@@ -1,4 +1,5 @@
 using Lutra.Raft;
+using Lutra.Storage.Files;
 using Lutra.Storage.Log.Slots;
 
 namespace Lutra.Storage.Log.Segments;
@@ -46,6 +47,23 @@ internal sealed class DurableLog
         }
     }
 
+    /// <inheritdoc cref="ReplicatedLog.Damage"/>
+    public DamagedFileException? Damage
+    {
+        get
+        {
+            lock (gate)
+                return segments.Find(static segment => segment.Damage is not null)?.Damage;
+        }
+    }
+
+    /// <summary>Whether this is the last durable entry, and none is about to be replaced.</summary>
+    public bool EndsAt(LogIndex entry)
+    {
+        lock (gate)
+            return last == entry.Value && pendingReplacements.Count == 0;
+    }
+
     /// <summary>A queued entry will replace the entry at <paramref name="at"/> and all after it.</summary>
     public void WillReplace(LogIndex at)
     {
@@ -85,7 +103,7 @@ internal sealed class DurableLog
     {
         lock (gate)
         {
-            for (var at = segments.Count - 1; at > 0; at--)
+            for (var at = segments.Count - 1; at > 0 && segments[at].Damage is null; at--)
             {
                 var point = index.FirstIn(segments[at].Number);
                 var firstEntry = point < index.Count ? index[point] : (EntryIndex.Point?)null;

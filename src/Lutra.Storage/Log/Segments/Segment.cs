@@ -26,6 +26,9 @@ internal sealed class Segment(ulong number, IFile file, int sizeBytes)
     /// <summary>The segment is recycled when its last reader has finished. Guarded by the same lock.</summary>
     public bool IsDropped { get; set; }
 
+    /// <summary>Damage in this segment or near it. The writer then leaves it, and it is deleted instead of being used again.</summary>
+    public DamagedFileException? Damage { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public void WriteZeros(int from, int end)
     {
         for (; from < end; from += zeros.Length)

@@ -241,11 +241,11 @@ internal sealed class SpareSegments : IStage
         {
             wanted = spares.Count < options.SpareSegments;
             // Keeps as many dropped segments as spares: space that nothing else on the disk can take.
-            if (dropped.Count > (wanted ? 0 : options.SpareSegments))
+            if (dropped.Count > (wanted ? 0 : options.SpareSegments) || dropped.Any(segment => segment.Damage is not null))
                 candidate = dropped.Dequeue();
         }
         filledBytes = 0;
-        if (candidate is not null && (!wanted || candidate.SizeBytes != options.SizeOf(lastMade + 1)))
+        if (candidate is not null && (!wanted || candidate.Damage is not null || candidate.SizeBytes != options.SizeOf(lastMade + 1)))
         {
             candidate.File.Dispose();
             surplusPath = SegmentName.PathOf(candidate.Number);

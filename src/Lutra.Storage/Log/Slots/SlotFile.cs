@@ -107,12 +107,11 @@ internal sealed class SlotFile : IDisposable
         // The missing part of a truncated file may be the newer slot.
         if (file.Length is var length and not SizeBytes)
             throw new DamagedFileException(file.Path, length, $"it has {length} bytes instead of {SizeBytes}");
-        var bytes = new byte[SizeBytes];
-        file.Read(bytes, 0);
+        Span<byte> copy = stackalloc byte[HeaderBytes + value.Length];
         var unknownVersion = 0u;
         for (var offset = 0; offset < SizeBytes; offset += CopyBytes)
         {
-            var copy = bytes.AsSpan(offset, HeaderBytes + value.Length);
+            ReadCopy(copy, offset);
             if (!copy.StartsWith(magic))
             {
                 CoveragePoints.SlotCopyNotThere.Hit();
@@ -132,6 +131,19 @@ internal sealed class SlotFile : IDisposable
             throw new DamagedFileException(file.Path, 0, unknownVersion == 0
                 ? "no copy in the file is valid, or the file belongs to another node"
                 : $"its format version is {unknownVersion}; this program reads version {Version}");
+        }
+    }
+
+    /// <summary>An unreadable copy is replaced by the other one of its slot. Without both, the newest value may be lost.</summary>
+    private void ReadCopy(Span<byte> copy, int offset)
+    {
+        try
+        {
+            file.Read(copy, offset);
+        }
+        catch (DamagedFileException)
+        {
+            file.Read(copy, offset ^ CopyBytes);
         }
     }
 

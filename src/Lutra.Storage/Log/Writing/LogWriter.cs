@@ -128,7 +128,11 @@ internal sealed class LogWriter
         if (!queue.TryPeek(out var entry))
             return false;
         var size = RecordHeader.RecordBytes(entry.Payload.Length);
-        if (current is null || offset + size > current.SizeBytes)
+        if (current is { Damage: not null } && spares.TryTake(SegmentHeader.SizeBytes + size, out var intact))
+        {
+            (current, offset) = (intact, 0);
+        }
+        else if (current is null || offset + size > current.SizeBytes)
         {
             // SpareSegments wakes this stage when a segment is ready.
             if (!spares.TryTake(SegmentHeader.SizeBytes + size, out var next))

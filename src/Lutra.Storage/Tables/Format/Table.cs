@@ -19,6 +19,7 @@ internal sealed class Table
     private readonly Action<Table> unused;
     private int holders = 1;
     private TableFilter? filter;
+    private bool isFilterDamaged;
 
     private Table(string path, ManifestTable record, IFile file, BlockCache cache, Action<Table> unused)
     {
@@ -115,7 +116,7 @@ internal sealed class Table
             return false;
         if (Record.Lowest?.AreAllAbove(key, versionMax) == true)
             return false;
-        if (!Filter().MayContain(hash) || !Newest.TryGet(key, ulong.MaxValue, skipsLarge, out found))
+        if (!MayContain(hash) || !Newest.TryGet(key, ulong.MaxValue, skipsLarge, out found))
             return false;
         return found.Version <= versionMax || TryGetOlder(key, versionMax, skipsLarge, out found);
     }
@@ -190,6 +191,19 @@ internal sealed class Table
 
     /// <summary>Called before anything of that size is allocated.</summary>
     public Block Read(BlockHandle handle) => Block.Parse(ReadChecked(handle, BlockBytesMax), Path, handle.Offset);
+
+    private bool MayContain(ulong hash)
+    {
+        try
+        {
+            return isFilterDamaged || Filter().MayContain(hash);
+        }
+        catch (DamagedFileException)
+        {
+            // The index gives the same answer. The scrubber reports the damage.
+            return isFilterDamaged = true;
+        }
+    }
 
     private Block Expect(Block block, BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion)
     {

@@ -34,7 +34,7 @@ internal sealed class TableMaintenance : IStage
     private long stepsSinceFlush;
     // Merges pause during a sample, whose view would keep their old tables. They get as many steps before the next one begins.
     private int stepsOwedToMerges;
-    // A table cannot be read, so nothing is merged until the state was replaced.
+    // A table cannot be read, so nothing is merged until the state was replaced or the scrubber has ended a round.
     private bool isDamaged;
     private Func<InstallJob>? installRequest;
     private DeadSpaceSample? sample;
@@ -105,6 +105,9 @@ internal sealed class TableMaintenance : IStage
 
     /// <summary>Older versions that can still be read, estimated after each compaction and when the tables have grown. Thread-safe.</summary>
     public long OldBytes => Volatile.Read(ref oldBytes);
+
+    /// <inheritdoc cref="TableStore.ReportDamage"/>
+    public void ReportDamage(DamagedFileException damage) => (events.Damaged ?? events.Failed)(damage);
 
     /// <summary>Writes the manifest again if its file is damaged. Thread-safe.</summary>
     public void CheckManifest()
@@ -391,7 +394,7 @@ internal sealed class TableMaintenance : IStage
     {
         if (!manifestIsToBeChecked)
             return false;
-        manifestIsToBeChecked = false;
+        (manifestIsToBeChecked, isDamaged) = (false, false);
         try
         {
             ManifestFile.Read(files);

@@ -28,6 +28,8 @@ internal sealed class TableScrubber(
     private ulong lastOfRound;
     private long passedBytes;
     private long rounds;
+    private volatile bool isRoundClean = true;
+    private volatile DamagedFileException? known;
     private volatile bool hasStopped;
 
     public string Name => "scrubber";
@@ -35,6 +37,12 @@ internal sealed class TableScrubber(
     public StageKind Kind => StageKind.Background;
 
     public ScrubProgress Progress => new(Volatile.Read(ref rounds), Volatile.Read(ref passedBytes));
+
+    /// <inheritdoc cref="TableStore.Damage"/>
+    public DamagedFileException? Damage => known;
+
+    /// <inheritdoc cref="TableStore.NoteDamage"/>
+    public void Note(DamagedFileException damage) => (isRoundClean, known) = (false, known ?? damage);
 
     /// <summary>Thread-safe. Unused bytes do not accumulate.</summary>
     public void Allow(long bytes)
@@ -54,9 +62,15 @@ internal sealed class TableScrubber(
             if (isSuspect ? !Verify(table!) : !Read(table!))
                 return true;
         }
+        catch (DiskException) when (!isSuspect)
+        {
+            isSuspect = true;
+            return true;
+        }
         catch (DiskException)
         {
-            // The next reader of the damaged data will report it.
+            // The failure says nothing about the data. The next round reads them again.
+            isRoundClean = false;
         }
         Leave();
         return true;
@@ -90,6 +104,9 @@ internal sealed class TableScrubber(
             return true;
         }
         (lastNumber, buffer) = (0, []);
+        if (isRoundClean)
+            known = null;
+        isRoundClean = true;
         Volatile.Write(ref allowedBytes, 0);
         Volatile.Write(ref passedBytes, 0);
         Interlocked.Increment(ref rounds);
@@ -138,6 +155,7 @@ internal sealed class TableScrubber(
         catch (DamagedFileException damage)
         {
             CoveragePoints.ScrubFoundDamage.Hit();
+            isRoundClean = false;
             if (!table.IsObsolete && reported.Add(table.Record.Number))
                 damaged(damage);
         }

@@ -1,0 +1,80 @@
+using Lutra.Node.Transfer;
+using Lutra.Raft;
+using Lutra.Simulation.Cluster;
+using static Lutra.Node.Tests.Cluster.Requests;
+
+namespace Lutra.Node.Tests.Cluster;
+
+/// <summary>Wrong bytes and unreadable sectors cost only what they hold.</summary>
+public sealed class LastingDamageTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_leader_notices_the_damaged_table_that_it_sends_and_the_follower_catches_up(bool isUnreadable)
+    {
+        var cluster = Started(1, 3, DamageFixture.Small);
+        var (leader, away) = (cluster.Leader!, cluster.Nodes.First(node => node != cluster.Leader));
+        away.Kill();
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(5));
+        DamageFixture.Fill(cluster);
+        var path = DamageFixture.Damage(leader, "tables/", DamageFixture.ValueOf(0), isUnreadable);
+
+        away.Start();
+
+        Assert.True(cluster.Scheduler.RunUntil(() => !leader.Disk.Paths.Contains(path), Long));
+        Assert.True(cluster.ElectLeader(Long) && cluster.Converge(Long));
+        Assert.All(cluster.Nodes, node => Assert.Equal(DamageFixture.ValueOf(0), cluster.Get(node, "k00")));
+    }
+
+    [Fact]
+    public void The_pause_after_a_failed_transfer_grows_with_its_size_and_with_each_failure()
+    {
+        var (backoff, member) = (new TransferBackoff(), new NodeId(1));
+        backoff.Failed(member, sentBytes: 100_000_000, nowMillis: 0);
+        Assert.Equal((true, false), (backoff.Delays(member, 1000), backoff.Delays(member, 2000)));
+        backoff.Failed(member, sentBytes: 100_000_000, nowMillis: 0);
+        Assert.Equal((true, false), (backoff.Delays(member, 2000), backoff.Delays(new NodeId(2), 0)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_member_of_a_quiet_cluster_drops_its_damaged_log(bool isFoundAtStart)
+    {
+        var cluster = Started(2, 3, options => options with { Tuning = options.Tuning with { ScrubPauseMillisMin = 1000 } });
+        var node = cluster.Nodes.First(each => each != cluster.Leader);
+        for (var key = 1; key < 10; key++)
+            cluster.MustPut(node, $"k{key}", DamageFixture.ValueOf(key));
+        if (isFoundAtStart)
+            DamageFixture.Flush(cluster);
+        var path = DamageFixture.Damage(node, "log/", DamageFixture.ValueOf(3), isUnreadable: true);
+        if (isFoundAtStart)
+            DamageFixture.Restart(cluster, node);
+
+        Assert.True(cluster.Scheduler.RunUntil(() => !node.Disk.Paths.Contains(path), Long));
+
+        cluster.MustPut(node, "later", "1");
+        DamageFixture.Restart(cluster, node);
+        Assert.Equal(DamageFixture.ValueOf(3), cluster.Get(node, "k3"));
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(30, false)]
+    public void A_single_node_survives_a_put_over_a_damaged_value_which_succeeds_if_that_is_a_blob(int key, bool isBlob)
+    {
+        var cluster = Started(3, 1, DamageFixture.Small);
+        var node = cluster.Leader!;
+        DamageFixture.Fill(cluster);
+        DamageFixture.Damage(node, "tables/", DamageFixture.ValueOf(key), isUnreadable: false);
+        DamageFixture.Restart(cluster, node);
+
+        Assert.Equal(isBlob, cluster.Put(node, $"k{key:00}", "new")!.IsDone);
+
+        DamageFixture.Restart(cluster, node);
+        Assert.Equal(isBlob, cluster.Read(node, $"k{key:00}")!.IsDone);
+        Assert.Equal(DamageFixture.ValueOf(50), cluster.Get(node, "k50"));
+        cluster.MustPut(node, "k50", "new");
+    }
+}
