@@ -51,7 +51,14 @@ internal sealed class RecoverCommand : OfflineCommand
             throw new ArgumentException(errors[0]);
         using var recovery = FolderTools.OpenSurvivors(parsed.GetRequiredValue(folders));
         if (!writer.IsJson)
+            ErrorOutput.Hint("Verifying the data. This reads all of it.");
+        recovery.VerifyOrSalvage();
+        if (!writer.IsJson)
+        {
             RecoverReport.Show(recovery, writer);
+            SalvageReport.Show(recovery);
+        }
+
         if (recovery.Best is not { } best)
         {
             ErrorOutput.Write("None of these directories can be used.");
@@ -68,7 +75,16 @@ internal sealed class RecoverCommand : OfflineCommand
             ? MakeNode(recovery, options with { Directory = directory }, writer)
             : MakeSnapshot(recovery, target, writer);
         if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { ["folders"] = RecoverReport.FoldersJson(recovery), ["loss"] = RecoverReport.LossJson(recovery), ["made"] = made });
+        {
+            ResultWriter.Json(new JsonObject
+            {
+                ["folders"] = RecoverReport.FoldersJson(recovery),
+                ["loss"] = RecoverReport.LossJson(recovery),
+                ["salvage"] = SalvageReport.Json(recovery),
+                ["made"] = made,
+            });
+        }
+
         return ExitCode.Ok;
     }
 

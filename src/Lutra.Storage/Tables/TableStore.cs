@@ -48,9 +48,14 @@ public sealed class TableStore : IDisposable
 
     /// <summary>Opens the tables in the manifest, or creates an empty store. Deletes tables that are not in the manifest.</summary>
     /// <exception cref="DamagedFileException">The manifest or a table is damaged or missing.</exception>
-    public static TableStore Open(IFiles files, IScheduler scheduler, TableOptions options, IMergeRule rule, TableEvents events)
+    public static TableStore Open(IFiles files, IScheduler scheduler, TableOptions options, IMergeRule rule, TableEvents events) =>
+        Open(files, scheduler, options, rule, events, ManifestFile.ReadOrCreate(files), unreadable: null);
+
+    /// <param name="unreadable">For a salvage, which deletes nothing: the numbers of the tables that cannot be opened.</param>
+    internal static TableStore Open(
+        IFiles files, IScheduler scheduler, TableOptions options, IMergeRule rule, TableEvents events, Manifest manifest,
+        IReadOnlySet<ulong>? unreadable)
     {
-        var manifest = ManifestFile.ReadOrCreate(files);
         var cache = new BlockCache(options.BlockCacheBytes);
         var retired = new ConcurrentQueue<Table>();
         TableMaintenance? maintenance = null;
@@ -67,9 +72,9 @@ public sealed class TableStore : IDisposable
         try
         {
             foreach (var record in manifest.Tables)
-                tables.Add(OpenTable(record));
+                tables.Add(unreadable?.Contains(record.Number) == true ? Table.Unreadable(record, cache) : OpenTable(record));
             // Only now: if a listed table is missing, the others may be all that is left of its data.
-            var nextNumber = ManifestFile.DeleteUnreferenced(files, manifest);
+            var nextNumber = unreadable is null ? ManifestFile.DeleteUnreferenced(files, manifest) : manifest.NextNumber;
             var current = new CurrentTableVersion(options, [.. tables], manifest.Applied);
             maintenance = new TableMaintenance(
                 files, scheduler, options, rule, events, manifest, nextNumber, current, () => Pin(current, cache, maintenance!), OpenTable, retired);
@@ -281,6 +286,11 @@ public sealed class TableStore : IDisposable
 
     /// <summary>The first damage that is remembered, or null. Thread-safe.</summary>
     internal DamagedFileException? Damage => scrubber.Damage;
+
+    /// <inheritdoc cref="ReadableKeys.Of"/>
+    /// <remarks>Only for a store whose stages do not run.</remarks>
+    internal IEnumerable<byte[]> SalvageKeys(Action<LostKeys> lost) =>
+        ReadableKeys.Of(current.Latest.TableVersion, current.Latest.Visible, lost);
 
     /// <summary>The progress of the scrubber. Thread-safe.</summary>
     public ScrubProgress ScrubProgress => scrubber.Progress;

@@ -60,6 +60,21 @@ public sealed class TableFormatTests
     }
 
     [Fact]
+    public void Format_5_has_36_bytes_of_a_blob_in_its_reference()
+    {
+        using var fixture = new TableFixture(options: TableFixture.WithBlobs with { InlineValueBytesMax = 5 });
+        fixture.Open();
+        fixture.Put("b"u8.ToArray(), [.. Enumerable.Repeat((byte)0x77, 37)]);
+        fixture.Publish();
+        fixture.FlushAll();
+        var table = fixture.Disk.ReadAll(fixture.TablePaths[1]);
+        Assert.Equal("4C7574726154626C05000000", Convert.ToHexString(table, 0, 12));
+        Assert.Equal(
+            "01000000" + "30000080" + "0100000000000000" + "62" + "0100000000000000" + "25000000" + new string('7', 72) + "00000000",
+            Convert.ToHexString(table, 16, 69));
+    }
+
+    [Fact]
     public void The_bytes_of_a_manifest_are_fixed()
     {
         var table = new ManifestTable(3, 400, 0x01020304, "a"u8.ToArray(), "bc"u8.ToArray());

@@ -44,10 +44,25 @@ public sealed record SurvivingFolder(string Folder, string? Fault)
         Revision = survivor.Revision,
         Keys = survivor.Keys,
         IsRefusedCopy = survivor.IsRefusedCopy,
-        Members =
-        [
-            .. survivor.Configuration.Members.Where(member => member.Label.Length > 0)
-                .OrderBy(member => Lutra.Node.Label.Parse(member.Label)).Select(member => member.Label),
-        ],
+        Members = LabelsOf(survivor.Configuration),
     };
+
+    internal static SurvivingFolder Of(Salvage salvage) => new(salvage.Folder, null)
+    {
+        Label = salvage.Identity.Label.Text,
+        Node = salvage.Identity.Node.ToString(),
+        Cluster = salvage.Cluster.ToString(),
+        Term = salvage.Last.Term,
+        Last = salvage.Last,
+        Committed = salvage.Committed,
+        Revision = salvage.State.Revision,
+        Keys = salvage.State.Keys,
+        Members = LabelsOf(salvage.Configuration),
+    };
+
+    private static string[] LabelsOf(Configuration configuration) =>
+    [
+        .. configuration.Members.Where(member => member.Label.Length > 0)
+            .OrderBy(member => Lutra.Node.Label.Parse(member.Label)).Select(member => member.Label),
+    ];
 }

@@ -14,21 +14,23 @@ internal sealed class Table
     /// </summary>
     private const int BlockBytesMax = TableStore.ValueBytesMax + (4 * TableStore.KeyBytesMax);
 
-    private readonly IFile file;
+    // Null if the table could not be opened.
+    private readonly IFile? file;
     private readonly BlockCache cache;
     private readonly Action<Table> unused;
     private int holders = 1;
     private TableFilter? filter;
     private bool isFilterDamaged;
 
-    private Table(string path, ManifestTable record, IFile file, BlockCache cache, Action<Table> unused)
+    private Table(string path, ManifestTable record, IFile? file, BlockCache cache, Action<Table> unused)
     {
         Path = path;
         Record = record;
         this.file = file;
         this.cache = cache;
         this.unused = unused;
-        (Format, HasBlobs, Footer) = ReadEnds(file);
+        (Format, HasBlobs, Footer) =
+            file is null ? (default, false, new TableFooter(0, 0, new(default, 1), default, default, 0)) : ReadEnds(file);
         Newest = new TableTree(this, Footer.Newest);
         Older = Footer.Older == default ? null : new TableTree(this, Footer.Older);
     }
@@ -80,6 +82,9 @@ internal sealed class Table
         }
     }
 
+    /// <summary>Stands for a table that cannot be opened: it has no valid block, so each read of its keys finds damage.</summary>
+    public static Table Unreadable(ManifestTable record, BlockCache cache) => new(record.Path, record, null, cache, _ => { });
+
     private static (TableFormat Format, bool HasBlobs, TableFooter Footer) ReadEnds(IFile file)
     {
         var length = file.Length;
@@ -99,12 +104,12 @@ internal sealed class Table
     {
         if (Interlocked.Decrement(ref holders) > 0)
             return;
-        file.Dispose();
+        file?.Dispose();
         if (IsObsolete)
             unused(this);
     }
 
-    public int ReadRaw(Span<byte> target, long offset) => file.Read(target, offset);
+    public int ReadRaw(Span<byte> target, long offset) => file!.Read(target, offset);
 
     /// <summary>The newest version at or below <paramref name="versionMax"/>.</summary>
     /// <param name="hash">The <see cref="KeyHash"/> of <paramref name="key"/>.</param>
@@ -231,7 +236,7 @@ internal sealed class Table
 
     private void ReadInto(Span<byte> target, BlockHandle handle)
     {
-        var read = file.Read(target, handle.Offset);
+        var read = ReadRaw(target, handle.Offset);
         if (read != target.Length)
             throw new DamagedFileException(Path, handle.Offset + read, "the table is truncated in the middle of a block");
     }

@@ -1,0 +1,58 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Lutra.Cli.Output;
+using Lutra.Node.Restore;
+
+namespace Lutra.Cli.Recover;
+
+/// <summary>Prints what is left out of a corrupt folder.</summary>
+internal static class SalvageReport
+{
+    private const int ListedMax = 50;
+
+    public static void Show(Recovery recovery)
+    {
+        if (recovery.Salvaged is not { State: var state } salvage)
+            return;
+        var output = Console.Out;
+        output.WriteLine($"{salvage.Folder} is corrupt, or was copied while its node ran: {recovery.SalvageCause}.");
+        output.WriteLine($"Its state at revision {state.Revision} can be salvaged, with {Plural.Of(state.Keys, "key")}.");
+        output.WriteLine(salvage.Last.Index < salvage.KnownEnd
+            ? $"LATER WRITES ARE LOST. Log entries {salvage.Last.Index.Next} to {salvage.KnownEnd} are left out, so keys have the values "
+                + "that they had before."
+            : "Later writes, if there were any, are not in this directory.");
+        if (state.HasLostUsers)
+            output.WriteLine("USERS AND ROLES ARE LEFT OUT, if there were any. Authentication is disabled in the new cluster.");
+        output.WriteLine($"Left out as unreadable: {Plural.Of(state.LostKeyCount, "key")}, {Plural.Of(state.LostLeaseCount, "lease")}.");
+        string[] lost =
+        [
+            .. state.LostRanges
+                .Select(range => $"keys in {range.Path} from {Quoted(range.From, "the first")} to {Quoted(range.Through, "the last")}")
+                .Concat(state.LostKeys.Select(key => Quoted(key, ""))).Take(state.LostKeyCount > 0 ? ListedMax + 1 : 0),
+        ];
+        foreach (var line in lost.Take(ListedMax))
+            output.WriteLine($"  {line}");
+        if (lost.Length > ListedMax)
+            output.WriteLine("  and more; the JSON output lists all of them.");
+    }
+
+    public static JsonObject? Json(Recovery recovery) => recovery.Salvaged is not { State: var state } salvage ? null : new JsonObject
+    {
+        ["cause"] = recovery.SalvageCause,
+        ["lost_entries"] = salvage.KnownEnd.Value - salvage.Last.Index.Value,
+        ["lost_users"] = state.HasLostUsers,
+        ["lost_leases"] = state.LostLeaseCount,
+        ["lost_keys"] = state.LostKeyCount,
+        ["keys_base64"] = new JsonArray([.. state.LostKeys.Select(key => (JsonNode)Convert.ToBase64String(key))]),
+        ["ranges"] = new JsonArray([.. state.LostRanges.Select(range => new JsonObject
+        {
+            ["table"] = range.Path,
+            ["from_base64"] = Convert.ToBase64String(range.From),
+            ["through_base64"] = Convert.ToBase64String(range.Through),
+        })]),
+    };
+
+    private static string Quoted(byte[] key, string ifEmpty) =>
+        key.Length == 0 ? ifEmpty : $"\"{JsonEncodedText.Encode(Encoding.UTF8.GetString(key))}\"";
+}

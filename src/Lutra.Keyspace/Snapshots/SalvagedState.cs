@@ -1,0 +1,152 @@
+using Lutra.Keyspace.Auth;
+using Lutra.Raft;
+using Lutra.Storage.Bytes;
+using Lutra.Storage.Files;
+using Lutra.Storage.Tables;
+
+namespace Lutra.Keyspace.Snapshots;
+
+/// <summary>
+/// The intact part of damaged tables. Each key is looked up as for a client, which fails if a damaged block may have a newer version,
+/// so no older value takes the place of a lost one. The names of lost keys and of keys with a lease are kept in memory.
+/// </summary>
+internal sealed class SalvagedState
+{
+    private readonly TableStore tables;
+    private readonly StateRecord state;
+    private readonly HashSet<long> leases = [];
+    private readonly SortedSet<byte[]> attachments = new(ReadableKeys.Order);
+    private readonly SortedSet<byte[]> omitted = new(ReadableKeys.Order);
+
+    /// <summary>Reads everything once, to find what is lost.</summary>
+    public SalvagedState(TableStore tables)
+    {
+        this.tables = tables;
+        using (var view = tables.Pin())
+            state = StateRecord.Load(view);
+        try
+        {
+            using var view = tables.Pin();
+            AuthTable.Load(view);
+        }
+        catch (DamagedFileException)
+        {
+            HasLostUsers = true;
+        }
+
+        foreach (var key in Candidates(NoteRange))
+        {
+            try
+            {
+                if (Find(key) is { } entry && !TryKeep(entry))
+                    omitted.Add(key);
+            }
+            catch (DamagedFileException)
+            {
+                omitted.Add(key);
+            }
+        }
+    }
+
+    public Revision Revision => new(state.Revision);
+
+    public long Keys { get; private set; }
+
+    public long Leases => leases.Count;
+
+    public long LostKeyCount => state.Keys - Keys;
+
+    public long LostLeaseCount => state.Leases - Leases;
+
+    /// <summary>Some users or roles may be lost, so all are left out and authentication is disabled.</summary>
+    public bool HasLostUsers { get; }
+
+    /// <summary>The lost keys whose names are known. Some may have been deleted anyway.</summary>
+    public IEnumerable<byte[]> LostKeys => omitted.Where(key => key[0] == TableKeys.User).Select(key => key[1..]);
+
+    /// <summary>Where further keys may be lost. An empty bound is none.</summary>
+    public List<LostKeys> LostRanges { get; } = [];
+
+    /// <summary>At least the number of entries.</summary>
+    public long EntryCount { get; private set; } = 1;
+
+    public ISnapshotEntries Open(ClusterId cluster, long nowMillis) =>
+        new Cursor(new SnapshotHeader(cluster, tables.Applied, Revision, nowMillis, tables.Sizes.TableBytes), Entries().GetEnumerator());
+
+    private IEnumerable<byte[]> Candidates(Action<LostKeys> lost) =>
+        tables.SalvageKeys(lost).TakeWhile(key => key[0] <= TableKeys.User).Where(key => key[0] switch
+        {
+            TableKeys.Small => TableKeys.Alarms.SequenceEqual(key) || (TableKeys.Auth.SequenceEqual(key) && !HasLostUsers),
+            TableKeys.Users or TableKeys.Roles => !HasLostUsers,
+            _ => key[0] is TableKeys.Idempotency or TableKeys.Leases or TableKeys.User,
+        });
+
+    private void NoteRange(LostKeys range)
+    {
+        static byte[] Bound(byte[] key) => key[0] == TableKeys.User ? key[1..] : [];
+        if (range.From[0] <= TableKeys.User && range.Through[0] >= TableKeys.User)
+            LostRanges.Add(range with { From = Bound(range.From), Through = Bound(range.Through) });
+    }
+
+    /// <summary>Null if the key was deleted.</summary>
+    private TableEntry? Find(byte[] key)
+    {
+        using var view = tables.Pin();
+        var isUser = key[0] == TableKeys.User;
+        if (!view.TryGet(key, isUser ? (ulong)state.Revision : ulong.MaxValue, out var version, out var value)
+            || (isUser ? KeyVersion.IsTombstoneRecord(value.Span) : KeyspaceMergePass.IsEnded(key[0], value.Span)))
+            return null;
+        return new TableEntry(key, isUser ? version : Math.Min(version, tables.Applied.Index.Value), value.ToArray());
+    }
+
+    /// <summary>False for a key whose lease is lost: it would never expire.</summary>
+    private bool TryKeep(TableEntry entry)
+    {
+        EntryCount++;
+        if (entry.Key[0] == TableKeys.Leases)
+            leases.Add(TableKeys.ReadLease(entry.Key));
+        if (entry.Key[0] != TableKeys.User)
+            return true;
+        if (KeyVersion.Read(entry.Version, entry.Value).Lease is not 0 and var lease)
+        {
+            if (!leases.Contains(lease))
+                return false;
+            byte[] attachment = [.. new byte[TableKeys.LeaseBytes], .. entry.Key.AsSpan(1)];
+            TableKeys.WriteLeaseKeys(attachment, lease);
+            attachments.Add(attachment);
+            EntryCount++;
+        }
+
+        Keys++;
+        return true;
+    }
+
+    private IEnumerable<TableEntry> Entries()
+    {
+        var (index, record, unsent) = (tables.Applied.Index.Value, new ByteWriter(), new Queue<byte[]>(attachments));
+        (state with { Keys = Keys, Leases = Leases, ClearedAt = 0, AwaitsJump = false }).Write(record);
+        yield return new TableEntry(TableKeys.State.ToArray(), index, record.WrittenMemory);
+        foreach (var key in Candidates(_ => { }).Where(key => !omitted.Contains(key)))
+        {
+            while (key[0] > TableKeys.LeaseKeys && unsent.TryDequeue(out var attachment))
+                yield return new TableEntry(attachment, index, AttachmentRecord.AttachedBytes);
+            if (Find(key) is { } entry)
+                yield return entry;
+        }
+    }
+
+    private sealed record TableEntry(byte[] Key, ulong Version, ReadOnlyMemory<byte> Value);
+
+    private sealed class Cursor(SnapshotHeader header, IEnumerator<TableEntry> entries) : ISnapshotEntries
+    {
+        public SnapshotHeader Header => header;
+
+        public ReadOnlySpan<byte> Key => entries.Current.Key;
+
+        public ulong Version => entries.Current.Version;
+
+        public ReadOnlyMemory<byte> Value => entries.Current.Value;
+
+        public bool Next() => entries.MoveNext();
+    }
+}

@@ -1,0 +1,91 @@
+using Lutra.Keyspace;
+using Lutra.Node.Repair;
+using Lutra.Raft;
+using Lutra.Storage.Files;
+using Lutra.Storage.Log.Recovery;
+using Lutra.Storage.Tables;
+
+namespace Lutra.Node.Restore;
+
+/// <summary>
+/// The states in a damaged folder on which its log can be replayed. Without its newest runs, a store is in an earlier state. That is all
+/// that a copy has whose manifest was copied after a flush, and its tables before.
+/// </summary>
+internal sealed class SalvageBases
+{
+    private static readonly TableOptions InMemory = new(MemtableBytes: int.MaxValue) { SpillBytes = long.MaxValue };
+
+    private readonly IFiles files;
+    private readonly Manifest manifest;
+    private readonly HashSet<ulong> unreadable;
+
+    public SalvageBases(IFiles files)
+    {
+        this.files = files;
+        manifest = TableStore.DurableIn(files) is null ? Manifest.Empty : ManifestFile.Read(files);
+        unreadable = [.. manifest.Tables.Where(table => !CanOpen(table)).Select(table => table.Number)];
+
+        // The keys of blobs sort before all others. Without their table, each reference reports its blob as missing.
+        manifest = manifest with
+        {
+            Tables = [.. manifest.Tables.Where(table => table.SmallestKey.Span[0] > 0 || !unreadable.Contains(table.Number))],
+        };
+    }
+
+    /// <summary>The position of all tables together.</summary>
+    public LogPosition Durable => manifest.Applied;
+
+    /// <summary>Oldest first, beginning with the empty state.</summary>
+    public List<Manifest> Find(LogSalvage log)
+    {
+        using var all = Open(manifest, new KeyspaceMergeRule());
+        using var view = all.Pin();
+        List<Manifest> bases = [Manifest.Empty];
+        var isWhole = true;
+        for (var run = view.Runs.Length - 1; run >= 0; run--)
+        {
+            // A run without a state record may have lost its first tables to a merge that is in a newer run.
+            var first = view.Runs[run].Tables[0].Record;
+            isWhole &= first.SmallestKey.Span.SequenceEqual(TableKeys.State);
+            var older = manifest with { Tables = [.. manifest.Tables.SkipWhile(table => table.Number != first.Number)] };
+            if ((run == 0 || isWhole) && IndexOf(older) is { } index)
+                bases.Add(run == 0 ? manifest : older with { Applied = new LogPosition(index, log.TermAt(index) ?? Term.Zero.Next) });
+        }
+
+        return bases;
+    }
+
+    /// <summary>Opens tables that never write to the folder.</summary>
+    public TableStore Open(Manifest state, KeyspaceMergeRule rule) => TableStore.Open(
+        files, new IdleScheduler(), InMemory, rule, new TableEvents(_ => { }, () => { }, _ => { }, _ => { }), state, unreadable);
+
+    /// <summary>The log index of the state record; null if that is damaged.</summary>
+    private LogIndex? IndexOf(Manifest state)
+    {
+        using var tables = Open(state, new KeyspaceMergeRule());
+        using var view = tables.Pin();
+        try
+        {
+            return view.TryGet(TableKeys.State, ulong.MaxValue, out var index, out var record)
+                ? new LogIndex(StateRecord.Read(record).AwaitsJump ? index + 1 : index)
+                : null;
+        }
+        catch (DamagedFileException)
+        {
+            return null;
+        }
+    }
+
+    private bool CanOpen(ManifestTable table)
+    {
+        try
+        {
+            Table.Open(files, table, new BlockCache(0), _ => { }).Release();
+            return true;
+        }
+        catch (DamagedFileException)
+        {
+            return false;
+        }
+    }
+}
