@@ -67,6 +67,7 @@ public sealed class ContainedDamageTests
             Assert.Equal(LogFixture.Positions(1, contained + 1, Count + 2 - contained), LogFixture.Contents(log));
 
         fixture.Cut(1, Count + 2);
+        fixture.Log.CutAll(fixture.Log.Last);
         fixture.Run();
         Assert.DoesNotContain(SegmentName.PathOf(1), fixture.Disk.Paths);
         Assert.Null(fixture.Restart().Damage);

@@ -234,6 +234,10 @@ public sealed class DamageTests
         using var cursor = view.OpenCursor();
         for (var valid = cursor.Seek([], ulong.MaxValue); valid; valid = cursor.Next())
             Assert.True(view.TryGet(cursor.Key, cursor.Version, out _, out _));
+
+        // Lookups do without a damaged filter.
+        foreach (var table in view.Tables)
+            table.Filter();
     }
 
     private static void Verify(TableFixture fixture, string path)

@@ -12,8 +12,8 @@ namespace Lutra.Node.Transfer;
 /// </summary>
 /// <param name="aborted">Gets the end of a transfer whose files are damaged, from the stage.</param>
 internal sealed class TransferSender(
-    TableStore tables, RaftNode raft, PeerConnections peers, ConfigurationHistory configurations, Random random, NodeTuning tuning, TransferEvents events,
-    Action<NodeId, TransferEndedFrame> aborted)
+    TableStore tables, RaftNode raft, PeerConnections peers, ConfigurationHistory configurations, Random random, NodeTuning tuning,
+    TransferEvents events, Action<NodeId, TransferEndedFrame> aborted)
     : IStage, IDisposable
 {
     /// <summary>The receiver acknowledges after this many chunks.</summary>
