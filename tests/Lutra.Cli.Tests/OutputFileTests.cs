@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Tests;
@@ -55,5 +56,37 @@ public sealed class OutputFileTests : IDisposable
         File.WriteAllText(file, "old");
         await Assert.ThrowsAsync<InvalidOperationException>(() => OutputFile.WriteAsync(file, _ => throw new InvalidOperationException()));
         Assert.Equal(("old", 1), (File.ReadAllText(file), Directory.GetFiles(folder).Length));
+    }
+
+    [Theory]
+    [InlineData("077", "600")]
+    [InlineData("002", "664")]
+    public void New_certificates_follow_the_umask_and_keys_are_private(string umask, string mode)
+    {
+        var program = Path.Combine(AppContext.BaseDirectory, "lutra.dll");
+        Run($"umask {umask}; dotnet '{program}' cert init 1=localhost --dir .");
+        Assert.Equal($"{mode}\n{mode}\n600\n", Run("stat -c %a 1.crt 1.conf 1.key"));
+    }
+
+    [Fact]
+    public async Task A_replaced_file_keeps_its_mode_and_owner_unless_it_is_a_secret()
+    {
+        Run("touch text export key; chmod 640 *" + (Environment.IsPrivilegedProcess ? "; chown 12:34 *" : ""));
+        var before = Run("stat -c %a:%u:%g text export");
+        OutputFile.WriteText(Path.Combine(folder, "text"), "new", isSecret: false);
+        OutputFile.WriteText(Path.Combine(folder, "key"), "new", isSecret: true);
+        await OutputFile.WriteAsync(Path.Combine(folder, "export"), _ => Task.CompletedTask);
+        Assert.Equal((before, "600\n"), (Run("stat -c %a:%u:%g text export"), Run("stat -c %a key")));
+    }
+
+    private string Run(string script)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The commands are those of Linux.");
+        var start = new ProcessStartInfo("sh", ["-ec", script]) { WorkingDirectory = folder, RedirectStandardOutput = true };
+        using var shell = Process.Start(start)!;
+        var output = shell.StandardOutput.ReadToEnd();
+        shell.WaitForExit();
+        Assert.Equal(0, shell.ExitCode);
+        return output;
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
 using System.Text;
 using Lutra.Storage.Files;
 
@@ -9,13 +8,14 @@ namespace Lutra.Cli.Output;
 /// A file that a command writes. A regular file gets its name only once it is complete and durable; links keep pointing to it.
 /// Standard output (<c>-</c>), pipes and devices are written directly.
 /// </summary>
-internal sealed partial class OutputFile
+internal static class OutputFile
 {
     private const string Unfinished = ".unfinished";
     private static readonly string[] standardOutputPaths = ["-", "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1"];
 
     /// <summary>Whether the path stands for a stream: standard output, a pipe or a device.</summary>
-    public static bool IsStream(string path) => standardOutputPaths.Contains(path) || DescriptorOf(path) is not null || !IsRegularOrMissing(path);
+    public static bool IsStream(string path) =>
+        standardOutputPaths.Contains(path) || DescriptorOf(path) is not null || !FileMetadata.IsRegularOrMissing(path);
 
     public static Stream OpenStream(string path)
     {
@@ -40,19 +40,20 @@ internal sealed partial class OutputFile
     {
         using var replacement = Begin(path);
         await write(((OsFile)replacement.File).Stream);
-        if (File.Exists(ResolveLink(path)) && !OperatingSystem.IsWindows())
-            File.SetUnixFileMode(replacement.File.Path, File.GetUnixFileMode(path));
+        if (File.Exists(ResolveLink(path)))
+            FileMetadata.CopyPermissions(path, replacement.File.Path);
         Commit(replacement, path);
     }
 
-    /// <param name="isSecret">Only its owner can read the file; otherwise everyone can.</param>
+    /// <param name="isSecret">Only its owner can read the file; otherwise it keeps its permissions, or follows the umask.</param>
     public static void WriteText(string path, string text, bool isSecret)
     {
-        const UnixFileMode readable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
         using var replacement = Begin(path);
         replacement.Append(Encoding.UTF8.GetBytes(text));
-        if (!isSecret && !OperatingSystem.IsWindows() && !File.GetUnixFileMode(replacement.File.Path).HasFlag(readable))
-            File.SetUnixFileMode(replacement.File.Path, readable);
+        if (!isSecret && File.Exists(ResolveLink(path)))
+            FileMetadata.CopyPermissions(path, replacement.File.Path);
+        else if (!isSecret)
+            FileMetadata.ApplyUmask(replacement.File.Path);
         Commit(replacement, path);
     }
 
@@ -88,21 +89,4 @@ internal sealed partial class OutputFile
 
         return null;
     }
-
-    private static bool IsRegularOrMissing(string path)
-    {
-        if (!OperatingSystem.IsLinux())
-            return !path.StartsWith("/dev/", StringComparison.Ordinal);
-
-        // The layout of struct statx is the same on all architectures: the mode is a 16-bit number at byte 28.
-        const int currentFolder = -100, modeMask = 1, modeOffset = 28, kindMask = 0xf000, regular = 0x8000, folder = 0x4000;
-        Span<byte> status = stackalloc byte[256];
-        if (Status(currentFolder, path, 0, modeMask, ref MemoryMarshal.GetReference(status)) != 0)
-            return true;
-        var kind = MemoryMarshal.Read<ushort>(status[modeOffset..]) & kindMask;
-        return kind is regular or folder;
-    }
-
-    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Status(int folder, string path, int flags, uint mask, ref byte status);
 }
