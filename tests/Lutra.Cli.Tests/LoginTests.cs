@@ -1,4 +1,5 @@
 using Lutra.Cli.Tests.BadInput;
+using Lutra.Cli.Tests.Bench;
 using Lutra.Hosting.Following;
 
 namespace Lutra.Cli.Tests;
@@ -31,6 +32,15 @@ public sealed class LoginTests : IAsyncLifetime
         Assert.NotEqual(0, get.Exit);
         Assert.Equal(get.Exit, other.Exit);
         Assert.Equal(get.Errors, other.Errors);
+    }
+
+    [Fact]
+    public async Task A_benchmark_needs_no_permission_to_read_the_status()
+    {
+        await using var store = await FaultyStore.StartAsync(served.Address);
+        store.DeniedPath = "/etcdserverpb.Maintenance/Status";
+        var run = await CommandRun.OfAsync($"bench put --workers 1 --warm-up 0 --seconds 1 --user app:x -s {store.Address}".Split(' '));
+        Assert.True(run.Exit == 0, run.Errors);
     }
 
     [Fact]

@@ -71,7 +71,7 @@ internal sealed class BenchCommand : ClientCommand
         {
             // The first call to each server logs in, which must not be measured.
             foreach (var channel in channels.Take(login is null ? 0 : servers.Length))
-                await channel.CallAsync("etcdserverpb.Maintenance/Status", new StatusRequest(), StatusResponse.Parser, cancellationToken);
+                await LogInAsync(channel, cancellationToken);
             await using var load = make(plan);
             var result = await WithProgressAsync(writer, progress => new BenchRun(plan, channels).RunAsync(name, load, progress, cancellationToken));
             Write(writer, plan, result);
@@ -85,6 +85,18 @@ internal sealed class BenchCommand : ClientCommand
         {
             foreach (var channel in channels)
                 channel.Dispose();
+        }
+    }
+
+    private static async Task LogInAsync(GrpcChannel channel, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await channel.CallAsync("etcdserverpb.Maintenance/Status", new StatusRequest(), StatusResponse.Parser, cancellationToken);
+        }
+        catch (GrpcException)
+        {
+            // Recent versions of etcd show their status only to root. A failed login is a LutraException.
         }
     }
 

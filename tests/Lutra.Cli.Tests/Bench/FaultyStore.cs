@@ -37,6 +37,9 @@ internal sealed class FaultyStore : IAsyncDisposable
 
     public Action<RangeRequest, RangeResponse> OnRange { get; set; } = (_, _) => { };
 
+    /// <summary>The path of a method that gets the status PermissionDenied.</summary>
+    public string? DeniedPath { get; set; }
+
     public static async Task<FaultyStore> StartAsync(string address)
     {
         var store = new FaultyStore(address);
@@ -70,6 +73,12 @@ internal sealed class FaultyStore : IAsyncDisposable
     private async Task ServeAsync(HttpContext http)
     {
         http.Response.ContentType = "application/grpc";
+        if (http.Request.Path.Value == DeniedPath)
+        {
+            http.Response.AppendTrailer("grpc-status", "7");
+            return;
+        }
+
         try
         {
             await (http.Request.Path.Value switch
