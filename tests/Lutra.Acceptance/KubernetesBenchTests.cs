@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Lutra.Acceptance.Etcd;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance;
 

@@ -1,4 +1,3 @@
-using Lutra.Acceptance.Processes;
 using Lutra.Client;
 using Lutra.Node.Tests.Embedding;
 

@@ -1,5 +1,3 @@
-using Lutra.Acceptance.Processes;
-
 namespace Lutra.Acceptance;
 
 /// <summary>The only acceptance test that plain <c>dotnet test</c> runs. It needs nothing but the SDK.</summary>

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Lutra.Bench.Compare;
 
 namespace Lutra.Bench.Following;
 

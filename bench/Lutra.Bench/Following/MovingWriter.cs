@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Lutra.Bench.Compare;
 using Lutra.Client;
 
 namespace Lutra.Bench.Following;

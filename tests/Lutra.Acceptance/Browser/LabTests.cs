@@ -1,5 +1,4 @@
 using Lutra.Acceptance.Packages;
-using Lutra.Acceptance.Processes;
 using static Microsoft.Playwright.Assertions;
 
 namespace Lutra.Acceptance.Browser;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using k8s;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Clients;
 

@@ -1,5 +1,4 @@
 using Lutra.Acceptance.Etcd.Starting;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Deployments;
 

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using k8s;
 using k8s.Autorest;
 using k8s.Models;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Deployments;
 

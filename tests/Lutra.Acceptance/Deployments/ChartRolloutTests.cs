@@ -1,5 +1,3 @@
-using Lutra.Acceptance.Processes;
-
 namespace Lutra.Acceptance.Deployments;
 
 /// <summary>What the chart must do itself, because the StatefulSet controller does not.</summary>

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Deployments;
 

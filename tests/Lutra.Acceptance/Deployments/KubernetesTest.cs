@@ -1,5 +1,3 @@
-using Lutra.Acceptance.Processes;
-
 namespace Lutra.Acceptance.Deployments;
 
 /// <summary>Gives each test a cluster of its own. The tests run one at a time, because each starts many processes and a network.</summary>

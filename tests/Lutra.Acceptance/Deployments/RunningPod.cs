@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using k8s.Models;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Deployments;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Dev;
 

@@ -1,4 +1,3 @@
-using Lutra.Acceptance.Processes;
 using Lutra.Tls;
 
 namespace Lutra.Acceptance.Doctor;

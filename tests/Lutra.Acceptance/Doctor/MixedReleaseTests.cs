@@ -1,4 +1,3 @@
-using Lutra.Acceptance.Processes;
 using Lutra.Acceptance.Upgrades;
 
 namespace Lutra.Acceptance.Doctor;

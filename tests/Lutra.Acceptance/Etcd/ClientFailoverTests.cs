@@ -1,5 +1,4 @@
 using System.Globalization;
-using Lutra.Acceptance.Processes;
 using Lutra.Client;
 
 namespace Lutra.Acceptance.Etcd;

@@ -1,5 +1,3 @@
-using Lutra.Acceptance.Processes;
-
 namespace Lutra.Acceptance.Etcd;
 
 /// <summary>etcdctl on a cluster whose leader is killed.</summary>

@@ -1,4 +1,3 @@
-using Lutra.Acceptance.Processes;
 using Lutra.Client;
 
 namespace Lutra.Acceptance.Etcd;

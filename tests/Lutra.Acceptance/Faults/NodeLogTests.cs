@@ -1,5 +1,3 @@
-using Lutra.Acceptance.Processes;
-
 namespace Lutra.Acceptance.Faults;
 
 /// <summary>What the other nodes say about one that hangs: in their logs and in their reports.</summary>

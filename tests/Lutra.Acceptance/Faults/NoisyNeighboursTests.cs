@@ -1,5 +1,3 @@
-using Lutra.Acceptance.Processes;
-
 namespace Lutra.Acceptance.Faults;
 
 /// <summary>Runs <c>bench/run noisy-neighbours</c> without etcd. It saturates the machine, so no other test runs beside it.</summary>

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text;
 using Lutra.Acceptance.Faults.Histories;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Members;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.OtherStores;
 

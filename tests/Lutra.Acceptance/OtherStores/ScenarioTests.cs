@@ -1,6 +1,5 @@
 using System.Text;
 using Lutra.Acceptance.Links;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.OtherStores;
 

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Headers;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.OtherStores;
 

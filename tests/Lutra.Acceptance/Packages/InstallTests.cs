@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Lutra.Acceptance.Processes;
 using Lutra.Acceptance.S3;
 
 namespace Lutra.Acceptance.Packages;

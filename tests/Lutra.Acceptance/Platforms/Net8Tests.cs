@@ -1,5 +1,4 @@
 using Lutra.Acceptance.Packages;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Platforms;
 

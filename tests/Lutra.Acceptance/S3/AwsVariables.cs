@@ -1,5 +1,3 @@
-using Lutra.Acceptance.Processes;
-
 namespace Lutra.Acceptance.S3;
 
 /// <summary>Commands that run another command with given AWS variables, and without this machine's AWS configuration and proxies.</summary>

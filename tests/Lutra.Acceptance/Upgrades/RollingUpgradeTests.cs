@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Upgrades;
 

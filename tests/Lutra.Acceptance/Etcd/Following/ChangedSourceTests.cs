@@ -1,4 +1,3 @@
-using Lutra.Acceptance.Processes;
 using static Lutra.Acceptance.Etcd.Following.FollowTests;
 using Pb = Lutra.Protocol.Etcd;
 

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Lutra.Acceptance.Processes;
 using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Acceptance.Etcd.Following;

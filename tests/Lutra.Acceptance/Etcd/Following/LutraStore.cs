@@ -1,7 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.RegularExpressions;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Etcd.Following;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Lutra.Acceptance.Faults;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Etcd.Moving;
 

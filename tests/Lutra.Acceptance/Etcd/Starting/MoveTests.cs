@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Etcd.Starting;
 

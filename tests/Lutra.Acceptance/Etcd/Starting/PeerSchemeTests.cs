@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Etcd.Starting;
 
