@@ -1,3 +1,3 @@
-// Real processes mostly wait for elections and disks. Running some tests in parallel takes a third of the time, and no test requires a
+// Real processes mostly wait for elections and disks. Running some tests in parallel keeps two cores busy, and no test requires a
 // duration that a busy machine cannot meet.
-[assembly: CollectionBehavior(MaxParallelThreads = 3)]
+[assembly: CollectionBehavior(MaxParallelThreads = 5)]

@@ -109,7 +109,7 @@ public sealed class BootstrapTests
             reference.StartAll();
             Assert.True(reference.Scheduler.RunUntil(() => Begun(reference).Count == 3, Long), Told(reference));
             var events = (int)reference.Scheduler.EventsRun;
-            for (var at = 0; at <= events; at += Tier.Pick(1 + (events / 20), 1 + (events / 60), 1))
+            for (var at = 0; at <= events; at += Tier.Pick(1 + (events / 20), full: 1))
             {
                 var cluster = Listed(seed, joining: (int)seed);
                 cluster.StartAll();

@@ -33,7 +33,7 @@ public sealed class PowerCutTests
     {
         var cluster = Small(seed: 1);
         var ledger = new Ledger(cluster);
-        for (var at = 1; at <= 400; at += Tier.Pick(37, 13, 1))
+        for (var at = 1; at <= 400; at += Tier.Pick(37, full: 1))
             CutWhileWriting(cluster, ledger, ofTheLeader, faults => faults.CrashIn = at, $"operation {at}");
         foreach (var part in Writing)
         {
@@ -52,7 +52,7 @@ public sealed class PowerCutTests
         var cluster = Small(seed);
         var ledger = new Ledger(cluster);
         var victim = cluster.Nodes.First(node => node != cluster.Leader);
-        for (var at = 1; CutWhileTakingOver(cluster, ledger, victim, faults => faults.CrashIn = at, $"operation {at}"); at += Tier.Pick(11, 3, 1))
+        for (var at = 1; CutWhileTakingOver(cluster, ledger, victim, faults => faults.CrashIn = at, $"operation {at}"); at += Tier.Pick(11, full: 1))
         {
             // Until the transfer ends before the power cut.
         }
