@@ -126,9 +126,11 @@ internal static class CommandLine
     {
         if (UnknownOptions.FindFlag(args, parsed) is { } flag)
             return [$"{flag}: this option must be true or false."];
-        if (parsed.Errors.Count > 0)
-            return FaultOfGroup(parsed) is { } fault ? [fault] : [.. parsed.Errors.Select(ParseErrors.Explain)];
-        return UnknownOptions.Find(parsed) is { } stray ? [$"This command has no option {stray}. If it is a key or value, put -- before it."] : [];
+
+        // An unknown option takes the place of an argument, and the parser then blames a later word.
+        if (UnknownOptions.Find(parsed) is { } stray)
+            return [$"This command has no option {stray}. If it is a key or value, put -- before it."];
+        return parsed.Errors.Count > 0 && FaultOfGroup(parsed) is { } fault ? [fault] : [.. parsed.Errors.Select(ParseErrors.Explain)];
     }
 
     /// <summary>For a command group without a subcommand: names the subcommands. Returns null for other errors.</summary>
@@ -154,6 +156,7 @@ internal static class CommandLine
         "remove" or "unset" => "del KEY",
         "load" or "sync" or "config" => "apply FILE --prefix PREFIX",
         "elect" => "lock NAME -- COMMAND",
+        "unlock" => "lock NAME --show, and then: lutra lease revoke LEASE",
         "exec" or "env" => "run --prefix PREFIX -- COMMAND",
         "endpoint" or "health" => "status",
         "alarms" => "alarm list",

@@ -37,6 +37,8 @@ internal sealed class WatchCommand : JobCommand
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
+        if (parsed.GetValue(key) is [.., '/'] folder && RangeOf(parsed).IsSingleKey)
+            ErrorOutput.Note($"This watches only the key {ResultWriter.Text(folder)}. For the keys below it, add --prefix.");
         if (HasCommand(parsed))
         {
             Refuse(parsed, "cannot be combined with a command", from, to, revision, previous, noPuts, noDeletes);
