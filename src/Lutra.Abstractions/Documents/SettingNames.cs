@@ -3,6 +3,22 @@ namespace Lutra.Documents;
 /// <summary>The names of a setting. Its path is its key without the prefix, such as <c>Mail/Host</c>.</summary>
 internal static class SettingNames
 {
+    /// <summary>Stands for a slash within one name of a path, such as <c>kubernetes.io/os</c>.</summary>
+    public const string EscapedSlash = "%2F";
+
+    /// <summary>At the top level, a name with slashes may as well be meant as a path.</summary>
+    public static bool MayHaveSlash(string name, int depth) => depth > 0 && name != SettingsNode.OwnValue;
+
+    /// <summary>A name of a document as a part of a path.</summary>
+    public static string Escape(string name) => name.Replace("/", EscapedSlash, StringComparison.Ordinal);
+
+    /// <summary>A part of a path as a name that a document can have at this depth.</summary>
+    public static string Unescape(string part, int depth)
+    {
+        var name = part.Replace(EscapedSlash, "/", StringComparison.Ordinal);
+        return MayHaveSlash(name, depth) ? name : part;
+    }
+
     /// <summary>Ends a prefix with a separator, so that <c>shop</c> excludes <c>shop2/</c>.</summary>
     public static string Folder(string prefix) => prefix is [.., not ('/' or ':')] ? prefix + '/' : prefix;
 

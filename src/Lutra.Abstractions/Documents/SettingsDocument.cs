@@ -88,12 +88,12 @@ internal sealed class SettingsDocument
                 throw Fault(value.Line, $"{SettingNames.Quote(name)} is already set on line {lines[name]}.");
             if (name == SettingsNode.OwnValue && path is not null && value is SettingsNode.Scalar)
                 Add(path, value, depth);
-            else if (name.Contains('/', StringComparison.Ordinal))
+            else if (name.Contains('/', StringComparison.Ordinal) && !SettingNames.MayHaveSlash(name, depth))
                 throw Fault(value.Line, $"the name {SettingNames.Quote(name)} contains '/', which separates names. Nest or rename it.");
             else if (IsEnvironment)
                 Add(SettingNames.PathOfVariable(name), value, depth + 1);
             else
-                Add(path is null ? name : $"{path}/{name}", value, depth + 1);
+                Add(path is null ? name : $"{path}/{SettingNames.Escape(name)}", value, depth + 1);
         }
     }
 }

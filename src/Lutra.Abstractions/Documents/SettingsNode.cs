@@ -8,7 +8,7 @@ internal abstract record SettingsNode
     /// <summary>The most nodes of a document, also after its aliases are expanded.</summary>
     public const int CountMax = 100_000;
 
-    /// <summary>Names the value of a key that also has keys below it. No other name can contain a slash.</summary>
+    /// <summary>Names the value of a key that also has keys below it.</summary>
     public const string OwnValue = "/";
 
     /// <summary>The line of its name in the file, or of the node itself if it has no name.</summary>

@@ -85,7 +85,7 @@ internal sealed class StoredSettings(string prefix, Revision revision, IEnumerab
     private static List<(string Name, SettingsNode Value)> MembersOf(IEnumerable<Leaf> leaves, int depth) =>
     [
         .. leaves.GroupBy(leaf => depth < leaf.Names.Length ? leaf.Names[depth] : SettingsNode.OwnValue, StringComparer.Ordinal)
-            .Select(group => (group.Key, NodeOf([.. group], depth + 1))),
+            .Select(group => (SettingNames.Unescape(group.Key, depth), NodeOf([.. group], depth + 1))),
     ];
 
     private static SettingsNode NodeOf(Leaf[] leaves, int depth)

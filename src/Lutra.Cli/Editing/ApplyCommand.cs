@@ -46,7 +46,7 @@ internal sealed class ApplyCommand : ClientCommand
         // Standard output has only JSON, if that was asked for.
         var text = writer.IsJson ? Console.Error : Console.Out;
         ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, isWhole: options.IsDryRun(parsed));
-        foreach (var note in NotesOf(plan))
+        foreach (var note in NotesOf(plan, document))
             ErrorOutput.Note(note);
 
         var writes = plan.Changes.Count > 0 && !options.IsDryRun(parsed);
@@ -86,8 +86,13 @@ internal sealed class ApplyCommand : ClientCommand
         change.Before is { } before ? ResultWriter.Text(before.Value.Span) : null,
         change.After is { } after ? ResultWriter.Text(after.Value.Span) : null);
 
-    private static IEnumerable<string> NotesOf(SettingsPlan plan)
+    private static IEnumerable<string> NotesOf(SettingsPlan plan, SettingsDocument document)
     {
+        KeyValue[] puts = [.. plan.Changes.Select(each => each.After).OfType<KeyValue>()];
+        if (Describe(puts.Where(each => each.KeyText().Contains(SettingNames.EscapedSlash, StringComparison.Ordinal))) is { } escaped)
+            yield return $"a / within a name is {SettingNames.EscapedSlash} in its key and in .NET's configuration: {escaped}.";
+        if (document.IsEnvironment && Describe(puts.Where(each => each.Value.Span.IndexOf("${"u8) >= 0)) is { } literal)
+            yield return $"${{NAME}} is stored as text, and is not expanded: {literal}.";
         if (Describe(plan.Kept.Where(each => each.Lease == 0)) is { } others)
             yield return $"not in the file, and deleted only with --prune: {others}.";
         if (Describe(plan.Kept.Where(each => each.Lease != 0)) is { } leased)

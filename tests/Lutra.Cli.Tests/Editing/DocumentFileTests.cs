@@ -49,7 +49,11 @@ public sealed class DocumentFileTests
     [Fact]
     public void Every_format_reads_back_without_a_difference()
     {
-        string[] paths = ["a", "a/b", "A", "a/", "a//c", "d-e", "f__g", "h:i", "<<", "null", "j/1", "$(k) l", "ü", "m/0", "m/00"];
+        string[] paths =
+        [
+            "a", "a/b", "A", "a/", "a//c", "d-e", "f__g", "h:i", "<<", "null", "j/1", "$(k) l", "ü", "m/0", "m/00",
+            "a%2Fb", "a/%2F", "a/n%2Fo", "a/p%2fq",
+        ];
         string[] values =
             ["", " ", "null", "~", "no", "010", "a: b", "a #b", "it's $x `y` \\n \"", "a\r\nb", "a\nb\n", "\n", "🦦\u2028\u0085"];
         var stored = Stored([.. paths.Select(path => (path, "1")), .. values.Select((value, at) => ($"list/{at}", value))]);

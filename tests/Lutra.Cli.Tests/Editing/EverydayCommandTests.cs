@@ -43,6 +43,23 @@ public sealed class EverydayCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_name_with_a_slash_stays_one_name()
+    {
+        const string Values = "nodeSelector:\n  kubernetes.io/os: linux";
+        await File.WriteAllTextAsync(file, Values);
+        Assert.Contains("within a name is %2F", await RunAsync(0, "apply FILE --prefix chart --yes"), StringComparison.Ordinal);
+        Assert.Equal("chart/nodeSelector/kubernetes.io%2Fos", await RunAsync(0, "keys"));
+        Assert.Equal(Values, await RunAsync(0, "get --prefix chart --format yaml"));
+    }
+
+    [Fact]
+    public async Task Apply_says_that_it_does_not_expand_a_variable()
+    {
+        await File.WriteAllTextAsync(file, "NAME=shop\nSENDER=\"${NAME}\"");
+        Assert.Contains("not expanded: shop/SENDER.", await RunAsync(0, "apply FILE --prefix shop --yes"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Replacing_the_largest_file_and_undoing_that_take_one_revision_each()
     {
         var start = Node.Revision.Value;
@@ -69,6 +86,8 @@ public sealed class EverydayCommandTests : IAsyncLifetime
         Assert.Contains("lutra apply", await RunAsync(2, "import FILE"), StringComparison.Ordinal);
         Assert.Contains("lutra apply", await RunAsync(2, "import FILE --prefix app/"), StringComparison.Ordinal);
         Assert.Contains("lutra get --prefix 'app/'", await RunAsync(3, "get app/"), StringComparison.Ordinal);
+        Assert.Contains("no option -f", await RunAsync(2, "apply -f FILE --prefix app/"), StringComparison.Ordinal);
+        Assert.Contains("lutra lease revoke", await RunAsync(2, "unlock deploy"), StringComparison.Ordinal);
         Assert.Contains("Use: lutra keys", await RunAsync(2, "list"), StringComparison.Ordinal);
         Assert.Equal("1", await RunAsync(0, "rm app/ --prefix --yes"));
         await RunAsync(3, "get --prefix app/");
