@@ -83,6 +83,9 @@ public sealed class KeyspaceStore : IDisposable
     /// <inheritdoc cref="HeldHistory.KeptFloor"/>
     internal long KeptFloor => held.KeptFloor;
 
+    /// <summary>The compacted revision that merges may act on: lower than <see cref="CompactRevision"/> while reads hold history.</summary>
+    internal long CollectableRevision => Math.Max(0, held.FloorMax);
+
     /// <summary>Rises while an entry works through many keys. Thread-safe.</summary>
     internal long Progress => applier.Progress;
 

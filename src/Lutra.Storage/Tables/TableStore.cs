@@ -261,6 +261,9 @@ public sealed class TableStore : IDisposable
     /// </summary>
     public void MergeAll() => maintenance.MergeAll();
 
+    /// <summary>A merge or a deletion that frees space is running or due. Thread-safe.</summary>
+    internal bool IsReclaiming => maintenance.IsReclaiming;
+
     /// <summary>Something can no longer be read. Estimates how much, and merges all tables if that is worthwhile. Thread-safe.</summary>
     public void Reclaim() => maintenance.Reclaim();
 

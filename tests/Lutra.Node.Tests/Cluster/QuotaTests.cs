@@ -109,6 +109,68 @@ public sealed class QuotaTests
         }
     }
 
+    [Fact]
+    public void A_full_disk_gets_back_less_garbage_than_regular_merges_tolerate()
+    {
+        var cluster = Started(seed: 6, nodes: 1, options => options with { MemtableBytes = 64 * 1024, SegmentSizeBytes = 128 * 1024 });
+        var node = cluster.Leader!;
+        node.Disk.Faults.QuotaBytes = 12 * 1024 * 1024;
+        var keys = Fill(cluster);
+        for (var key = 0; key < keys / 7; key++)
+            Assert.True(Write(cluster, node, Delete($"key{key}")).IsDone);
+        Compact(cluster);
+        for (var key = 0; key < keys / 10; key++)
+            cluster.MustPut(node, $"more{key}", Value);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Overwrites_wait_for_garbage_to_be_collected_and_raise_no_alarm(int nodes)
+    {
+        var cluster = Started(seed: 7, nodes, options => options with { QuotaBytes = QuotaBytes });
+        for (var count = 1; count <= 150; count++)
+        {
+            cluster.MustPut(cluster.Nodes[count % nodes], $"key{count % 40}", Value);
+            Assert.True(cluster.Leader!.Loop!.Replica!.Maintenance.Space.HasRoom);
+            if (count % 5 == 0)
+                Compact(cluster);
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_reader_delays_a_collection_and_puts_but_no_deletion(bool endsInTime)
+    {
+        var cluster = Started(seed: 8, nodes: 3, options => options with { QuotaBytes = QuotaBytes });
+        var follower = cluster.Nodes.First(node => node != cluster.Leader);
+        Fill(cluster);
+        var reader = cluster.Leader!.Loop!.Replica!.Keyspace.Hold();
+        for (var key = 0; key < 5; key++)
+            Assert.True(Write(cluster, follower, Delete($"key{key}")).IsDone);
+        Compact(cluster);
+
+        Response? waiting = null;
+        follower.Requests.Write(Put("waiting"), idempotencyKey: null, response => waiting = response);
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
+        Assert.True(Write(cluster, follower, Delete("key5")).IsDone);
+        Assert.Null(waiting);
+        if (endsInTime)
+            reader.Dispose();
+        Assert.True(cluster.Scheduler.RunUntil(() => waiting is not null, Long));
+        Assert.Equal(endsInTime ? null : LutraError.NoSpace, waiting!.Error);
+
+        reader.Dispose();
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
+        cluster.MustPut(follower, "later", Value);
+    }
+
+    private static void Compact(SimulatedCluster cluster) =>
+        Assert.True(Write(cluster, cluster.Leader!, new CompactCommand(cluster.Leader!.Loop!.Replica!.Keyspace.Revision)).IsDone);
+
+    private static WriteCommand Delete(string key) => new(new DeleteOperation(KeyRange.Single(Bytes(key))));
+
     private static int Fill(SimulatedCluster cluster)
     {
         for (var key = 0; ; key++)

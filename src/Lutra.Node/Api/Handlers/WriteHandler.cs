@@ -22,6 +22,9 @@ internal sealed class WriteHandler(NodeLoop loop, NodeClock clock, LutraNodeOpti
 
     public RequestCounts Counts => admission.Counts;
 
+    /// <summary>Writes that wait for space may fill the <see cref="WriteWindow"/>, so deletions bypass it meanwhile.</summary>
+    public bool AwaitsSpace => loop.Replica is { Requests.AwaitsSpace: true };
+
     /// <summary>The result is certain unless it is "outcome unknown". Cancelling the waiting does not cancel the write.</summary>
     public ValueTask<OperationResult> Write(Command command, WriteOptions write, in Caller caller)
     {

@@ -27,7 +27,7 @@ internal static class LeaseRunner
             await reader.ReadAllAsync(keys, DiscardingSink.Instance, cancellationToken).ConfigureAwait(false);
         }
 
-        var revoking = keys.Cost <= RevocationEstimate.CheapCost
+        var revoking = keys.Cost <= RevocationEstimate.CheapCost || host.Writes.AwaitsSpace
             ? host.Leases.RevokeAsync(lease, caller, cancellationToken)
             : window.RunAsync(client, operation: null, keys.Cost, RevokeInWindowAsync, cancellationToken);
         return await revoking.ConfigureAwait(false);

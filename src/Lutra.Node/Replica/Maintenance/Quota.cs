@@ -1,21 +1,18 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Maintenance;
 
 /// <summary>
-/// The operator's limit for tables and memtables. Beyond it a leader refuses writes that need space. Compaction runs at once while the
-/// quota is reached, since regular merges might come late or never without new writes. Loop only.
+/// The operator's limit for tables and memtables. Beyond it a leader refuses writes that need space. Loop only.
 /// </summary>
 /// <param name="limitBytes">0: no limit.</param>
-internal sealed class Quota(long limitBytes, TableStore tables, KeyspaceStore keyspace)
+internal sealed class Quota(long limitBytes, TableStore tables)
 {
     // As of the last tick, and what was accepted since.
     private long sizeBytes = limitBytes == 0 ? 0 : SizeOf(tables);
     private long takenBytes;
     private long refusedBytes;
-    private long squeezedAt = -1;
 
     /// <summary>The last refused write would still not fit, or the store is over its limit.</summary>
     public bool IsReached => limitBytes > 0 && (refusedBytes > 0 || sizeBytes >= limitBytes);
@@ -52,12 +49,6 @@ internal sealed class Quota(long limitBytes, TableStore tables, KeyspaceStore ke
         (sizeBytes, takenBytes) = (SizeOf(tables), 0);
         if (sizeBytes + refusedBytes <= limitBytes)
             refusedBytes = 0;
-        var compactedAt = keyspace.CompactRevision.Value;
-        if (!IsReached || compactedAt == squeezedAt)
-            return;
-        CoveragePoints.AllTablesMerged.Hit();
-        squeezedAt = compactedAt;
-        tables.MergeAll();
     }
 
     private static long SizeOf(TableStore tables) => tables.Sizes is var sizes ? sizes.TableBytes + sizes.MemtableBytes : 0;

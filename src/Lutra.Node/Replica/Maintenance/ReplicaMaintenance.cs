@@ -34,7 +34,8 @@ internal sealed class ReplicaMaintenance : IDisposable
         (context, options, this.storage, this.raft) = (replica.Node, replica.Options, storage, raft);
         var (tuning, tickMillis) = (options.Tuning, options.HeartbeatIntervalMillis);
         var disk = new DiskSpace(storage.Log, storage.Tables, context.Files, options.SegmentSizeBytes);
-        Space = new SpaceMonitor(raft, disk, new Quota(options.QuotaBytes, storage.Tables, storage.Keyspace), replica.Peers);
+        Space = new SpaceMonitor(
+            raft, disk, new Quota(options.QuotaBytes, storage.Tables), new GarbageCollection(storage.Tables, storage.Keyspace), replica);
         History = new HistoryAges(replica, storage.Keyspace);
         Capacity = new CapacityMonitor(replica, storage, raft, watches, History);
         scrubbing = new Scrubbing(storage.Tables, new LogScrubber(storage.Log, context.Scheduler), context.Clock, tuning, tickMillis);

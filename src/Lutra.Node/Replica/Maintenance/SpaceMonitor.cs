@@ -1,18 +1,24 @@
 using Lutra.Keyspace.Commands;
+using Lutra.Node.Context;
 using Lutra.Node.Peers;
 using Lutra.Raft;
 
 namespace Lutra.Node.Maintenance;
 
 /// <summary>
-/// Reports to peers whether this node's disk and quota have space, refuses writes if this node or a majority has none, and hands
-/// leadership from a full node to one with space. Loop only.
+/// Reports to peers whether this node's disk and quota have space, delays or refuses writes if this node or a majority has none, and
+/// hands leadership from a full node to one with space. Loop only.
 /// </summary>
-internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, PeerConnections peers)
+internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, GarbageCollection garbage, ReplicaContext context)
 {
+    /// <summary>The refusal after which a write is retried. Members that forward writes recognise it by its text.</summary>
+    public const string Collecting = "The store is out of space, and is freeing what was compacted. Nothing was changed; try again.";
+
     // A full follower still has room in its log for these.
     private const int SmallBytesMax = 4 * 1024;
     private const int SmallWritesMax = 64;
+
+    private readonly PeerConnections peers = context.Peers;
 
     // Sorted, so that a simulator seed always chooses the same peer.
     private readonly SortedDictionary<NodeId, bool> peersWithSpace = [];
@@ -22,15 +28,30 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, P
     private bool before = true;
     private int fullPeers;
 
+    // Reported once writes are refused, and not while they wait.
+    private bool isOwnQuotaReached;
+
+    // When space last sufficed or a compaction last made garbage, and the revision of that compaction.
+    private long shortSinceMillis = context.Node.Clock.NowMillis;
+    private long compactRevision;
+
+    /// <summary>For how long writes wait for space. The rest of the request timeout is left for their commit.</summary>
+    public long WaitMillisMax => context.Options.RequestTimeoutMillis * 2L / 3;
+
     /// <summary>The disk has space and the quota is not reached.</summary>
     public bool HasRoom => HasDiskRoom && !IsQuotaReached;
 
     /// <summary>The leader's quota decides for the cluster. This node's own counts while it leads, or does not know the leader's.</summary>
     public bool IsQuotaReached =>
-        raft.Leader is { } leader && peersAtQuota.TryGetValue(leader, out var isAtQuota) ? isAtQuota : quota.IsReached;
+        raft.Leader is { } leader && peersAtQuota.TryGetValue(leader, out var isAtQuota) ? isAtQuota : isOwnQuotaReached;
 
     // Followers hold the same data, so handing over leadership would not help against a quota.
     public bool HasDiskRoom => !room.IsShort;
+
+    private bool IsMajorityFull => fullPeers > 0 && CountFullVoters() is > 0 and var full && full * 2 >= raft.Configuration.Voters.Count;
+
+    private bool IsShortageRecent =>
+        garbage.CompactRevision != compactRevision || context.Node.Clock.NowMillis - shortSinceMillis < WaitMillisMax;
 
     /// <summary>
     /// The reason to refuse a command, or null. What does not enlarge the store is taken as long as the log has room: it is how space comes
@@ -38,18 +59,17 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, P
     /// </summary>
     public string? RefusalOf(ReadOnlyMemory<byte> command)
     {
-        var (full, voters) = (fullPeers == 0 ? 0 : CountFullVoters(), raft.Configuration.Voters.Count);
-        var isMajorityFull = full > 0 && full * 2 >= voters;
+        var isMajorityFull = IsMajorityFull;
         if (room.HasRoomFor(command.Length) && !isMajorityFull)
         {
-            room.Take(command.Length);
-            var wasReached = quota.IsReached;
             var refusal = quota.RefusalOf(command);
+            if (refusal is null)
+                room.Take(command.Length);
 
             // At once, so that a client which was refused finds the alarm at any member.
-            if (quota.IsReached != wasReached)
+            if (UpdateQuota())
                 Announce();
-            return refusal;
+            return refusal is not null && AwaitsCollection() ? Collecting : refusal;
         }
         var mayPass = !isMajorityFull || (command.Length <= SmallBytesMax && raft.Last.Index.Value - raft.Commit.Value < SmallWritesMax);
         if (mayPass && room.HasLogRoomFor(command.Length) && !Growth.Needs(CommandCodec.Decode(command).Command))
@@ -58,10 +78,14 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, P
             return null;
         }
         if (!isMajorityFull)
-            return room.Refusal;
+            return AwaitsCollection() ? Collecting : room.Refusal;
         CoveragePoints.MajorityWithoutRoom.Hit();
-        return $"The disks of {full} of {voters} members are full. Nothing was changed. Free disk space to resume writes; reads still "
-            + "work.";
+
+        // The full members collect their own garbage.
+        return IsShortageRecent && garbage.CompactRevision > 0
+            ? Collecting
+            : $"The disks of {CountFullVoters()} of {raft.Configuration.Voters.Count} members are full. Nothing was changed. "
+                + "Free disk space to resume writes; reads still work.";
     }
 
     /// <summary>Whether a follower's log has space for entries of this size.</summary>
@@ -96,8 +120,7 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, P
 
     public void Tick()
     {
-        room.Check();
-        quota.Tick();
+        Measure();
         var now = HasDiskRoom;
         CoveragePoints.RoomChanged.HitIf(now != before);
         before = now;
@@ -114,9 +137,36 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, P
         }
     }
 
+    private void Measure()
+    {
+        garbage.Poll();
+        room.Check();
+        quota.Tick();
+        var isShort = room.IsShort || quota.IsReached;
+        if (!(isShort || IsMajorityFull) || garbage.CompactRevision != compactRevision)
+            (shortSinceMillis, compactRevision) = (context.Node.Clock.NowMillis, garbage.CompactRevision);
+        if (isShort)
+            garbage.Collect();
+        UpdateQuota();
+    }
+
+    private bool AwaitsCollection()
+    {
+        garbage.Collect();
+        return garbage.MayFreeSpace && IsShortageRecent;
+    }
+
+    /// <summary>True if the reported state has changed.</summary>
+    private bool UpdateQuota()
+    {
+        var wasReached = isOwnQuotaReached;
+        isOwnQuotaReached = quota.IsReached && (wasReached || !AwaitsCollection());
+        return isOwnQuotaReached != wasReached;
+    }
+
     private void Announce()
     {
-        var now = (HasRoom: HasDiskRoom, IsAtQuota: quota.IsReached);
+        var now = (HasRoom: HasDiskRoom, IsAtQuota: isOwnQuotaReached);
         foreach (var member in raft.Configuration.Members)
         {
             if (member.Node is not { } peer || peer == raft.Id || (announced.TryGetValue(peer, out var was) && was == now))

@@ -29,11 +29,21 @@ internal sealed class Proposals(
     private Term resentBefore;
     private bool wasTransferring;
 
-    public bool HasWrites => pending.Count + withoutLeader.Count + toForward.Count + deferred.Count > 0;
+    // Refused while the leader collects garbage. They are sent again at each tick.
+    private readonly List<ClientWrite> withoutSpace = [];
+    private volatile bool awaitsSpace;
+
+    /// <summary>Writes of this node are waiting for space. Thread-safe.</summary>
+    public bool AwaitsSpace => awaitsSpace;
+
+    public bool HasWrites => pending.Count + withoutLeader.Count + toForward.Count + deferred.Count + withoutSpace.Count > 0;
 
     public void Submit(ClientWrite write)
     {
-        if (raft.Role == RoleName.Leader && !raft.IsTransferring)
+        // Later writes must not take the space for which earlier ones wait.
+        if (withoutSpace.Count > 0 && MayWaitForSpace(write) && Growth.Needs(CommandCodec.Decode(write.Command).Command))
+            withoutSpace.Add(write);
+        else if (raft.Role == RoleName.Leader && !raft.IsTransferring)
             AppendHere(write);
         else if (raft.Leader is { } leader && leader != raft.Id)
             toForward.Add(write);
@@ -92,7 +102,7 @@ internal sealed class Proposals(
             if (error == LutraError.Unavailable)
                 Defer(write);
             else
-                write.Failed(error, refused.Message ?? "The leader refused the command. Nothing was changed.");
+                FailOrAwaitSpace(write, error, refused.Message ?? "The leader refused the command. Nothing was changed.");
         }
     }
 
@@ -121,6 +131,9 @@ internal sealed class Proposals(
 
     public void Tick(long nowMillis)
     {
+        awaitsSpace = withoutSpace.Count > 0;
+        if (awaitsSpace)
+            Resend(withoutSpace);
         pending.TakeExpired(nowMillis, options.RequestTimeoutMillis, scratch);
         CoveragePoints.WriteUnknownForTime.HitIf(scratch.Count > 0);
         foreach (var write in scratch)
@@ -146,10 +159,27 @@ internal sealed class Proposals(
         deferred.ForEach(write => write.Failed(LutraError.Stopped, "The node is stopping. Nothing was changed."));
         deferred.Clear();
         Flush();
+        withoutSpace.ForEach(write => write.Failed(LutraError.Stopped, "The node is stopping. Nothing was changed."));
+        withoutSpace.Clear();
         while (withoutLeader.TryDequeue(out var waiting))
             waiting.Write.Failed(LutraError.Stopped, "The node is stopping. Nothing was changed.");
         EndWhere(_ => true, LutraError.OutcomeUnknown,
             "The node stopped before the write was confirmed: it may or may not have been applied.");
+    }
+
+    private bool MayWaitForSpace(ClientWrite write) =>
+        clock.NowMillis < write.DeadlineMillis - options.RequestTimeoutMillis + room.WaitMillisMax;
+
+    private void FailOrAwaitSpace(ClientWrite write, LutraError error, string message)
+    {
+        if (message != SpaceMonitor.Collecting || !MayWaitForSpace(write))
+        {
+            write.Failed(error, message);
+            return;
+        }
+
+        withoutSpace.Add(write);
+        awaitsSpace = true;
     }
 
     private void Defer(ClientWrite write)
@@ -185,7 +215,7 @@ internal sealed class Proposals(
         if (room.RefusalOf(write.Command) is { } noRoom)
         {
             CoveragePoints.WriteRefusedForSpace.Hit();
-            write.Failed(LutraError.NoSpace, noRoom);
+            FailOrAwaitSpace(write, LutraError.NoSpace, noRoom);
             return;
         }
 

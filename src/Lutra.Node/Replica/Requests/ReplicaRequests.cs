@@ -38,6 +38,9 @@ internal sealed class ReplicaRequests
 
     public bool HasWrites => proposals.HasWrites;
 
+    /// <inheritdoc cref="Proposals.AwaitsSpace"/>
+    public bool AwaitsSpace => proposals.AwaitsSpace;
+
     public void Submit(ClientWrite write) => proposals.Submit(write);
 
     public void Submit(ClientRead read) => reads.Submit(read);

@@ -108,9 +108,9 @@ internal sealed class MergeScheduler(
         main = null;
         if (served is not null)
             blobs.RequestSweep(served.DeadShareMax);
-        // A request made meanwhile still has to be done.
+        // A request made meanwhile still has to be done, even an equal one: a reader may have released history.
         lock (requesting)
-            requested = requested == served ? null : requested;
+            requested = ReferenceEquals(requested, served) ? null : requested;
     }
 
     /// <summary>Gives up all merges. What they have completed stays.</summary>

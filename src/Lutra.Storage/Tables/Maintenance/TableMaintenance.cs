@@ -72,6 +72,9 @@ internal sealed class TableMaintenance : IStage
     /// <inheritdoc cref="TableStore.WriteFailure"/>
     public DiskException? Trouble => retries.Trouble;
 
+    /// <inheritdoc cref="TableStore.IsReclaiming"/>
+    public bool IsReclaiming => merges.IsRequested || !retired.IsEmpty;
+
     private bool IsDiskBusy => flush is { IsBusy: true } || merges.IsBusy;
 
     public void Wake() => scheduler.Ready(this);

@@ -1,0 +1,34 @@
+using Lutra.Keyspace;
+using Lutra.Storage.Tables;
+
+namespace Lutra.Node.Maintenance;
+
+/// <summary>
+/// While the disk or the quota is short of space, drops everything that was compacted. Regular merges tolerate a share of garbage, and do
+/// not run without writes. Loop only.
+/// </summary>
+internal sealed class GarbageCollection(TableStore tables, KeyspaceStore keyspace)
+{
+    // What the last collection could drop, and in which tables.
+    private (long Revision, int Installations) collected = (-1, 0);
+    private bool isRunning;
+
+    /// <summary>A collection is running, has not begun yet, or waits for readers.</summary>
+    public bool MayFreeSpace => tables.WriteFailure is null && (isRunning || collected.Revision != CompactRevision);
+
+    public long CompactRevision => keyspace.CompactRevision.Value;
+
+    /// <summary>Call it before space is measured, so that the measurement includes what a finished collection has freed.</summary>
+    public void Poll() => isRunning &= tables.IsReclaiming;
+
+    /// <summary>Begins a collection, unless nothing has become garbage since the last one.</summary>
+    public void Collect()
+    {
+        var collectable = (keyspace.CollectableRevision, tables.FinishedInstallationSteps);
+        if (collectable == collected)
+            return;
+        CoveragePoints.AllTablesMerged.Hit();
+        (collected, isRunning) = (collectable, true);
+        tables.MergeAll();
+    }
+}
