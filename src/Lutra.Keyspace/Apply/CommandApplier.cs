@@ -47,6 +47,8 @@ internal sealed class CommandApplier
 
     public FollowApplier Following { get; }
 
+    public bool HasStamps => stamps.HasAny;
+
     /// <inheritdoc cref="KeyspaceStore.Progress"/>
     public long Progress => keys.Progress;
 

@@ -108,7 +108,10 @@ internal sealed class FollowApplier(
             return Refused("The copy of the source is incomplete, so this cluster cannot take over. Restore a backup instead.");
 
         // A part of the revision after the complete one may be staged, and the rollback needs one more.
-        var first = RevisionClock.FirstRevision(state.TimeMillis, following.Staged?.Complete + 2 ?? state.Revision);
+        var used = following.Staged?.Complete + 2 ?? state.Revision;
+        var first = state.FeatureLevel >= KeyspaceLimits.ShortRevisionsFeatureLevel
+            ? RevisionClock.FirstRevision(state.TimeMillis, used)
+            : RevisionClock.FirstRevisionInMicroseconds(state.TimeMillis, used);
         if (following.Staged is not null)
         {
             leases.BeginRequest();

@@ -10,8 +10,12 @@ internal sealed class StampTable(TableStore tables)
 {
     private readonly ByteWriter value = new();
     private RevisionStamp? last;
+    private volatile bool hasAny;
 
-    public void Begin(RevisionStamp? newest) => last = newest;
+    /// <summary>Thread-safe.</summary>
+    public bool HasAny => hasAny;
+
+    public void Begin(RevisionStamp? newest) => (last, hasAny) = (newest, newest is not null);
 
     /// <summary>Called after each command.</summary>
     public void Applied(in DecodedCommand command, long revisionBefore, in StateRecord state)
@@ -35,7 +39,7 @@ internal sealed class StampTable(TableStore tables)
         value.Clear();
         stamp.Write(value);
         tables.Put(TableKeys.Stamp, (ulong)revision, value.Written);
-        last = stamp;
+        (last, hasAny) = (stamp, true);
     }
 
     private static RevisionCause CauseOf(Command command) => command switch

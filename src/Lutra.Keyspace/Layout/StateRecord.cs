@@ -31,6 +31,9 @@ internal readonly record struct StateRecord(
     /// <summary>The state was restored, and its revision jumps ahead when its new cluster is created.</summary>
     public bool AwaitsJump { get; init; }
 
+    /// <summary>0.4.0 restored it, and may already have served it with the jump of that release.</summary>
+    public bool JumpsToMicroseconds { get; init; }
+
     /// <summary>
     /// The log index at which a follower last discarded its copy; 0 if it never has. Revisions of states that differ in this are unrelated.
     /// </summary>
@@ -38,8 +41,9 @@ internal readonly record struct StateRecord(
 
     private const byte Layout = 1;
 
-    // Earlier releases refuse this one. They would not jump, and so would differ from the other members.
-    private const byte LayoutAwaitingJump = 2;
+    // Earlier releases refuse these. They would jump otherwise or not at all, and so would differ from the other members.
+    private const byte LayoutAwaitingMicroseconds = 2;
+    private const byte LayoutAwaitingJump = 4;
 
     private const byte LayoutCleared = 3;
 
@@ -47,7 +51,8 @@ internal readonly record struct StateRecord(
 
     public void Write(ByteWriter target)
     {
-        target.Byte(AwaitsJump ? LayoutAwaitingJump : ClearedAt > 0 ? LayoutCleared : Layout);
+        var awaiting = JumpsToMicroseconds ? LayoutAwaitingMicroseconds : LayoutAwaitingJump;
+        target.Byte(AwaitsJump ? awaiting : ClearedAt > 0 ? LayoutCleared : Layout);
         target.Varint(Revision);
         target.Varint(Floor + 1);
         target.Varint((ulong)FeatureLevel);
@@ -64,8 +69,8 @@ internal readonly record struct StateRecord(
     {
         var source = new ByteReader(bytes);
         var layout = source.Byte();
-        if (layout is not (Layout or LayoutAwaitingJump or LayoutCleared))
-            throw new FormatException($"The tables use keyspace format {layout}; this version of Lutra supports formats 1 to 3.");
+        if (layout is not (Layout or LayoutAwaitingMicroseconds or LayoutAwaitingJump or LayoutCleared))
+            throw new FormatException($"The tables use keyspace format {layout}; this version of Lutra supports formats 1 to 4.");
         var (revision, floor, level) = (source.VarintSigned(), source.VarintSigned() - 1, source.VarintUInt32());
         var (timeMillis, idempotencyNumber) = (source.VarintSigned(), source.Varint());
         // 0.1.0 counted open sessions here.
@@ -73,7 +78,12 @@ internal readonly record struct StateRecord(
         var record = new StateRecord(revision, floor, level, timeMillis, idempotencyNumber, Leases: source.VarintSigned(), Keys: source.VarintSigned());
         var clearedAt = layout == LayoutCleared ? source.Varint() : 0;
         source.ExpectEnd();
-        return record with { AwaitsJump = layout == LayoutAwaitingJump, ClearedAt = clearedAt };
+        return record with
+        {
+            AwaitsJump = layout is LayoutAwaitingJump or LayoutAwaitingMicroseconds,
+            JumpsToMicroseconds = layout == LayoutAwaitingMicroseconds,
+            ClearedAt = clearedAt,
+        };
     }
 
     public static StateRecord Load(TableView tables) =>

@@ -41,6 +41,9 @@ public static class KeyspaceLimits
     /// <summary>From this level on a cluster may follow another store.</summary>
     internal const uint FollowingFeatureLevel = 5;
 
+    /// <summary>From this level on, a forced takeover keeps revisions within 14 digits.</summary>
+    internal const uint ShortRevisionsFeatureLevel = 6;
+
     /// <summary>From this level on, the reference to a blob has the metadata of its key.</summary>
     internal const uint BlobHeadsFeatureLevel = 6;
 

@@ -3,8 +3,8 @@ using Lutra.Raft;
 namespace Lutra.Keyspace.Snapshots;
 
 /// <summary>
-/// The first revision of a restored cluster is the time of its creation in Unix microseconds. No cluster sustains a million revisions a
-/// second, so that is above every revision of an earlier cluster, even of one that nobody remembers. See docs/decisions/restoring.md.
+/// The first revision of a restored cluster follows from the time of its creation. This clock advances faster than a cluster writes, so it
+/// is above every revision of an earlier cluster, even of one that nobody remembers. See docs/decisions/restoring.md.
 /// </summary>
 internal static class RevisionClock
 {
@@ -14,10 +14,23 @@ internal static class RevisionClock
     /// <inheritdoc cref="StateImport.RevisionMax"/>
     public const long RevisionMax = 1L << 62;
 
+    /// <summary>Lua formats numbers with 14 digits, so it rounds revisions from this one on.</summary>
+    public const long RoundedByLua = 100_000_000_000_000;
+
+    private const long RevisionsPerMilli = 50;
+
+    // Stores with 16 digits count Unix microseconds.
+    private const long MicrosecondsFrom = 1_000_000_000_000_000;
+
+    // About six years, or 10^13 revisions.
+    private const long LeapMillis = 200_000_000_000;
+
     // A restored cluster carries its creation time in the highest 48 bits of its id, on which all members agree.
     private const int RandomBits = 80;
 
-    // A clock outside these years is certainly wrong. Revisions reach 2^53 in 2255.
+    private static readonly long EpochMillis = new DateTimeOffset(2025, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+
+    // A clock outside these years is certainly wrong. Microseconds reach 2^53 in 2255.
     private static readonly long EarliestMillis = new DateTimeOffset(2020, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
     private static readonly long LatestMillis = new DateTimeOffset(2200, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
 
@@ -27,13 +40,31 @@ internal static class RevisionClock
 
     public static long CreatedMillis(ClusterId cluster) => (long)(cluster.Value >> RandomBits);
 
-    /// <summary>Whether a clock that shows this time can be right: it is plausible, and later than the restored revision.</summary>
-    public static bool IsUsable(long unixMillis, long restoredRevision) =>
-        unixMillis >= EarliestMillis && unixMillis < LatestMillis && unixMillis * 1000 > restoredRevision;
+    /// <summary>The revision that belongs to a time, for a store with this revision; null if the time cannot be right.</summary>
+    public static long? At(long unixMillis, long restoredRevision) => restoredRevision >= MicrosecondsFrom
+        ? MicrosecondsAt(unixMillis)
+        : (unixMillis - EpochMillis) * RevisionsPerMilli is > 0 and < RoundedByLua and var revision ? revision : null;
 
     /// <summary>
     /// The first revision of a cluster that is created at this time. Without a usable clock it is a fixed distance ahead.
     /// </summary>
     public static long FirstRevision(long unixMillis, long restoredRevision) =>
-        IsUsable(unixMillis, restoredRevision) ? unixMillis * 1000 : restoredRevision + JumpDefault;
+        At(unixMillis, restoredRevision) is { } clock ? LeapBeyond(restoredRevision, clock) : restoredRevision + JumpDefault;
+
+    /// <summary>The rule of 0.4.0, for its restored directories and log entries.</summary>
+    public static long FirstRevisionInMicroseconds(long unixMillis, long restoredRevision) =>
+        MicrosecondsAt(unixMillis) is { } clock && clock > restoredRevision ? clock : restoredRevision + JumpDefault;
+
+    private static long? MicrosecondsAt(long unixMillis) =>
+        unixMillis >= EarliestMillis && unixMillis < LatestMillis ? unixMillis * 1000 : null;
+
+    /// <summary>
+    /// A store may be ahead of the clock, because an earlier one was wrong. Whole leaps give all its snapshots the same offset, so that a
+    /// later restore still starts higher, and the offsets of successive restores do not add up.
+    /// </summary>
+    private static long LeapBeyond(long restoredRevision, long clock)
+    {
+        var leap = LeapMillis * (restoredRevision >= MicrosecondsFrom ? 1000 : RevisionsPerMilli);
+        return clock > restoredRevision ? clock : clock + ((((restoredRevision - clock) / leap) + 1) * leap);
+    }
 }

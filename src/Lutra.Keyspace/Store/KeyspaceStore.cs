@@ -69,6 +69,9 @@ public sealed class KeyspaceStore : IDisposable
     /// <summary>Whether <see cref="Begin"/> will raise the revision of a restored state.</summary>
     internal bool AwaitsJump => Volatile.Read(ref published).State.AwaitsJump;
 
+    /// <summary>Whether any revision has a time. None has after a restore. Thread-safe.</summary>
+    internal bool HasStamps => applier.HasStamps;
+
     /// <summary>When the cluster of this store began to run. A restored store needs it in <see cref="Begin"/>.</summary>
     internal long? ClusterStartMillis { get; set; }
 
@@ -123,8 +126,10 @@ public sealed class KeyspaceStore : IDisposable
         if (state.AwaitsJump)
         {
             Invariant.Holds(ClusterStartMillis is not null, "A restored state takes its first revision from its cluster.");
-            var first = RevisionClock.FirstRevision(ClusterStartMillis!.Value, state.Revision);
-            state = state with { Revision = first, Floor = first, AwaitsJump = false };
+            var first = state.JumpsToMicroseconds
+                ? RevisionClock.FirstRevisionInMicroseconds(ClusterStartMillis!.Value, state.Revision)
+                : RevisionClock.FirstRevision(ClusterStartMillis!.Value, state.Revision);
+            state = state with { Revision = first, Floor = first, AwaitsJump = false, JumpsToMicroseconds = false };
             PutState();
         }
 

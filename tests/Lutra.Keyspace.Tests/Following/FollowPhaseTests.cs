@@ -71,6 +71,16 @@ public sealed class FollowPhaseTests : IDisposable
     }
 
     [Fact]
+    public void A_forced_takeover_keeps_revisions_short_once_all_members_would()
+    {
+        CopyEmptySource();
+        follower.Fixture.TimeMillis = 1_800_000_000_000;
+        follower.Fixture.Do(new SetFeatureLevelCommand(KeyspaceLimits.ShortRevisionsFeatureLevel));
+        follower.Do(new TakeoverCommand(TakeoverAction.Force));
+        Assert.Equal(3_215_520_000_000, follower.Revision);
+    }
+
+    [Fact]
     public void Only_an_empty_store_begins_to_follow()
     {
         using var store = new KeyspaceFixture();

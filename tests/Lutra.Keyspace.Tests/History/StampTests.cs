@@ -130,6 +130,28 @@ public sealed class StampTests
         Assert.Equal([1, 2, 3], new[] { 5, 10, 25 }.Select(after => fixture.RevisionAt(Now + after)));
     }
 
+    // In seconds; it is now 1000. Revision 2 has the first time.
+    [Theory]
+    [InlineData(new[] { 10, 90_000, 100 }, 50, "between 2 and 3")]
+    [InlineData(new[] { 10, 90_000 }, 50, "between 2 and 3")]
+    [InlineData(new[] { 10, 90_000, 50_000, 100 }, 50, "between 2 and 4")]
+    [InlineData(new[] { 70, 90, 110, 130, 150, 100 }, 80, "between 2 and 6")]
+    [InlineData(new[] { 10, 70, 90, 110, 130, 150, 100 }, 20, null)]
+    [InlineData(new[] { 10, 60, 90_000, 100 }, 50, null)]
+    [InlineData(new[] { 10, 103, 100 }, 50, null)]
+    public void A_time_is_refused_only_if_a_clock_that_was_ahead_hides_its_revision(int[] times, int wanted, string? refusal)
+    {
+        using var fixture = HistoryReads.Stamping();
+        var start = DateTimeOffset.FromUnixTimeMilliseconds(fixture.TimeMillis);
+        foreach (var seconds in times)
+            PutAt(fixture, start.AddSeconds(seconds).ToUnixTimeMilliseconds());
+        var search = fixture.Run(state => new TimeSearch(start.AddSeconds(wanted), state.Revision, state.Floor, start.AddSeconds(1000)));
+        if (refusal is null)
+            Assert.Equal(2, search.Result.Value);
+        else
+            Assert.Contains(refusal, Assert.Throws<LutraException>(() => search.Result).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_page_ends_at_its_size_but_has_at_least_one_change()
     {

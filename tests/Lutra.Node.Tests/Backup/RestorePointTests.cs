@@ -88,6 +88,20 @@ public sealed class RestorePointTests
     }
 
     [Fact]
+    public void A_time_after_writes_that_are_dated_in_the_future_is_refused()
+    {
+        var backup = new BackedUpCluster();
+        backup.Count(1, 2);
+        backup.Leader.Process!.WallClockOffset = TimeSpan.FromDays(365);
+        backup.Count(3, 4);
+        backup.Leader.Process.WallClockOffset = TimeSpan.Zero;
+        var corrected = backup.Now;
+        backup.Run(seconds: 1);
+        backup.Count(5, 6);
+        Assert.Contains("a clock was wrong", backup.Refusal(new() { Time = corrected }), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_restored_cluster_writes_its_own_timeline_and_can_be_restored_in_turn()
     {
         var first = new BackedUpCluster();
@@ -100,6 +114,23 @@ public sealed class RestorePointTests
 
         second.AssertRestoresAll();
         Assert.Equal("1", second.Restored("a", new() { Revision = revision }));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(365)]
+    public void The_backup_of_a_restored_cluster_begins_with_its_first_leader(int earlierOffsetDays)
+    {
+        var first = new BackedUpCluster();
+        first.Leader.Process!.WallClockOffset = TimeSpan.FromDays(earlierOffsetDays);
+        first.Count(1, 1);
+        first.Leader.Process.WallClockOffset = TimeSpan.Zero;
+        first.Count(2, 3);
+        first.Run(seconds: 2);
+        var second = new BackedUpCluster(from: first, seed: 2);
+        var elected = second.Now.AddSeconds(-4);
+        second.Count(4, 5);
+        Assert.Equal("3", second.Restored("n", new() { Time = elected }));
     }
 
     [Fact]

@@ -14,7 +14,9 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
     public CallerHistory With(Func<IEnumerable<KeyValue?>, ValueTask> receiver) => new(path, store, receiver);
 
     public ValueTask<Revision> RevisionAtAsync(DateTimeOffset time, ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        ReadAsync(range: null, options, (state, _) => new TimeSearch(time, state.Revision, state.Floor), static search => new ValueTask<Revision>(search.Result), cancellationToken);
+        ReadAsync(
+            range: null, options, (state, _) => new TimeSearch(time, state.Revision, state.Floor, path.Node.Now),
+            static search => new ValueTask<Revision>(search.Result), cancellationToken);
 
     public ValueTask<HistoryPage<KeyChange>> ReadPageAsync(HistoryQuery query, ReadOptions options = default, CancellationToken cancellationToken = default) =>
         ReadAsync(query.Range, options, (state, _) => new HistoryCursor(query, state.Revision, state.Floor), cursor => HandOverAsync(cursor.ToPage(), KeysOf), cancellationToken);

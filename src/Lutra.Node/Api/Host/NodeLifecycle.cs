@@ -27,6 +27,8 @@ internal sealed class NodeLifecycle
 
     public LutraNodeOptions Options { get; }
 
+    public DateTimeOffset Now => (Options.Tuning.Time ?? TimeProvider.System).GetUtcNow();
+
     public StartupWait Startup { get; }
 
     public Task StartedOrStopped => startedOrStopped.Task;

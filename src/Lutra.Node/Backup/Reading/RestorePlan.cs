@@ -1,3 +1,4 @@
+using Lutra.Keyspace.History;
 using Lutra.Raft;
 
 namespace Lutra.Node.Backup;
@@ -21,5 +22,18 @@ internal sealed record RestorePlan(Survey Survey, IReadOnlyList<BaseCopy> Bases,
     /// <summary>After this log index, the replay ends before the first entry with a later time.</summary>
     public (long After, long Millis)? Time { get; init; }
 
-    public bool IsTooLate(in Entry entry) => Time is var (after, millis) && (long)entry.Index.Value > after && LogContent.TimeOf(entry) > millis;
+    /// <summary>The earliest time in the log from that entry on.</summary>
+    public long LaterMillis { get; init; } = long.MaxValue;
+
+    /// <exception cref="BackupException">A clock that was ahead has dated the entry, so it may have been written in time.</exception>
+    public bool IsTooLate(in Entry entry)
+    {
+        if (Time is not var (after, millis) || (long)entry.Index.Value <= after || !(LogContent.TimeOf(entry) > millis))
+            return false;
+        if (LogContent.TimeOf(entry) - TimeSearch.SkewMillisMax <= LaterMillis)
+            return true;
+        throw new BackupException(
+            $"The state at {BackupPoint.Format(DateTimeOffset.FromUnixTimeMilliseconds(millis))} is unknown, because a clock was wrong "
+            + $"from log index {entry.Index} on. Use a revision instead of a time; 'lutra history --from-backup' lists them.");
+    }
 }

@@ -128,7 +128,10 @@ internal static class RestorePlanner
         {
             // Beyond the end of an interval nobody knows what was written.
             if (from <= interval.End.Index && (to <= interval.End.Index || timeMillis <= interval.End.TimeMillis) && IsEarlier(interval.Start))
-                return From(survey, interval, IsEarlier, interval.End with { Index = Math.Min(to, interval.End.Index) }) with { Time = (from, timeMillis) };
+            {
+                var plan = From(survey, interval, IsEarlier, interval.End with { Index = Math.Min(to, interval.End.Index) });
+                return plan with { Time = (from, timeMillis), LaterMillis = crossing.EarliestMillisFrom(after) };
+            }
         }
 
         return null;

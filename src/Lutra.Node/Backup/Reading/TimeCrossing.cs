@@ -9,14 +9,21 @@ internal sealed class TimeCrossing(Timeline timeline, long timeMillis)
     private const int DownloadsMax = 16;
 
     private readonly List<(BackupPoint? Before, LogObject After)> crossings = [];
+    private readonly Dictionary<BackupPoint, long> earliestAfter = [];
     private BackupPoint? last;
 
     public void Add(LogObject next)
     {
         if (!(last?.TimeMillis > timeMillis) && timeMillis < next.End.TimeMillis)
             crossings.Add((last, next));
+        if (timeMillis < next.End.TimeMillis && crossings[^1].After.End is var crossed)
+            earliestAfter[crossed] = Math.Min(EarliestMillisFrom(crossed), next.End.TimeMillis);
         last = next.End;
     }
+
+    /// <summary>The earliest end of the objects that are later than the time, from one crossing to the next.</summary>
+    public long EarliestMillisFrom(BackupPoint? after) =>
+        after is { } point && earliestAfter.TryGetValue(point, out var millis) ? millis : long.MaxValue;
 
     /// <summary>Null before the beginning of the log, or after its end. Downloads objects only if the time is passed repeatedly.</summary>
     public (BackupPoint? Before, BackupPoint? After) Find()

@@ -9,11 +9,14 @@ namespace Lutra.Node.Restore;
 /// </summary>
 internal static class BaseStateName
 {
+    // 0.4.0 has -1. Its nodes would start at another revision, so they must not join.
+    private const long ByClock = -2;
+
     public static UInt128 Of(ReadOnlySpan<byte> snapshotSha256, long? revisionJump)
     {
         Span<byte> source = stackalloc byte[SHA256.HashSizeInBytes + sizeof(long)];
         snapshotSha256.CopyTo(source);
-        BinaryPrimitives.WriteInt64LittleEndian(source[SHA256.HashSizeInBytes..], revisionJump ?? -1);
+        BinaryPrimitives.WriteInt64LittleEndian(source[SHA256.HashSizeInBytes..], revisionJump ?? ByClock);
         Span<byte> digest = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(source, digest);
         var name = BinaryPrimitives.ReadUInt128LittleEndian(digest);

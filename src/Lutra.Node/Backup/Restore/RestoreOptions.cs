@@ -16,8 +16,8 @@ public sealed record RestoreOptions
 
     /// <summary>
     /// How far the revision jumps ahead: more than the old cluster wrote after the snapshot. 0 if it wrote nothing, which also keeps the
-    /// history of an etcd snapshot. Must be the same on every node. Unless it is set, the new cluster starts at the time of its creation in
-    /// Unix microseconds, which is also above the revisions of earlier restores. Option: --revision-jump.
+    /// history of an etcd snapshot. Must be the same on every node. Unless it is set, the new cluster takes its revision from the time of
+    /// its creation, which is also above the revisions of earlier restores. Option: --revision-jump.
     /// </summary>
     public long RevisionJump
     {

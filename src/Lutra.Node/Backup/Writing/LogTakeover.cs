@@ -108,8 +108,8 @@ internal sealed class LogTakeover(BackupContext context, Archive archive, Upload
     {
         if (context.Role.IsStandIn)
             throw new IOException($"The writer of the backup has stalled, and this node cannot continue its log in {archive.Location}.");
-        if (context.Agreement.Starting is { IsPinned: true } starting && starting.Index > after && !MayBeRestored(timeline)
-            && PointOf(starting) is { } point)
+        if (context.Agreement.Starting is { IsPinned: true } starting && starting.Index > after
+            && PointOf(starting, timeline) is { } point)
         {
             starting.BegunAtMillis = point.TimeMillis;
             log.Put(timeline, new LogObject(point, Count: 0, IsStart: true), new LogContent(LogContent.UnknownLink, [], point.Revision));
@@ -134,13 +134,15 @@ internal sealed class LogTakeover(BackupContext context, Archive archive, Upload
         context.Agreement.State is null && archive.Timelines() is { Count: > 0 } all && all.All(name => name.Cluster != timeline.Cluster);
 
     /// <summary>Null if the log after the state is gone.</summary>
-    private BackupPoint? PointOf(StartingState starting)
+    private BackupPoint? PointOf(StartingState starting, TimelineName timeline)
     {
         if (context.ReadLog(starting.Index + 1, long.MaxValue) is not { } entries)
             return null;
-        var timeMillis = starting.TimeMillis > 0
-            ? starting.TimeMillis
-            : (entries.Select(entry => LogContent.TimeOf(entry)).FirstOrDefault(time => time > 1) ?? context.Clock.WallMillis) - 1;
+        var nextMillis = entries.Select(entry => LogContent.TimeOf(entry)).FirstOrDefault(time => time > 1) ?? context.Clock.WallMillis;
+
+        // The time of a state never decreases, so it stays in the future once a clock has been ahead.
+        var isStateTimeValid = starting.TimeMillis > 0 && starting.TimeMillis <= nextMillis && !MayBeRestored(timeline);
+        var timeMillis = isStateTimeValid ? starting.TimeMillis : nextMillis - 1;
         return new BackupPoint(starting.Index, starting.Revision, timeMillis);
     }
 

@@ -16,15 +16,18 @@ internal sealed class LeaderProposals(RaftNode raft, KeyspaceStore keyspace, Fun
 
     public void Tick()
     {
-        if (raft.Role != RoleName.Leader || raft.IsTransferring || keyspace.FeatureLevel == KeyspaceLimits.FeatureLevel)
+        if (raft.Role != RoleName.Leader || raft.IsTransferring)
             return;
 
+        // Setting the same level again gives a restored state a time.
+        var level = keyspace.FeatureLevel;
+        var needsStamp = level >= KeyspaceLimits.StampsFeatureLevel && !keyspace.HasStamps;
+
         // A new cluster does not wait, so that its first write has a time.
-        var isNewCluster = keyspace.FeatureLevel == 0 && keyspace.Applied.Index.Next == raft.Last.Index;
-        if (!raft.CommittedInTerm && !isNewCluster)
-            return;
-        var level = Math.Min(KeyspaceLimits.FeatureLevel, levelReadByAll());
-        if (level <= keyspace.FeatureLevel || proposed == (raft.Term, level))
+        var isNewCluster = !keyspace.HasStamps && keyspace.Applied.Index.Next == raft.Last.Index;
+        if (level < KeyspaceLimits.FeatureLevel && (raft.CommittedInTerm || isNewCluster))
+            level = Math.Clamp(levelReadByAll(), level, KeyspaceLimits.FeatureLevel);
+        if ((level <= keyspace.FeatureLevel && !needsStamp) || (proposed.Term == raft.Term && proposed.Level >= level))
             return;
         CoveragePoints.FeatureLevelProposed.Hit();
         proposed = (raft.Term, level);

@@ -22,10 +22,15 @@ internal sealed class ReplicaStorage : IDisposable
         Tables = TableStore.Open(context.Files, context.Scheduler, tuning.TablesOf(options), rule, tableEvents);
         Keyspace = KeyspaceStore.Open(Tables, rule, tuning.CountBucketKeys, tuning.RecentKeys);
         Keyspace.ClusterStartMillis = identity.ClusterStartMillis;
-        if (Keyspace.AwaitsJump)
-            context.Tell(RestoredRevision.Describe(identity.ClusterStartMillis, Keyspace.Revision.Value, context.Clock.WallMillis));
+        var (jumps, restored) = (Keyspace.AwaitsJump, Keyspace.Revision.Value);
         if (!Keyspace.HasBegun)
             Begin(identity.Initial);
+        if (jumps)
+        {
+            context.Tell(
+                RestoredRevision.Describe(identity.ClusterStartMillis, restored, Keyspace.Revision.Value, context.Clock.WallMillis));
+        }
+
         Log = ReplicatedLog.Open(
             context.Files, context.Scheduler, new LogIdentity(identity.Cluster, identity.Node), tuning.LogOf(options), Tables.Durable,
             logEvents, metrics);

@@ -12,11 +12,16 @@ internal static class RestoredRevision
     /// <summary>The line that a node logs when it first opens a restored cluster.</summary>
     /// <param name="restored">The revision of the restored state.</param>
     /// <param name="nowMillis">This node's wall clock.</param>
-    public static NodeEvent Describe(long createdMillis, long restored, long nowMillis)
+    public static NodeEvent Describe(long createdMillis, long restored, long first, long nowMillis)
     {
-        var starts = $"The restored cluster starts at revision {RevisionClock.FirstRevision(createdMillis, restored)}.";
-        if (!RevisionClock.IsUsable(createdMillis, restored))
-            return Warning($"{starts} The clock of the node that created it is wrong, or earlier than the restored state. {Risk}");
+        var starts = $"The restored cluster starts at revision {first}.";
+        if (RevisionClock.At(createdMillis, restored) is not { } clock)
+            return Warning($"{starts} The clock of the node that created it is wrong. {Risk}");
+        if (clock <= restored)
+        {
+            return Warning($"{starts} The clock of the node that created it is earlier than the restored state. "
+                + "If that clock is right, there is nothing to do. Otherwise correct it and restore again.");
+        }
 
         var skew = TimeSpan.FromMilliseconds(createdMillis - nowMillis);
         return skew.Duration() > SkewMax

@@ -66,7 +66,8 @@ public sealed class SnapshotFileTests : IDisposable
         await RestoreAsync();
         var startMillis = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         var ours = await ServeAsync();
-        Assert.InRange(await ours.RevisionAsync(), startMillis * 1000, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() * 1000);
+        var epochMillis = new DateTimeOffset(2025, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+        Assert.InRange(epochMillis + (await ours.RevisionAsync() / 50), startMillis, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         Assert.Equal("Error: etcdserver: mvcc: required revision has been compacted", await ours.RefusedAsync("get", "a", $"--rev={before}"));
         Assert.Equal(await KeysAsync(etcd.Etcdctl), await KeysAsync(ours));
     }
