@@ -52,6 +52,7 @@ internal sealed class LutraHost : IAsyncDisposable
     {
         if (Node.Options.Get(OptionTable.LogDir) is { } logFolder)
             LogFolder.Link(Node.Options, logFolder);
+        follower?.Prepare(Node, api, log);
         await (api is null ? Node.StartAsync(cancellationToken) : StartWithServerAsync(api, cancellationToken));
         Started?.Invoke();
         background = Task.WhenAll(

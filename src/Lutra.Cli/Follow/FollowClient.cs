@@ -36,6 +36,10 @@ internal sealed class FollowClient(OperatorClient reports, IReadOnlyList<string>
         where member.Report is { SavedCopies: [_, ..] }
         select Server.Doctor.Checks.SavedCopyCheck.TextOf(member.Report!);
 
+    /// <summary>Whether the leader has found, in the last comparison, that no member of the source answers at its own address.</summary>
+    public async Task<bool> LacksOwnAddressesAsync() => (await reports.ClusterAsync(endpoints, cancellationToken)).Reply.Members
+        .Any(member => member.Report is { IsLeader: true, Following.MembersAnswer: false });
+
     /// <summary>Has the leader compare the hashes now.</summary>
     public async Task<FollowReport> CompareAsync()
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Node;
@@ -37,7 +38,10 @@ internal sealed class FollowStatusCommand() : FollowClientCommand(
     {
         var state = await cluster.StateAsync();
         var comparison = state is { Phase: not FollowPhases.Following, LastComparison: { } last } ? FollowText.Of(last) : null;
-        string?[] lines = [FollowText.Summary(state), state.Failure, comparison, .. state.Obstacles];
+        var id = state is { Phase: FollowPhases.Freezing or FollowPhases.Thawing or FollowPhases.TakenOver, StandbyId: { } name }
+            ? $"The source knows this cluster as the standby {name}."
+            : null;
+        string?[] lines = [FollowText.Summary(state), state.Failure, comparison, .. state.Obstacles, id];
         foreach (var line in lines.OfType<string>().Concat(state.Discarded ? await cluster.SavedCopiesAsync() : []))
             await text.WriteLineAsync(line);
         return state is { Phase: FollowPhases.Diverged or FollowPhases.Refused } or { Failure: not null }
@@ -67,7 +71,16 @@ internal sealed class FollowAbortCommand() : FollowClientCommand(
     {
         var before = await cluster.StateAsync();
         await cluster.RequestAsync(OperatorPaths.FollowAbort);
-        var after = await cluster.UntilAsync(state => state.Phase != FollowPhases.Thawing);
+        var (began, timeout) = (Stopwatch.GetTimestamp(), TimeoutOf(parsed));
+        var after = await cluster.UntilAsync(state => state.Phase != FollowPhases.Thawing || Stopwatch.GetElapsedTime(began) > timeout);
+        if (after.Phase == FollowPhases.Thawing)
+        {
+            throw new LutraException(
+                LutraError.Unavailable,
+                "This cluster will not take over, but has not reached the source, which may still be frozen. It keeps trying. "
+                + FollowText.ThawByHand);
+        }
+
         await text.WriteLineAsync(before.Phase is FollowPhases.Freezing or FollowPhases.Thawing
             ? $"The takeover is aborted. {FollowText.Summary(after)}"
             : $"No takeover is under way. {FollowText.Summary(after)}");

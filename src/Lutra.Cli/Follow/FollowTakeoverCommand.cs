@@ -73,6 +73,13 @@ internal sealed class FollowTakeoverCommand : FollowClientCommand
         ];
         foreach (var line in lines)
             await text.WriteLineAsync(line);
+        if (await cluster.LacksOwnAddressesAsync())
+        {
+            await text.WriteLineAsync(
+                "Warning: no member of the source answers at its own address. If a load balancer drops the frozen members, this cluster "
+                + $"can neither finish the takeover nor lift the freeze. {FollowText.ThawByHand}");
+        }
+
         return true;
     }
 

@@ -16,7 +16,11 @@ internal static class SecretSetting
                 continue;
             if (values.OriginOf(secret) is { } direct)
                 errors.Add($"{direct} and {origin} cannot be combined.");
-            values = values.With(secret, Read(new Setting(values.Get(option)!, origin), errors), origin).Without(option);
+            values = values.With(secret, Read(new Setting(values.Get(option)!, origin), errors), origin);
+
+            // A standby reads its file again when the password has changed.
+            if (option != OptionTable.FollowUserFile)
+                values = values.Without(option);
         }
 
         return values;

@@ -13,6 +13,7 @@ public sealed class GrpcStream<TReply> : IAsyncDisposable
     private readonly Task<HttpResponseMessage> answered;
     private readonly MessageParser<TReply> parser;
     private GrpcFrameReader? reader;
+    private Stream? body;
     private volatile bool isReading;
     private int isDisposed;
 
@@ -55,6 +56,24 @@ public sealed class GrpcStream<TReply> : IAsyncDisposable
 
         GrpcStatus.Check(response);
         return null;
+    }
+
+    /// <summary>Reads the frames unparsed, for messages that may not fit in memory. Returns 0 at the end of a successful call.</summary>
+    internal async ValueTask<int> ReadBytesAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var response = await answered.WaitAsync(cancellationToken).ConfigureAwait(false);
+            body ??= await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
+            var count = await body.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            if (count == 0)
+                GrpcStatus.Check(response);
+            return count;
+        }
+        catch (Exception broken) when (GrpcChannel.IsBroken(broken, cancellationToken))
+        {
+            throw GrpcChannel.Broken(broken);
+        }
     }
 
     public async ValueTask DisposeAsync()

@@ -6,10 +6,10 @@ using Lutra.Storage.Bytes;
 namespace Lutra.Hosting.Following;
 
 /// <summary>
-/// Makes users and roles equal to the source's. Only a snapshot reveals passwords, so each change costs one. Nothing is copied from
-/// a source that this cluster has frozen, because before etcd 3.6 any client can change its accounts then. Thread-safe.
+/// Makes users and roles equal to the source's. Only a snapshot reveals passwords; see <see cref="AccountReader"/>. Nothing is copied
+/// from a source that this cluster has frozen, because before etcd 3.6 any client can change its accounts then. Thread-safe.
 /// </summary>
-internal sealed class AccountMirror(SourceLink link) : IDisposable
+internal sealed class AccountMirror(SourceLink link, SourceCluster source) : IDisposable
 {
     private const int CommandBytesMax = 256 * 1024;
 
@@ -83,9 +83,7 @@ internal sealed class AccountMirror(SourceLink link) : IDisposable
                 return;
             var loginsBefore = link.Member.Logins;
             await link.RevisionAsync(stop);
-            using var file = new WorkFile(link.Context, "users");
-            var theirs = (await file.DownloadAsync(link.Member, _ => { }, _ => { }, _ => { }, stop)).Auth;
-            if (await IsFencedAsync(stop))
+            if (await ReadAsync(stop) is not { } theirs || await IsFencedAsync(stop))
                 return;
             logins = loginsBefore;
             await ReplaceAsync(theirs, stop);
@@ -96,14 +94,35 @@ internal sealed class AccountMirror(SourceLink link) : IDisposable
         }
     }
 
+    /// <summary>Null if they changed while they were read; the next poll sees that too.</summary>
+    private async Task<AuthState?> ReadAsync(CancellationToken stop)
+    {
+        var (ours, before) = (link.Context.Keyspace.Auth, await StatusAsync(stop));
+        var listed = await AccountReader.TryReadAsync(link.Member, ours, before, stop);
+        if (listed is not null)
+            return await StatusAsync(stop) == before ? listed : null;
+
+        // A takeover does not wait out earlier failures.
+        if (link.Context.State.Phase == FollowPhase.Following)
+            await source.Downloads.BeginAsync(stop);
+        using var file = new WorkFile(link.Context, "users");
+        return (await file.DownloadAsync(link.Member, _ => { }, _ => { }, _ => { }, stop)).Auth;
+    }
+
+    /// <summary>Null while a member may be older than etcd 3.5.</summary>
+    private async Task<(bool IsEnabled, ulong Revision)?> StatusAsync(CancellationToken stop) =>
+        source.HasAuthStatus && await link.Member.AuthStatusAsync(stop) is var status
+            ? (status.Enabled, Math.Max(1, status.AuthRevision))
+            : null;
+
     private async Task<bool> IsFencedAsync(CancellationToken stop) =>
         (await link.Member.PositionWithAlarmsAsync(stop)).Alarms.Any(link.Context.State.Owns);
 
     private async Task<bool> MayDifferAsync(bool readsBlindly, CancellationToken stop)
     {
         var ours = link.Context.Keyspace.Auth;
-        return await link.Member.AuthStatusAsync(stop) is { } theirs
-            ? (theirs.Enabled, Math.Max(1, theirs.AuthRevision)) != (ours.IsEnabled, ours.Revision)
+        return await StatusAsync(stop) is { } theirs
+            ? theirs != (ours.IsEnabled, ours.Revision)
 
             // A source that suddenly asks for a login has enabled authentication.
             : readsBlindly || (!ours.IsEnabled && link.Member.Logins != logins);

@@ -11,28 +11,28 @@ internal sealed class ChangeFeed
     private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(30);
 
     private readonly SourceLink link;
+    private readonly WatchSpool spool;
     private readonly ChangeWriter writer;
     private readonly ChangeCommands commands;
     private readonly RevisionAssembler assembler = new();
     private readonly long start;
     private uint nextSub;
-    private long responses;
 
-    public ChangeFeed(SourceLink link)
+    public ChangeFeed(SourceLink link, WatchSpool spool)
     {
-        (this.link, start) = (link, link.Context.Revision);
+        (this.link, this.spool, start) = (link, spool, link.Context.Revision);
         writer = new ChangeWriter(link.Context);
         commands = new ChangeCommands(link.Session, start);
     }
 
     /// <summary>
-    /// Ends only with an exception. The watch begins with the store's own revision and not with the next. That checks that the source
-    /// has the same history, and older releases of etcd omit the deletions of a revision at which they were compacted.
+    /// Ends only with an exception. The watch must include the store's own revision. That checks that the source has the same history,
+    /// and older releases of etcd omit the deletions of a revision at which they were compacted.
     /// </summary>
     public async Task WatchAsync(CancellationToken stop)
     {
-        await foreach (var response in link.Member.WatchAsync(start, stop))
-            await ApplyAsync(response, stop);
+        for (var reader = new WatchReader(spool.ReadAsync); ;)
+            await ApplyAsync(await reader.NextAsync(stop), stop);
     }
 
     /// <summary>Ends with an exception if a write fails, or if the watch is silent although the source has later revisions.</summary>
@@ -40,7 +40,7 @@ internal sealed class ChangeFeed
     {
         for (var (seen, since) = (-1L, 0L); ; await await Task.WhenAny(writer.Failed, Task.Delay(TimeSpan.FromSeconds(1), stop)))
         {
-            var now = Volatile.Read(ref responses);
+            var now = spool.ReadBytes;
             if (now != seen || link.Context.Status.SourceRevision <= link.Context.Revision)
                 (seen, since) = (now, Stopwatch.GetTimestamp());
             else if (Stopwatch.GetElapsedTime(since) > StallTimeout)
@@ -52,13 +52,22 @@ internal sealed class ChangeFeed
     }
 
     /// <exception cref="CopyNeededException">The response does not continue the store.</exception>
-    public async ValueTask ApplyAsync(Pb.WatchResponse response, CancellationToken stop)
+    private async ValueTask ApplyAsync(Pb.WatchResponse response, CancellationToken stop)
     {
-        Interlocked.Increment(ref responses);
         if (response.CompactRevision > 0)
         {
             throw new CopyNeededException(
                 $"The source was compacted at revision {response.CompactRevision}, and this cluster was at {commands.Complete}.");
+        }
+
+        if (response.Canceled)
+            throw new LutraException(LutraError.Unavailable, $"The source cancelled the watch: {response.CancelReason}.");
+
+        // A slow network can leave the watch behind in the source too.
+        if (response is { Fragment: false, Events: [.., { Kv: { } newest }], Header: { } header }
+            && link.ReasonToSkip(header.Revision - newest.ModRevision) is { } reason)
+        {
+            throw new CopyNeededException(reason);
         }
 
         foreach (var happened in response.Events)
@@ -70,9 +79,6 @@ internal sealed class ChangeFeed
         if (!response.Fragment && assembler.Complete() is { } last)
             await WriteAsync(last, stop);
     }
-
-    /// <inheritdoc cref="ChangeWriter.DrainAsync"/>
-    public Task DrainAsync() => writer.DrainAsync();
 
     private ForeignChange ChangeOf(Pb.Event happened)
     {

@@ -50,12 +50,19 @@ internal sealed class ChangeWriter(FollowContext context)
         }
         catch (LutraException refused)
         {
-            var failure = refused.Error != LutraError.TooLarge ? refused : new LutraException(
-                refused.Error,
-                $"Revision {command.Changes[^1].Version.ModRevision} of the source has a value that this cluster refuses. "
-                + $"Raise {context.Node.Options.Names[OptionTable.MaxRequestBytes]} on all nodes. {refused.Message}");
-            failed.TrySetException(failure);
+            failed.TrySetException(Explain(refused, command));
             await Failed;
         }
+    }
+
+    private Exception Explain(LutraException refused, ChangesCommand command)
+    {
+        if (refused.Error is not (LutraError.TooLarge or LutraError.InvalidArgument) || command.Changes.IsEmpty)
+            return refused;
+        var isValue = refused.Error == LutraError.TooLarge;
+        var (key, version) = command.Changes.MaxBy(change => isValue ? change.SizeBytes : change.Key.Length);
+        var advice = $"Revision {version.ModRevision} of the source has a value that this cluster refuses. "
+            + $"Raise {context.Node.Options.Names[OptionTable.MaxRequestBytes]} on all nodes. ";
+        return new RefusedDataException((isValue ? advice : "") + refused.Message, version.ModRevision, key);
     }
 }

@@ -11,22 +11,29 @@ internal sealed class CompactionMirror(SourceLink link)
         // A store that is behind the source's compaction waits until it has that revision.
         var (compacted, readable) = (Math.Max(1, link.Context.Keyspace.CompactRevision.Value), link.Context.Revision);
         await link.RevisionAsync(stop);
-        if (!await IsCompactedAsync(compacted, stop) || await IsCompactedAsync(readable, stop))
-            return;
+        if (await FindAsync(link.Member, compacted, readable, stop) is { } floor)
+            await link.Context.WriteAsync(new SourceCompactedCommand(link.Session, floor), stop);
+    }
+
+    /// <summary>The revision at which the source is compacted; null unless it is above the first bound and at most the second.</summary>
+    public static async Task<long?> FindAsync(SourceMember member, long compacted, long readable, CancellationToken stop)
+    {
+        if (!await IsCompactedAsync(member, compacted, stop) || await IsCompactedAsync(member, readable, stop))
+            return null;
         while (readable - compacted > 1)
         {
             var middle = compacted + ((readable - compacted) / 2);
-            (compacted, readable) = await IsCompactedAsync(middle, stop) ? (middle, readable) : (compacted, middle);
+            (compacted, readable) = await IsCompactedAsync(member, middle, stop) ? (middle, readable) : (compacted, middle);
         }
 
-        await link.Context.WriteAsync(new SourceCompactedCommand(link.Session, readable), stop);
+        return readable;
     }
 
-    private async Task<bool> IsCompactedAsync(long revision, CancellationToken stop)
+    private static async Task<bool> IsCompactedAsync(SourceMember member, long revision, CancellationToken stop)
     {
         try
         {
-            await link.Member.RangeAsync(
+            await member.RangeAsync(
                 new Pb.RangeRequest { Key = SourceMember.FirstKey, Revision = revision, Serializable = true }, stop);
             return false;
         }

@@ -11,8 +11,6 @@ internal sealed record FollowContext(LutraNode Node, FollowSettings Settings, Fo
     /// <summary>For waits on the node's own state.</summary>
     public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    public ComparisonBackoff Backoff { get; } = new(Settings.CompareInterval);
-
     /// <exception cref="LutraException">The node has stopped, or has no cluster.</exception>
     public KeyspaceStore Keyspace => Node.Host.Keyspace;
 

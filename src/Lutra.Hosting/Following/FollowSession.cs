@@ -17,13 +17,17 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
     // Asking etcd for its auth revision adds an entry to its log.
     private static readonly TimeSpan SettingsInterval = TimeSpan.FromSeconds(3);
 
+    // What etcd sends to a watch in one pass.
+    private const int WatchBatchRevisions = 1000;
+
     // A poll takes at most this fraction of the time, however many leases there are.
     private const int PollShare = 20;
 
     /// <summary>The store has caught up with the source in this session.</summary>
     public bool HasWorked { get; private set; }
 
-    public bool HasCopied { get; private set; }
+    /// <summary>The source has answered, so that a repetition may cost it something.</summary>
+    public bool HasConnected { get; private set; }
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -40,24 +44,32 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
                 LutraError.ChangeRefused, "This cluster has data of its own. Only an empty cluster can follow a source.");
         }
         await context.Node.Host.Writes.WaitForFeatureLevelAsync(KeyspaceLimits.FollowingFeatureLevel, stop);
-        var (member, _) = await source.ProbeAsync().WaitAsync(stop);
+        var member = await source.SurveyAsync(stop);
+        HasConnected = true;
         var attach = new AttachCommand(context.Settings.Source, (uint)RandomNumberGenerator.GetInt32(1, int.MaxValue));
         var link = new SourceLink(context, member, (await context.WriteAsync(attach, stop)).Session);
-        using var mirrors = new Mirrors(link);
+        using var mirrors = new Mirrors(link, source);
         var fence = new SourceFence(link, mirrors);
-        for (var reason = ReasonToCopy(await member.PositionAsync(stop)); ;)
+        if (!context.State.HasCopy)
+            context.Status.AssumeCurrentAt(DateTimeOffset.UtcNow);
+        source.Notes.Save(context);
+        if (source.Refused is { } refused)
+        {
+            await fence.GiveUpAsync("The source has data that this cluster refuses.", stop);
+            source.Refused = await refused.MayBeGoneAsync(member, stop) ? null : throw refused;
+        }
+
+        for (var reason = await ReasonToCopyAsync(link, stop); ;)
         {
             if (reason is not null)
-            {
                 await fence.GiveUpAsync(reason, stop);
-                HasCopied = true;
-                if (!await new SourceCopy(link, mirrors, source).RunAsync(reason, stop))
-                    return;
-            }
-
             try
             {
-                await StreamAsync(link, mirrors, fence, stop);
+                await using var changes = reason is null
+                    ? new WatchSpool(link, context.Revision)
+                    : await new SourceCopy(link, mirrors, source).RunAsync(reason, stop);
+                if (changes is not null)
+                    await StreamAsync(link, new ChangeFeed(link, changes), mirrors, fence, stop);
                 return;
             }
             catch (CopyNeededException gap)
@@ -82,6 +94,18 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
     }
 
     /// <summary>Null if a watch can continue the store; empty for the first copy.</summary>
+    private async Task<string?> ReasonToCopyAsync(SourceLink link, CancellationToken stop)
+    {
+        var position = await link.Member.PositionAsync(stop);
+        var backlog = position.Revision - context.Revision;
+        if ((ReasonToCopy(position) ?? link.ReasonToSkip(backlog)) is { } reason)
+            return reason;
+        if (backlog <= WatchBatchRevisions || context.State.Phase != FollowPhase.Following)
+            return null;
+        await source.Downloads.BeginAsync(stop);
+        return link.ReasonToSkip((await link.Member.PositionAsync(stop)).Revision - context.Revision);
+    }
+
     private string? ReasonToCopy(SourcePosition position) => context.State switch
     {
         { IsStreaming: false } state => state.Reason,
@@ -94,17 +118,17 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
         _ => null,
     };
 
-    /// <summary>Returns after a takeover.</summary>
-    private async Task StreamAsync(SourceLink link, Mirrors mirrors, SourceFence fence, CancellationToken stop)
+    /// <summary>Returns after a takeover, or to continue with a member that does not lead.</summary>
+    private async Task StreamAsync(SourceLink link, ChangeFeed feed, Mirrors mirrors, SourceFence fence, CancellationToken stop)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var feed = new ChangeFeed(link);
         var obstacles = new Obstacles(link);
         Task[] parts =
         [
             feed.WatchAsync(ended.Token),
             feed.DetectStallAsync(ended.Token),
             fence.RunAsync(ended.Token),
+            UntilMemberLeadsAsync(ended.Token),
             RepeatAsync(mirrors.Leases.SyncAsync, PollInterval, ended.Token),
             RepeatAsync(mirrors.Compaction.SyncAsync, PollInterval, ended.Token),
             RepeatAsync(CheckAsync, SettingsInterval, ended.Token),
@@ -116,6 +140,12 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
         if (context.State.IsReadOnly)
             await first;
 
+        async Task UntilMemberLeadsAsync(CancellationToken token)
+        {
+            while (!(HasWorked && context.State.Phase == FollowPhase.Following && link.Member.Leads && source.HasFollower))
+                await Task.Delay(PollInterval, token);
+        }
+
         async Task CheckAsync(CancellationToken token)
         {
             await link.CatchUpAsync(token);
@@ -125,6 +155,7 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
             // In a takeover, the step that has failed may be still to come.
             if (context.State.Phase == FollowPhase.Following)
                 context.Status.ClearSessionFailure();
+            source.Downloads.Reset();
             HasWorked = true;
         }
     }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Lutra.Client;
 using Lutra.Keyspace.Following;
@@ -11,6 +12,11 @@ namespace Lutra.Hosting.Following;
 internal sealed record FollowSettings(
     IReadOnlyList<Uri> Endpoints, ClientTlsOptions? Tls, ClientCredentials? User, TimeSpan CompareInterval, OptionNames Names)
 {
+    private const int FileBytesMax = 4 * 1024 * 1024;
+
+    /// <summary>The file that <see cref="User"/> was read from, if any.</summary>
+    public string? UserFile { get; init; }
+
     public string Source => string.Join(',', Endpoints.Select(endpoint => endpoint.ToString().TrimEnd('/')));
 
     /// <summary>Null without a source.</summary>
@@ -25,7 +31,10 @@ internal sealed record FollowSettings(
             var scheme = tls is null ? "http" : "https";
             var settings = new FollowSettings(
                 [.. options.Get(OptionTable.Follow).Select(endpoint => Client.Endpoints.Parse(endpoint, scheme)).Distinct()],
-                tls, UserOf(options, errors), options.Get(OptionTable.FollowCompareInterval), options.Names);
+                tls, UserOf(options, errors), options.Get(OptionTable.FollowCompareInterval), options.Names)
+            {
+                UserFile = options.Get(OptionTable.FollowUserFile),
+            };
             if (settings.Endpoints.Count == 0)
                 errors.Add($"{origin} is empty. Specify the endpoints of the source, such as https://etcd1:2379,https://etcd2:2379.");
             if (Encoding.UTF8.GetByteCount(settings.Source) > FollowRules.TextBytesMax)
@@ -38,6 +47,47 @@ internal sealed record FollowSettings(
         {
             errors.Add($"{origin}: {invalid.Message}");
             return null;
+        }
+    }
+
+    /// <summary>The user that the file has now; that of the start if it has none.</summary>
+    public ClientCredentials? ReadUser() =>
+        ClientCredentials.Parse(Reread(UserFile).TrimEnd('\r', '\n')) is ([_, ..] name, { } password) ? new(name, password) : User;
+
+    /// <summary>Changes with the contents of the files of credentials.</summary>
+    public string ReadFingerprint()
+    {
+        string?[] files = [UserFile, Tls?.Files.CertificateFile, Tls?.Files.KeyFile, Tls?.Files.TrustedCaFile];
+        return Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(files.Select(Reread)))));
+    }
+
+    /// <summary>How a server with these settings is more open than the source, and what to do about it; null if it is not.</summary>
+    public string? ExposureOf(Server.Tls.ServerTlsOptions? server)
+    {
+        if (Tls?.Files.CertificateFile is not null && server is not { ClientCertificateRequired: true })
+        {
+            return "The source is read with a client certificate, but its copy and the takeover need none. "
+                + $"Set {Names[OptionTable.ClientCertAuth]} and {Names[OptionTable.TrustedCaFile]}, "
+                + $"or remove {Names[OptionTable.FollowCert]} if the source does not require it.";
+        }
+
+        return server is null && Endpoints.All(endpoint => endpoint.Scheme == Uri.UriSchemeHttps)
+            ? "The source uses TLS, but its copy is served in cleartext. "
+                + $"Set {Names[OptionTable.CertFile]} and {Names[OptionTable.KeyFile]}."
+            : null;
+    }
+
+    private static string Reread(string? path)
+    {
+        try
+        {
+            // A pipe has no length, and opening it again would block.
+            return path is not null && (new FileInfo(path).ResolveLinkTarget(returnFinalTarget: true) ?? new FileInfo(path))
+                is FileInfo { Exists: true, Length: > 0 and < FileBytesMax } ? File.ReadAllText(path) : "";
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return "";
         }
     }
 

@@ -18,6 +18,7 @@ internal sealed class FollowStatus
 
     private readonly Lock gate = new();
     private readonly Queue<(long AskedAt, long Revision)> probes = new();
+    private readonly DateTimeOffset started = DateTimeOffset.UtcNow;
     private long? caughtUpAt;
     private long? sourceRevision;
     private Failure? ofProbe;
@@ -29,6 +30,21 @@ internal sealed class FollowStatus
 
     /// <summary>The newest revision that a probe has seen; 0 before the first.</summary>
     public long SourceRevision => Locked(() => sourceRevision ?? 0);
+
+    /// <summary>The store has everything that the source had at this time; null until that is known.</summary>
+    public DateTimeOffset? CurrentAt => DateTimeOffset.UtcNow - Locked(() => Lag);
+
+    /// <summary>When the last comparison was due, if it was skipped.</summary>
+    public DateTimeOffset? ComparisonSkippedAt { get => Locked(() => field); set => Locked(() => field = value); }
+
+    /// <inheritdoc cref="FollowReport.MembersAnswer"/>
+    public bool? MembersAnswer { get => Locked(() => field); set => Locked(() => field = value); }
+
+    private TimeSpan? Lag => caughtUpAt is { } at ? Stopwatch.GetElapsedTime(at) : null;
+
+    /// <summary>Sets the lag unless it is known.</summary>
+    public void AssumeCurrentAt(DateTimeOffset time) => Locked(() => caughtUpAt ??=
+        Stopwatch.GetTimestamp() - (long)(Math.Clamp((DateTimeOffset.UtcNow - time).TotalSeconds, 0, int.MaxValue) * Stopwatch.Frequency));
 
     /// <param name="askedAt">The <see cref="Stopwatch"/> timestamp before the probe.</param>
     /// <param name="storeRevision">Null if the store does not have the history of the source that answered.</param>
@@ -90,7 +106,13 @@ internal sealed class FollowStatus
             }
 
             Reach(report.Revision);
-            report.Lag = caughtUpAt is { } at ? Stopwatch.GetElapsedTime(at) : null;
+            if (report.Phase == FollowPhases.Following || (report.Revision > 1 && report.Phase != FollowPhases.Refused))
+            {
+                AssumeCurrentAt(report.Applied < started ? report.Applied.Value : started);
+                report.Lag = Lag;
+            }
+
+            (report.ComparisonSkipped, report.MembersAnswer) = (ComparisonSkippedAt is not null, MembersAnswer);
             report.Failure = Reported(ofProbe) ?? Reported(ofSession);
             (report.CopyStep, report.CopyPercent) = (copy?.Step, (int?)(copy?.Done * 100));
             report.Obstacles = obstacles;

@@ -8,30 +8,56 @@ namespace Lutra.Hosting.Following;
 /// Implements <c>--follow</c> in one node. Every node probes the source, and the leader runs a <see cref="FollowSession"/>. See
 /// <c>docs/decisions/following.md</c>.
 /// </summary>
-internal sealed class Follower(FollowSettings settings) : IFollower, IDisposable
+internal sealed class Follower : IFollower, IDisposable
 {
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryMin = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan RetryMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SurveyInterval = TimeSpan.FromSeconds(10);
 
-    private readonly SourceCluster source = new(settings);
+    // A session that fails sooner does not end the backoff.
+    private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(3);
+
+    private readonly FollowSettings settings;
+    private readonly SourceCluster source;
     private readonly FollowStatus status = new();
+    private volatile LutraNode? running;
+    private string? exposure;
 
-    public string Source { get; } = settings.Source;
+    public Follower(FollowSettings settings)
+    {
+        (this.settings, Source) = (settings, settings.Source);
+        source = new SourceCluster(settings, () => running is { } node ? StateOf(node) : null);
+    }
+
+    public string Source { get; }
 
     public bool HasCredentials => settings.User is not null || settings.Tls?.Files.CertificateFile is not null;
 
-    public bool AlarmsDropAuth => source.Members.Any(member => member.AlarmsDropAuth);
+    public bool AlarmsDropAuth => source.Members.Any(member => SourceStatus.AlarmsDropAuth(member.Status));
 
     public async Task<SourcePosition> ReadPositionAsync() => (await source.ProbeAsync()).Position;
 
-    public void AddTo(FollowReport report) => status.AddTo(report);
+    public void AddTo(FollowReport report)
+    {
+        status.AddTo(report);
+        report.Exposure = exposure;
+    }
+
+    /// <summary>Called before the node starts, so that its first report is complete.</summary>
+    /// <param name="api">Null: there is no server.</param>
+    public void Prepare(LutraNode node, Server.LutraServerOptions? api, Action<NodeEvent> log)
+    {
+        (running, exposure) = (node, api is null ? null : settings.ExposureOf(api.Tls));
+        source.Notes.Load(new FollowContext(node, settings, status, log));
+    }
 
     /// <summary>Runs until it is cancelled. Does not throw.</summary>
     public async Task RunAsync(LutraNode node, Action<NodeEvent> log, CancellationToken stop)
     {
         var context = new FollowContext(node, settings, status, log);
+        if (exposure is not null)
+            context.Warn($"This standby is more open than its source. {exposure}");
         try
         {
             WorkFile.DeleteAll(node.Options);
@@ -41,7 +67,8 @@ internal sealed class Follower(FollowSettings settings) : IFollower, IDisposable
             context.Warn($"Cannot delete the files of an interrupted copy: {kept.Message}");
         }
 
-        await Task.WhenAll(MonitorAsync(context, stop), LeadAsync(context, stop)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(MonitorAsync(context, stop), SurveyAsync(context, stop), LeadAsync(context, stop))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public void Dispose() => source.Dispose();
@@ -78,6 +105,21 @@ internal sealed class Follower(FollowSettings settings) : IFollower, IDisposable
         }
     }
 
+    // Any node may have to finish a takeover, so each keeps the members' addresses.
+    private async Task SurveyAsync(FollowContext context, CancellationToken stop)
+    {
+        for (var interval = ProbeInterval; ; await Task.Delay(interval, stop))
+        {
+            if (StateOf(context.Node) is not { IsReadOnly: true })
+                continue;
+
+            // The probes and the session report failures.
+            await ((Task)source.SurveyAsync(stop)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            source.Notes.Save(context);
+            interval = SurveyInterval;
+        }
+    }
+
     private async Task ProbeAsync(FollowContext context, CancellationToken stop)
     {
         var askedAt = Stopwatch.GetTimestamp();
@@ -92,7 +134,7 @@ internal sealed class Follower(FollowSettings settings) : IFollower, IDisposable
 
     private async Task LeadAsync(FollowContext context, CancellationToken stop)
     {
-        for (var retry = RetryMin; ; await Task.Delay(RetryMin, stop))
+        for (; ; await Task.Delay(RetryMin, stop))
         {
             if (TenureOf(context.Node) is not { } tenure)
             {
@@ -102,7 +144,7 @@ internal sealed class Follower(FollowSettings settings) : IFollower, IDisposable
 
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
             var watching = CancelWhenAsync(() => TenureOf(context.Node) != tenure, ended);
-            var session = new FollowSession(context, source);
+            var (session, began) = (new FollowSession(context, source), Stopwatch.GetTimestamp());
             try
             {
                 await session.RunAsync(ended.Token);
@@ -110,13 +152,18 @@ internal sealed class Follower(FollowSettings settings) : IFollower, IDisposable
             catch (Exception failure) when (!ended.IsCancellationRequested)
             {
                 if (status.SessionFailed(MessageOf(failure)))
-                    context.Warn($"Following the source failed, and will be retried: {MessageOf(failure)}");
+                    context.Warn($"Following the source failed: {MessageOf(failure)}");
                 source.Rotate();
+                source.Refused = failure as RefusedDataException ?? source.Refused;
+                if (session.HasWorked && Stopwatch.GetElapsedTime(began) > StableAfter)
+                    source.Sessions.Reset();
+                if (session.HasConnected)
+                    source.Sessions.Grow();
 
-                // Only a session that has downloaded a snapshot is expensive to repeat.
-                retry = session.HasWorked ? RetryMin : TimeSpan.FromTicks(Math.Min(2 * retry.Ticks, RetryMax.Ticks));
-                var wait = session.HasCopied || retry < SlowInterval ? retry : SlowInterval;
-                await Task.Delay(wait, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                // A source that may be frozen must not wait long.
+                var isUrgent = StateOf(context.Node)?.Phase is FollowPhase.Freezing or FollowPhase.Thawing;
+                await Task.Delay(session.HasConnected && !isUrgent ? source.Sessions.Delay : 2 * ProbeInterval, ended.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception) when (!stop.IsCancellationRequested)
             {

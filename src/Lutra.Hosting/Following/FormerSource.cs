@@ -15,6 +15,12 @@ internal static class FormerSource
         if (context.Node.Standing is not { } standing)
             return;
         var seen = await Task.WhenAll(source.Members.Select(member => GuardAsync(context, member, state, stop)));
+        if (seen.All(one => one.Guard.Status?.Cluster != state.SourceCluster))
+        {
+            var own = source.Advertised.Except(source.Members).Select(member => GuardAsync(context, member, state, stop));
+            seen = [.. seen, .. (await Task.WhenAll(own)).Where(one => one.Guard.Status?.Cluster == state.SourceCluster)];
+        }
+
         var members = seen.Where(one => one.Refusal is not null || one.Guard.Status?.Cluster == state.SourceCluster).ToArray();
         context.Status.ShowFormerSource(new FormerSourceView(
             Answers: members.Length > 0,
@@ -60,8 +66,10 @@ internal static class FormerSource
             {
                 // For a revision at which it was compacted, etcd returns the hash from before that compaction, unless it is asked for 0.
                 var (member, position) = await source.ProbeAsync().WaitAsync(stop);
-                if (position.Cluster == state.SourceCluster)
-                    return (member, await member.HashAsync(position.Revision == state.FinalRevision ? 0 : state.FinalRevision, stop));
+                if (position.Cluster != state.SourceCluster)
+                    continue;
+                await source.Hashes.BeginAsync(stop);
+                return (member, await member.HashAsync(position.Revision == state.FinalRevision ? 0 : state.FinalRevision, stop));
             }
             catch (LutraException silent) when (silent.Error != LutraError.Compacted)
             {

@@ -1,11 +1,11 @@
 namespace Lutra.Hosting.Following;
 
 /// <summary>Copies what a watch does not announce, by asking the source for it.</summary>
-internal sealed class Mirrors(SourceLink link) : IDisposable
+internal sealed class Mirrors(SourceLink link, SourceCluster source) : IDisposable
 {
     public LeaseMirror Leases { get; } = new(link);
 
-    public AccountMirror Accounts { get; } = new(link);
+    public AccountMirror Accounts { get; } = new(link, source);
 
     public CompactionMirror Compaction { get; } = new(link);
 

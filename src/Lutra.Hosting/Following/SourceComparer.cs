@@ -18,26 +18,30 @@ internal sealed class SourceComparer(SourceLink link, Mirrors mirrors, SourceClu
     public async Task RunAsync(CancellationToken stop)
     {
         // The schedule continues from the log's time, so that frequent sessions neither repeat nor postpone a comparison.
-        var age = DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(context.State.LastComparison?.TimeMillis ?? 0);
-        var began = Stopwatch.GetTimestamp();
+        var compared = DateTimeOffset.FromUnixTimeMilliseconds(context.State.LastComparison?.TimeMillis ?? 0);
+        var (age, began) = (DateTimeOffset.UtcNow - (context.Status.ComparisonSkippedAt ?? compared), Stopwatch.GetTimestamp());
         for (var (since, wait) = (began, context.Settings.CompareInterval - age.Duration()); ;)
         {
             await Task.Delay(FollowContext.PollInterval, stop);
             var (state, request) = (context.State, context.State.ComparisonRequest);
-            var isDue = Stopwatch.GetElapsedTime(since) >= wait || request > (state.LastComparison?.Request ?? 0);
-            if (state.Phase != FollowPhase.Following || !isDue || Stopwatch.GetElapsedTime(began) < context.Backoff.DelayOf(request))
+            var isRequested = request > ((state.LastComparison ?? state.LastEqual)?.Request ?? 0);
+            var isDelayed = request == source.AttemptedRequest && Stopwatch.GetElapsedTime(began) < source.Hashes.Delay;
+            if (state.Phase != FollowPhase.Following || isDelayed || !(isRequested || Stopwatch.GetElapsedTime(since) >= wait))
                 continue;
-            context.Backoff.Began(request);
-            if (state.LastComparison is not null)
+            source.AttemptedRequest = request;
+            source.Hashes.Grow();
+            await link.CatchUpAsync(stop);
+            if (state.LastComparison is not null || context.Status.ComparisonSkippedAt is not null)
                 await mirrors.Accounts.RefreshAsync(stop);
             await mirrors.Leases.RefreshAsync(stop);
-            if (await CompareAsync(stop) is { } comparison)
-            {
-                await RecordAsync(context, comparison with { Request = request }, stop);
-                (since, wait) = (Stopwatch.GetTimestamp(), context.Settings.CompareInterval);
-            }
 
-            context.Backoff.Ended();
+            // The plan of a takeover requests a comparison, and shows this too.
+            if (isRequested)
+                context.Status.MembersAnswer = await SourceCluster.AnsweringAsync(source.Advertised, state.SourceCluster, stop) is not [];
+            if (await CompareAsync(isRequested, stop) is { } comparison)
+                await RecordAsync(context, comparison with { Request = request }, stop);
+            (since, wait) = (Stopwatch.GetTimestamp(), context.Settings.CompareInterval);
+            source.Hashes.Reset();
         }
     }
 
@@ -77,15 +81,16 @@ internal sealed class SourceComparer(SourceLink link, Mirrors mirrors, SourceClu
         }
     }
 
-    /// <inheritdoc cref="HashAsync"/>
-    private async Task<SourceComparison?> CompareAsync(CancellationToken stop)
+    /// <summary>Null if a takeover has begun, or if an unrequested hash would stall the source.</summary>
+    private async Task<SourceComparison?> CompareAsync(bool isRequested, CancellationToken stop)
     {
         for (var attempt = 1; ; attempt++)
         {
             await link.RevisionAsync(stop);
             var member = await source.ChooseForHashAsync(link.Member, context.State.SourceCluster, stop);
+            context.Status.ComparisonSkippedAt = isRequested || member.AffordsHash ? null : DateTimeOffset.UtcNow;
             var began = Stopwatch.GetTimestamp();
-            if (await HashAsync(member, stop) is not { } theirs)
+            if (context.Status.ComparisonSkippedAt is not null || await HashAsync(member, stop) is not { } theirs)
                 return null;
             var stall = Math.Max(Stopwatch.GetElapsedTime(began).Ticks, TimeSpan.TicksPerSecond / 10);
             var (revision, floor) = (theirs.Header?.Revision ?? 0, Math.Max(0, theirs.CompactRevision));

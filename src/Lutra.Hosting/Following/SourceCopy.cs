@@ -1,10 +1,8 @@
 using System.Diagnostics;
-using Google.Protobuf;
 using Lutra.Keyspace.Following;
 using Lutra.Node;
 using Lutra.Node.Api;
 using Lutra.Server.Logging;
-using Pb = Lutra.Protocol.Etcd;
 
 namespace Lutra.Hosting.Following;
 
@@ -27,10 +25,15 @@ internal sealed class SourceCopy(SourceLink link, Mirrors mirrors, SourceCluster
     private long loggedAtMillis = Environment.TickCount64;
 
     /// <param name="reason">Why the store is copied again; empty for the first copy.</param>
-    /// <returns>False if the source has diverged, and the store could not be saved. Another attempt is then due.</returns>
-    public async Task<bool> RunAsync(string reason, CancellationToken stop)
+    /// <returns>
+    /// The changes since the snapshot. Null if the source has diverged, and the store could not be saved; another attempt is then due.
+    /// </returns>
+    public async Task<WatchSpool?> RunAsync(string reason, CancellationToken stop)
     {
-        var position = await link.Member.PositionAsync(stop);
+        context.Status.ShowCopy("waiting after a failed attempt");
+        await Task.Delay(source.Downloads.Delay, stop);
+        context.Status.ShowCopy(step: null);
+        var position = await link.Member.PositionWithAlarmsAsync(stop);
         if (context.State is { SourceCluster: not 0 and var known } && known != position.Cluster && await source.HasAsync(known, stop))
         {
             throw new LutraException(
@@ -45,33 +48,32 @@ internal sealed class SourceCopy(SourceLink link, Mirrors mirrors, SourceCluster
                 context.Warn($"{reason} Copying it again.");
         }
 
-        if (await TryCopyAsync(position, stop))
-            return true;
+        if ((await context.Node.StatusAsync(stop)).OutOfSpace)
+            throw new LutraException(LutraError.NoSpace, "The copy waits for space. Free the leader's disk, or raise its quota.");
+        source.Downloads.Grow();
+        if (await TryCopyAsync(position, stop) is { } changes)
+            return changes;
+        source.Downloads.Reset();
         context.Status.ClearSessionFailure();
         await WaitUntilSavedAsync(stop);
-        return false;
+        return null;
     }
 
-    private async Task<bool> TryCopyAsync(SourcePosition position, CancellationToken stop)
+    private async Task<WatchSpool?> TryCopyAsync(SourcePosition position, CancellationToken stop)
     {
-        // The source may compact the revisions after the snapshot before a large copy is complete, so they are received meanwhile.
-        using var spool = new WorkFile(context, "changes");
-        using var copied = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var spooling = SpoolAsync(spool, position.Revision, copied.Token);
+        var (spool, isLoaded) = (new WatchSpool(link, position.Revision), false);
         try
         {
-            if (!await LoadAsync(position, stop))
-                return false;
+            Show("downloading", 0);
+            isLoaded = await LoadAsync(position, stop);
+            return isLoaded ? spool : null;
         }
         finally
         {
-            await copied.CancelAsync();
-            await spooling;
             context.Status.ShowCopy(step: null);
+            if (!isLoaded)
+                await spool.DisposeAsync();
         }
-
-        await ReplayAsync(spool.Rewind(), await spooling, stop);
-        return true;
     }
 
     private async Task<bool> LoadAsync(SourcePosition position, CancellationToken stop)
@@ -188,38 +190,6 @@ internal sealed class SourceCopy(SourceLink link, Mirrors mirrors, SourceCluster
         foreach (var command in snapshot.CommandsFor(context.Keyspace, link.Session, complete))
             writer.WriteAsync(command, stop).AsTask().GetAwaiter().GetResult();
         writer.DrainAsync().GetAwaiter().GetResult();
-    }
-
-    /// <summary>Returns the number of responses in the file. Whatever ends the watch, the next one finds out again.</summary>
-    private async Task<long> SpoolAsync(WorkFile spool, long from, CancellationToken copied)
-    {
-        var (count, buffer) = (0L, new MemoryStream());
-        try
-        {
-            await foreach (var response in link.Member.WatchAsync(from, copied))
-            {
-                if (response.CompactRevision > 0)
-                    break;
-                buffer.SetLength(0);
-                response.WriteDelimitedTo(buffer);
-                spool.Append(buffer.GetBuffer().AsSpan(0, (int)buffer.Length));
-                count++;
-            }
-        }
-        catch (Exception ended) when (ended is OperationCanceledException or LutraException or IOException)
-        {
-            // The responses so far are valid.
-        }
-
-        return count;
-    }
-
-    private async Task ReplayAsync(Stream spool, long responses, CancellationToken stop)
-    {
-        var feed = new ChangeFeed(link);
-        for (; responses > 0; responses--)
-            await feed.ApplyAsync(Pb.WatchResponse.Parser.ParseDelimitedFrom(spool), stop);
-        await feed.DrainAsync();
     }
 
     private void Show(string current, double done)

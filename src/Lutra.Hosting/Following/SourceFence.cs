@@ -23,7 +23,7 @@ internal sealed class SourceFence(SourceLink link, Mirrors mirrors)
             }
             catch (LutraException refused) when (refused.Error == LutraError.ReadOnly && state.Phase == FollowPhase.Freezing)
             {
-                await GiveUpAsync("The source is itself a follower, so its own source would stay writable.", stop);
+                await GiveUpAsync("The source is itself a standby, so its own source would stay writable.", stop);
             }
         }
     }

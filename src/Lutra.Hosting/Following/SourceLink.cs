@@ -1,9 +1,16 @@
+using Lutra.Keyspace.Following;
+
 namespace Lutra.Hosting.Following;
 
 /// <summary>The two ends of a session: one member of the source, and the log of this cluster.</summary>
 /// <param name="Session">The number that the session's commands carry.</param>
 internal sealed record SourceLink(FollowContext Context, SourceMember Member, ulong Session)
 {
+    /// <summary>Why a watch must not fetch this many revisions; null if it may. A takeover does not wait for a snapshot.</summary>
+    public string? ReasonToSkip(long backlog) => backlog > Member.BacklogMax && Context.State.Phase == FollowPhase.Following
+        ? $"This cluster is {backlog} revisions behind, and a snapshot costs the source less than a watch."
+        : null;
+
     /// <summary>Returns the source's revision, once the member has applied everything that was committed before the call.</summary>
     /// <exception cref="CopyNeededException">Another cluster answers at the member's address.</exception>
     public async Task<long> RevisionAsync(CancellationToken stop)

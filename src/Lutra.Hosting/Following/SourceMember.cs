@@ -1,4 +1,4 @@
-using System.Runtime.CompilerServices;
+using System.Diagnostics;
 using Google.Protobuf;
 using Lutra.Client.Grpc;
 using Lutra.Client.Login;
@@ -9,11 +9,15 @@ using Pb = Lutra.Protocol.Etcd;
 namespace Lutra.Hosting.Following;
 
 /// <summary>
-/// The calls to one member of the source. Each throws <see cref="LutraException"/> if it fails or times out. Thread-safe.
+/// All calls to one member of the source; <c>docs/etcd/following.md</c> lists their costs.
+/// Each throws <see cref="LutraException"/> if it fails or times out. Thread-safe.
 /// </summary>
 internal sealed class SourceMember : IDisposable
 {
     private const string Kv = "etcdserverpb.KV/", Lease = "etcdserverpb.Lease/", Maintenance = "etcdserverpb.Maintenance/";
+
+    private const long QuickHashBytesMax = 32 * 1024 * 1024;
+    private const int WatchBufferBytes = 64 * 1024;
 
     // Calls that wait for a majority, calls that return much, and the hash, which reads the whole store.
     private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(5);
@@ -23,34 +27,44 @@ internal sealed class SourceMember : IDisposable
     // etcd applies no write while it hashes, so other calls to that member wait for the hash, up to this long.
     private static readonly TimeSpan HashStallMax = TimeSpan.FromMinutes(5);
 
-    private readonly Uri endpoint;
-    private readonly LoginSession? session;
-    private readonly OptionNames names;
-    private readonly GrpcChannel channel;
-    private readonly EtcdConnection connection;
-    private volatile bool alarmsDropAuth;
+    private readonly FollowSettings settings;
+    private readonly Lock gate = new();
+
+    // Each login costs the member a hash of the password.
+    private readonly SourceBackoff logins = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
+    private (string Message, long At) failedLogin;
+    private volatile SourceChannel channel;
+    private volatile Pb.StatusResponse status = new();
     private int hashes;
 
     /// <exception cref="Tls.TlsException">A certificate or key file is invalid.</exception>
     public SourceMember(Uri endpoint, FollowSettings settings)
     {
-        (this.endpoint, names) = (endpoint, settings.Names);
-        session = settings.User is { } user ? new LoginSession(user) { Timeout = HashStallMax } : null;
-        channel = GrpcTransport.OpenChannel(
-            endpoint, settings.Tls,
-            new(names[OptionTable.FollowCaCert], names[OptionTable.FollowCert], names[OptionTable.FollowKey]),
-            session, sendsLutraHeaders: true);
-        connection = new EtcdConnection(channel, endpoint.Authority);
+        (Endpoint, this.settings) = (endpoint, settings);
+        channel = new SourceChannel(endpoint, settings, HashStallMax);
     }
 
     /// <summary>The lowest key, which is also the end of a range that has no end.</summary>
     public static ByteString FirstKey { get; } = ByteString.CopyFrom(0);
 
     /// <summary>How often the member was asked for a token.</summary>
-    public int Logins => session?.Logins ?? 0;
+    public int Logins => channel.Login?.Logins ?? 0;
 
-    /// <summary><see cref="SourceStatus.AlarmsDropAuth"/> of the last status.</summary>
-    public bool AlarmsDropAuth => alarmsDropAuth;
+    public Uri Endpoint { get; }
+
+    /// <summary>The last status, on which the following properties rest; empty before the first.</summary>
+    public Pb.StatusResponse Status => status;
+
+    /// <summary>Also true of an only member. While it stalls, the writes of all clients wait.</summary>
+    public bool Leads => Status is var last && last.Leader == last.Header?.MemberId;
+
+    /// <summary>Whether it may be asked for a hash that no operator has requested. Lutra's hash delays no write.</summary>
+    public bool AffordsHash => channel.IsLutra || !Leads || Status.DbSizeInUse is > 0 and <= QuickHashBytesMax;
+
+    /// <inheritdoc cref="SourceStatus.BacklogMax"/>
+    public long BacklogMax => channel.IsLutra ? long.MaxValue : SourceStatus.BacklogMax(Status);
+
+    private string Name => Endpoint.Authority;
 
     private bool IsHashing => Volatile.Read(ref hashes) > 0;
 
@@ -61,7 +75,7 @@ internal sealed class SourceMember : IDisposable
         var header = (await CallAsync(Kv + "Range", request, Pb.RangeResponse.Parser, ShortTimeout, stop)).Header;
         return header is { Revision: > 0 }
             ? new SourcePosition(header.ClusterId, header.Revision)
-            : throw new LutraException(LutraError.Unavailable, $"{connection.Name} sent a response without a revision.");
+            : throw new LutraException(LutraError.Unavailable, $"{Name} sent a response without a revision.");
     }
 
     /// <summary>The status follows the read, so it has the alarms that were raised before the call.</summary>
@@ -84,27 +98,23 @@ internal sealed class SourceMember : IDisposable
         return (await CallAsync(Lease + "LeaseTimeToLive", request, Pb.LeaseTimeToLiveResponse.Parser, ShortTimeout, stop)).GrantedTTL;
     }
 
-    /// <summary>Null before etcd 3.5.</summary>
-    public async Task<Pb.AuthStatusResponse?> AuthStatusAsync(CancellationToken stop)
-    {
-        try
-        {
-            return await CallAsync(
-                "etcdserverpb.Auth/AuthStatus", new Pb.AuthStatusRequest(), Pb.AuthStatusResponse.Parser, ShortTimeout, stop);
-        }
-        catch (LutraException refused) when (refused.InnerException is GrpcException { Status: (int)GrpcStatusCode.Unimplemented })
-        {
-            return null;
-        }
-    }
+    /// <summary>Only if <see cref="SourceCluster.HasAuthStatus"/>: the call enters the log, where it crashes members of 3.4.</summary>
+    public Task<Pb.AuthStatusResponse> AuthStatusAsync(CancellationToken stop) =>
+        CallAsync("etcdserverpb.Auth/AuthStatus", new Pb.AuthStatusRequest(), Pb.AuthStatusResponse.Parser, ShortTimeout, stop);
+
+    /// <summary>Lists or reads users or roles.</summary>
+    public Task<T> ReadAccountsAsync<T>(Func<GrpcUsers, CancellationToken, ValueTask<T>> read, CancellationToken stop) =>
+        CallAsync((calls, either) => read(new GrpcUsers(calls), either), ShortTimeout, stop);
 
     /// <summary>Needs no majority.</summary>
-    public async Task<Pb.StatusResponse> StatusAsync(CancellationToken stop)
-    {
-        var status = await CallAsync(Maintenance + "Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser, ShortTimeout, stop);
-        alarmsDropAuth = SourceStatus.AlarmsDropAuth(status);
-        return status;
-    }
+    public async Task<Pb.StatusResponse> StatusAsync(CancellationToken stop) =>
+        status = await CallAsync(Maintenance + "Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser, ShortTimeout, stop);
+
+    public Task<Pb.MemberListResponse> MembersAsync(CancellationToken stop) =>
+        CallAsync("etcdserverpb.Cluster/MemberList", new Pb.MemberListRequest(), Pb.MemberListResponse.Parser, ShortTimeout, stop);
+
+    /// <inheritdoc cref="SourceChannel.ClusterVersionAsync"/>
+    public Task<Version?> ClusterVersionAsync(CancellationToken stop) => channel.ClusterVersionAsync(ShortTimeout, stop);
 
     /// <param name="revision">0: the newest.</param>
     public async Task<Pb.HashKVResponse> HashAsync(long revision, CancellationToken stop)
@@ -144,25 +154,33 @@ internal sealed class SourceMember : IDisposable
         }
     }
 
-    /// <summary>All changes from a revision on, until the connection ends. The last response may say that it was compacted.</summary>
-    public async IAsyncEnumerable<Pb.WatchResponse> WatchAsync(long from, [EnumeratorCancellation] CancellationToken stop)
+    /// <summary>Passes the bytes of a watch on all keys to <paramref name="write"/>. Ends only with an exception.</summary>
+    public async Task WatchAsync(long from, Action<ReadOnlyMemory<byte>> write, CancellationToken stop)
     {
-        await using var call = connection.Open("etcdserverpb.Watch/Watch", Pb.WatchResponse.Parser, GrpcMetadata.LeaderRequired, stop);
-        var create = new Pb.WatchCreateRequest { Key = FirstKey, RangeEnd = FirstKey, StartRevision = from, Fragment = true };
+        await using var call = channel.Calls.Open("etcdserverpb.Watch/Watch", Pb.WatchResponse.Parser, GrpcMetadata.LeaderRequired, stop);
+
+        // etcd measures a fragment again for each event that it adds, which takes it a minute for a large deletion.
+        var create = new Pb.WatchCreateRequest { Key = FirstKey, RangeEnd = FirstKey, StartRevision = from, Fragment = channel.IsLutra };
         await call.SendAsync(new Pb.WatchRequest { CreateRequest = create }, stop);
-        while (true)
+        try
         {
-            var response = await connection.NextAsync(call, stop);
-            if (response is { Canceled: true, CompactRevision: 0 })
-                throw new LutraException(LutraError.Unavailable, $"{connection.Name} cancelled the watch: {response.CancelReason}.");
-            yield return response;
+            for (var buffer = new byte[WatchBufferBytes]; await call.ReadBytesAsync(buffer, stop) is > 0 and var count;)
+                write(buffer.AsMemory(0, count));
         }
+        catch (GrpcException failure)
+        {
+            throw failure.Status == (int)GrpcStatusCode.ResourceExhausted && !channel.IsLutra
+                ? new CopyNeededException("The source's changes are too large for a watch.")
+                : GrpcErrors.ToException(failure, isWrite: false, Name);
+        }
+
+        throw new LutraException(LutraError.Unavailable, $"{Name} closed the watch.");
     }
 
     /// <summary>Passes each piece of a snapshot to <paramref name="write"/>, with the number of bytes that remain.</summary>
     public async Task SnapshotAsync(Action<ReadOnlyMemory<byte>, ulong> write, CancellationToken stop)
     {
-        await using var call = connection.Open(Maintenance + "Snapshot", Pb.SnapshotResponse.Parser, default, stop);
+        await using var call = channel.Calls.Open(Maintenance + "Snapshot", Pb.SnapshotResponse.Parser, default, stop);
         await call.SendAsync(new Pb.SnapshotRequest(), stop);
         call.Complete();
 
@@ -178,37 +196,85 @@ internal sealed class SourceMember : IDisposable
             }
             catch (GrpcException failure)
             {
-                throw GrpcErrors.ToException(failure, isWrite: false, connection.Name);
+                throw GrpcErrors.ToException(failure, isWrite: false, Name);
             }
         }
     }
 
     public void Dispose() => channel.Dispose();
 
-    private async Task<T> CallAsync<T>(string method, IMessage request, MessageParser<T> parser, TimeSpan timeout, CancellationToken stop)
-        where T : class, IMessage<T>
+    private Task<T> CallAsync<T>(string method, IMessage request, MessageParser<T> parser, TimeSpan timeout, CancellationToken stop)
+        where T : class, IMessage<T> =>
+        CallAsync((calls, either) => calls.ReadAsync(method, request, parser, static reply => reply, either), timeout, stop);
+
+    private async Task<T> CallAsync<T>(Func<EtcdConnection, CancellationToken, ValueTask<T>> call, TimeSpan timeout, CancellationToken stop)
     {
-        var login = session?.LoginAt(endpoint);
         try
         {
-            return await SendAsync(method, request, parser, timeout, stop);
-        }
-        catch (LutraException refused) when (LoginSession.IsOver(refused.Error))
-        {
-            if (session is null)
+            lock (gate)
             {
-                throw new LutraException(
-                    refused.Error, $"{connection.Name} requires a user with the role root: set {names[OptionTable.FollowUser]}.");
+                if (Stopwatch.GetElapsedTime(failedLogin.At) < logins.Delay)
+                    throw new LutraException(LutraError.LoginFailed, failedLogin.Message);
             }
 
-            session.Forget(endpoint, login);
-            return await SendAsync(method, request, parser, timeout, stop);
+            var reply = await WithLoginAsync(channel, call, timeout, stop);
+            logins.Reset();
+            return reply;
+        }
+        catch (LutraException failure) when (failure.Error is LutraError.Unavailable or LutraError.LoginFailed or LutraError.Denied)
+        {
+            Recover(failure);
+            throw;
         }
     }
 
-    private Task<T> SendAsync<T>(string method, IMessage request, MessageParser<T> parser, TimeSpan timeout, CancellationToken stop)
-        where T : class, IMessage<T> =>
-        WithTimeoutAsync(either => connection.ReadAsync(method, request, parser, static reply => reply, either), timeout, stop);
+    /// <summary>Delays the next login after one has failed, and reconnects if the files of credentials have changed.</summary>
+    private void Recover(LutraException failure)
+    {
+        lock (gate)
+        {
+            if (failure.Error == LutraError.LoginFailed && Stopwatch.GetElapsedTime(failedLogin.At) >= logins.Delay)
+            {
+                failedLogin = (failure.Message, Stopwatch.GetTimestamp());
+                logins.Grow();
+            }
+
+            if (channel is not { HasOldCredentials: true } old)
+                return;
+            try
+            {
+                channel = new SourceChannel(Endpoint, settings, HashStallMax);
+            }
+            catch (Tls.TlsException invalid)
+            {
+                throw new LutraException(failure.Error, $"{failure.Message} {invalid.Message}", failure);
+            }
+
+            old.Dispose();
+            logins.Reset();
+        }
+    }
+
+    private async Task<T> WithLoginAsync<T>(
+        SourceChannel used, Func<EtcdConnection, CancellationToken, ValueTask<T>> call, TimeSpan timeout, CancellationToken stop)
+    {
+        var login = used.Login?.LoginAt(Endpoint);
+        try
+        {
+            return await WithTimeoutAsync(either => call(used.Calls, either), timeout, stop);
+        }
+        catch (LutraException refused) when (LoginSession.IsOver(refused.Error))
+        {
+            if (used.Login is null)
+            {
+                throw new LutraException(
+                    refused.Error, $"{Name} requires a user with the role root: set {settings.Names[OptionTable.FollowUser]}.");
+            }
+
+            used.Login.Forget(Endpoint, login);
+            return await WithTimeoutAsync(either => call(used.Calls, either), timeout, stop);
+        }
+    }
 
     private async Task<T> WithTimeoutAsync<T>(Func<CancellationToken, ValueTask<T>> call, TimeSpan timeout, CancellationToken stop)
     {
@@ -235,7 +301,11 @@ internal sealed class SourceMember : IDisposable
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            throw new LutraException(LutraError.Unavailable, $"The request to {connection.Name} timed out.");
+            throw new LutraException(LutraError.Unavailable, $"The request to {Name} timed out.");
+        }
+        catch (ObjectDisposedException)
+        {
+            throw new LutraException(LutraError.Unavailable, $"The connection to {Name} was replaced.");
         }
     }
 }

@@ -17,8 +17,15 @@ internal static partial class SourceStatus
     ];
 
     /// <summary>Whether the member stops checking who changes users and roles while it has an alarm.</summary>
-    public static bool AlarmsDropAuth(Pb.StatusResponse status) =>
-        Version.TryParse(status.Version.Split('-')[0], out var version) && version < FirstSafeVersion;
+    public static bool AlarmsDropAuth(Pb.StatusResponse status) => VersionOf(status.Version) is { } version && version < FirstSafeVersion;
+
+    public static Version? VersionOf(string text) => Version.TryParse(text.Split('-')[0], out var version) ? version : null;
+
+    /// <summary>
+    /// The most revisions that a watch may lack before a snapshot is cheaper. For every 1,000 that etcd sends to such a watch it reads all
+    /// that remain, and applies no write meanwhile, so that cost is quadratic. A snapshot's is linear in the size, and blocks no write.
+    /// </summary>
+    public static long BacklogMax(Pb.StatusResponse status) => Math.Clamp((long)Math.Sqrt(status.DbSize / 8.0), 5_000, 20_000);
 
     [GeneratedRegex(@"memberID:\s*([0-9]+)")]
     private static partial Regex MemberId();

@@ -2,6 +2,7 @@ using Lutra.Keyspace.Following;
 using Lutra.Keyspace.Snapshots.Etcd;
 using Lutra.Node.Api;
 using Lutra.Storage.Files;
+using Microsoft.Win32.SafeHandles;
 
 namespace Lutra.Hosting.Following;
 
@@ -12,7 +13,7 @@ internal sealed class WorkFile : IDisposable
 
     private readonly string folder;
     private readonly string name;
-    private readonly FileStream stream;
+    private readonly SafeFileHandle handle;
     private IFile? reader;
     private long checkedUpTo;
 
@@ -25,8 +26,10 @@ internal sealed class WorkFile : IDisposable
         var files = new OsFiles(folder);
         File.Delete(Path.Combine(folder, name));
         files.Create(name).Dispose();
-        stream = new FileStream(Path.Combine(folder, name), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        handle = File.OpenHandle(Path.Combine(folder, name), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
     }
+
+    public long Length { get; private set; }
 
     /// <summary>Deletes what a killed process has left.</summary>
     public static void DeleteAll(LutraNodeOptions options)
@@ -40,20 +43,22 @@ internal sealed class WorkFile : IDisposable
     /// <exception cref="IOException">The disk is nearly full.</exception>
     public void Append(ReadOnlySpan<byte> bytes, long remainingBytes = 0)
     {
-        if (stream.Position + bytes.Length > checkedUpTo)
+        if (Length + bytes.Length > checkedUpTo)
         {
             DirectoryDestination.RequireRoom(OsFiles.RoomOf(folder), bytes.Length + remainingBytes, folder);
-            checkedUpTo = stream.Position + RoomCheckBytes;
+            checkedUpTo = Length + RoomCheckBytes;
         }
 
-        stream.Write(bytes);
+        RandomAccess.Write(handle, bytes, Length);
+        Length += bytes.Length;
     }
 
-    /// <summary>What was appended, from its start.</summary>
-    public Stream Rewind()
+    public int Read(Span<byte> buffer, long offset) => RandomAccess.Read(handle, buffer, offset);
+
+    public void Clear()
     {
-        stream.Position = 0;
-        return stream;
+        RandomAccess.SetLength(handle, 0);
+        (Length, checkedUpTo) = (0, 0);
     }
 
     /// <summary>Fills the file with a snapshot of the source, and checks that. The result is valid as long as this file.</summary>
@@ -66,13 +71,20 @@ internal sealed class WorkFile : IDisposable
             {
                 var remainingBytes = (long)Math.Min(remaining, 1UL << 60);
                 Append(piece.Span, remainingBytes);
-                downloaded(stream.Position / Math.Max(1.0, stream.Position + remainingBytes));
+                downloaded(Length / Math.Max(1.0, Length + remainingBytes));
             },
             stop);
-        await stream.FlushAsync(stop);
         reader = new OsFiles(folder).Open(name, writable: false);
-        var contents = await Blocking.RunAsync(() => EtcdSnapshotFile.Check(reader, skipHashCheck: false, Cancellable(verified)));
-        return new SourceSnapshot(reader, contents, Cancellable(read));
+        try
+        {
+            var contents = await Blocking.RunAsync(() => EtcdSnapshotFile.Check(reader, skipHashCheck: false, Cancellable(verified)));
+            return new SourceSnapshot(reader, contents, Cancellable(read));
+        }
+        catch (LutraException invalid)
+        {
+            throw new RefusedDataException(
+                $"The source's snapshot cannot be used: {invalid.Message}", member.Status.Header?.Revision ?? 0, key: default);
+        }
 
         Action<double> Cancellable(Action<double> progress) => done =>
         {
@@ -84,14 +96,8 @@ internal sealed class WorkFile : IDisposable
     public void Dispose()
     {
         reader?.Dispose();
-        try
-        {
-            stream.Dispose();
-        }
-        finally
-        {
-            File.Delete(Path.Combine(folder, name));
-        }
+        handle.Dispose();
+        File.Delete(Path.Combine(folder, name));
     }
 
     private static string FolderOf(LutraNodeOptions options) =>

@@ -13,6 +13,7 @@ public sealed class AlarmState
         All = all;
         IsFull = all.Any(alarm => alarm.Kind == AlarmKind.NoSpace);
         IsCorrupt = all.Any(alarm => alarm.Kind == AlarmKind.Corrupt);
+        Successor = all.Select(Following.Successor.Of).FirstOrDefault(name => name is not null);
     }
 
     /// <summary>Sorted by kind, then by member.</summary>
@@ -22,6 +23,14 @@ public sealed class AlarmState
 
     public bool IsCorrupt { get; }
 
+    /// <summary>The standby that has frozen this cluster; null if none has.</summary>
+    internal string? Successor { get; }
+
+    /// <summary>Null without a <see cref="Successor"/>.</summary>
+    internal Refusal? Replaced => Successor is null ? null : new Refusal(
+        LutraError.Corrupt,
+        $"The standby {Successor} has frozen this cluster to take over. Nothing was changed. Use that cluster, or run 'lutra doctor'.");
+
     /// <summary>Null if the alarms allow the command.</summary>
     public Refusal? Check(Command command)
     {
@@ -29,7 +38,7 @@ public sealed class AlarmState
             return null;
         if (IsCorrupt && Changes(command))
         {
-            return new Refusal(
+            return Replaced ?? new Refusal(
                 LutraError.Corrupt, "The alarm CORRUPT is active: the members' data may differ, and writes are refused. Nothing was changed. Run 'lutra doctor'.");
         }
 

@@ -7,10 +7,13 @@ namespace Lutra.Server.Doctor;
 internal static class FollowText
 {
     public const string FrozenSource =
-        "A frozen source still answers reads and renews leases, so a client that stays there keeps a lock that this cluster gives away.";
+        "A frozen etcd still answers reads and renews leases, so a client that stays there keeps a lock that this cluster gives away.";
 
     public const string ExposedUsers =
         "The source is an etcd before 3.6: while it is frozen, any client can change its users and roles, or disable its authentication.";
+
+    public const string ThawByHand =
+        "To lift the freeze by hand after 'lutra follow abort', run 'etcdctl alarm disarm' at a member's own address.";
 
     private const int KeyBytesShown = 200;
 

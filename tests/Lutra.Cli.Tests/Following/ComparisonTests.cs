@@ -21,16 +21,15 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void Interrupted_comparisons_back_off_until_one_ends_or_another_is_requested()
+    public void Attempts_back_off_until_one_succeeds()
     {
-        var backoff = new ComparisonBackoff(TimeSpan.FromSeconds(30));
+        var backoff = new SourceBackoff(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(30));
         List<double> delays = [];
-        for (var attempt = 0; attempt < 5; backoff.Began(7), attempt++)
-            delays.Add(backoff.DelayOf(7).TotalSeconds);
+        for (var attempt = 0; attempt < 5; backoff.Grow(), attempt++)
+            delays.Add(backoff.Delay.TotalSeconds);
         Assert.Equal([0, 5, 10, 20, 30], delays);
-        Assert.Equal(TimeSpan.Zero, backoff.DelayOf(8));
-        backoff.Ended();
-        Assert.Equal(TimeSpan.Zero, backoff.DelayOf(7));
+        backoff.Reset();
+        Assert.Equal(TimeSpan.Zero, backoff.Delay);
     }
 
     [Theory]

@@ -101,7 +101,11 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         if (range is { } asked)
             Refusal.ThrowIf(OperationRules.Check(new RangeOperation(asked)));
         if (options.Consistency == Consistency.Linearizable)
+        {
             await host.UpToDateAsync(cancellationToken).ConfigureAwait(false);
+            host.Following.RequireNoSuccessor();
+        }
+
         if (host.Following.IsReadOnly)
             await host.Following.ConfirmReadAsync(options.Consistency, cancellationToken).ConfigureAwait(false);
 

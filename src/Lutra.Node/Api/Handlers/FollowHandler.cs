@@ -68,6 +68,17 @@ internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOpt
         }
     }
 
+    /// <summary>Refuses a renewal, or a linearizable read after its read index, if a standby may have newer data.</summary>
+    public void RequireNoSuccessor(Operation? read = null)
+    {
+        // A standby learns the final revision by counting the lowest key.
+        if (loop.Replica?.Keyspace.Alarms.Replaced is { } refusal
+            && read is not RangeOperation { CountOnly: true, Range: { IsSingleKey: true, From.Span: [0] } })
+        {
+            Refusal.ThrowIf(refusal);
+        }
+    }
+
     /// <summary>A lease does not count down here, and a renewal would not reach the source.</summary>
     public LeaseStatus AnswerForLease(long lease, bool renews)
     {
@@ -88,6 +99,7 @@ internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOpt
         {
             Phase = state is null ? (IsReadOnly ? FollowPhases.Connecting : FollowPhases.Refused) : NameOf(state.Phase),
             Source = Source,
+            StandbyId = state is null ? null : Successor.NameOf(state.Fence),
             Configured = options.Follower is not null,
             Reason = state is { Reason.Length: > 0 } ? state.Reason : null,
             Revision = Revision,

@@ -84,6 +84,7 @@ internal sealed class LeaseHandler(
         if (await IsFollowerAsync(cancellationToken).ConfigureAwait(false))
             return following.AnswerForLease(lease, renews: true);
         var left = await AskAsync(new LeaseQuestion(lease, Renews: true), cancellationToken).ConfigureAwait(false);
+        following.RequireNoSuccessor();
         return new LeaseStatus(lease, left.TtlSeconds, left.RemainingSeconds, []);
     }
 

@@ -66,6 +66,7 @@ internal static class StatusReport
         : replica.Maintenance.Space.Problem is { } trouble ? trouble
         : replica.State.Watchdog.IsStalled ? "committed entries are not being applied"
         : replica.Maintenance.DifferentMembers is { Count: > 0 } different ? $"the data of nodes {string.Join(", ", different)} differs, and no majority agrees on one copy"
+        : replica.Keyspace.Alarms.Successor is { } standby ? $"the standby {standby} has frozen this cluster to take over"
         : replica.Keyspace.Alarms.IsCorrupt ? "the alarm CORRUPT is active: writes are refused until it is cleared"
         : replica.Keyspace.Alarms.IsFull ? "the alarm NOSPACE is active: only reads and deletes are accepted until it is cleared"
         : "ok";

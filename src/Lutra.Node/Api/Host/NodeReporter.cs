@@ -13,6 +13,7 @@ internal static class NodeReporter
     public static NodeReport Report(NodeHost host, NodeLoop loop, bool loopAnswered, ConsensusReport? consensus)
     {
         var measures = loop.Metrics;
+        var following = host.Following.Report(isForRoot: false);
         return new NodeReport(
             loop.Formation.Identity.Label.Text, host.Options.ClusterName, LutraVersion.Text, loopAnswered, consensus,
             loop.Replica is { } replica ? State(replica) : null, host.Writes.Counts, host.Reads.Counts, measures.Log.Sync.Read(), measures.Log.Entries.Value,
@@ -20,9 +21,11 @@ internal static class NodeReporter
         {
             QuotaBytes = host.Options.QuotaBytes,
             IsPeerAddressExposed = PeerSecurity.IsExposed(host.Options),
-            Backup = host.Backup?.Status,
+
+            // The backup of a standby also lacks what the standby lacks.
+            Backup = host.Backup?.Status is { } backup ? backup with { Age = backup.Age + (following?.Lag ?? TimeSpan.Zero) } : null,
             BackupVerifyInterval = host.Options.Backup?.VerifyInterval,
-            Following = host.Following.Report(isForRoot: false),
+            Following = following,
             Refusals = loop.Formation.Guard.Refusals,
             IsDamaged = loop.Repair is not null,
             TableDamage = loop.Replica?.Tables.Damage?.Message,

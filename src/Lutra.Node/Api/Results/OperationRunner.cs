@@ -63,7 +63,11 @@ internal static class OperationRunner
     {
         Refusal.ThrowIf(OperationRules.Check(request.Operation, host.Options.OperationsMax));
         if (request.Read.Consistency == Consistency.Linearizable)
+        {
             await host.UpToDateAsync(cancellationToken).ConfigureAwait(false);
+            host.Following.RequireNoSuccessor(request.Operation);
+        }
+
         if (host.Following.IsReadOnly)
             await host.Following.ConfirmReadAsync(request.Read.Consistency, cancellationToken).ConfigureAwait(false);
         var keyspace = host.Keyspace;

@@ -25,7 +25,7 @@ internal sealed record FollowReport
     /// <summary>The newest revision that this node has seen at the source.</summary>
     public long? SourceRevision { get; set; }
 
-    /// <summary>This node has everything that the source had this long ago. Null if it has not caught up since it started.</summary>
+    /// <summary>This node has everything that the source had this long ago. Null while it has no copy.</summary>
     public TimeSpan? Lag { get; set; }
 
     /// <summary>Why this node cannot read the source or apply its changes; after a takeover, why it cannot check it.</summary>
@@ -38,6 +38,18 @@ internal sealed record FollowReport
 
     /// <summary>What would stop a takeover or fail clients after it, as sentences. Before the takeover only the leader knows.</summary>
     public string[] Obstacles { get; set; } = [];
+
+    /// <summary>The name by which a frozen source knows this cluster: the first half of its alarm's member id.</summary>
+    public string? StandbyId { get; set; }
+
+    /// <summary>How this node is more open than the source, and what to do about it.</summary>
+    public string? Exposure { get; set; }
+
+    /// <summary>Leader only: the last scheduled comparison was skipped, because it would have stalled the source.</summary>
+    public bool ComparisonSkipped { get; set; }
+
+    /// <summary>Leader only: whether a member of the source answered at its own address, at the last requested comparison.</summary>
+    public bool? MembersAnswer { get; set; }
 
     /// <summary>Whether the cluster has ever discarded a copy, because the source had lost revisions of it.</summary>
     public bool Discarded { get; set; }

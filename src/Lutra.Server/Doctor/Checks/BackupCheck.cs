@@ -64,6 +64,7 @@ internal static class BackupCheck
         var hasOpenGap = best is { BackupGapFrom: not null, BackupGapTo: null };
         var backupTo = cluster.Names[OptionTable.BackupTo];
         var advice = best.BackupFailure is not null ? "Writes continue, and are backed up when the destination works again."
+            : best.Following?.Lag > best.BackupAge / 2 ? "This standby is behind its source, and so is its backup."
             : !isWriter ? $"Check that the leader has the same {backupTo} and can write there, and that a directory is shared."
             : hasOpenGap || !isRestorable ? "It needs a complete base copy, which is written automatically."
             : "The destination or the network is too slow for the write rate, or is not responding.";

@@ -53,6 +53,12 @@ internal static class DataCheck
         // Nodes repair themselves and never raise an alarm, so an alarm is no evidence against a member.
         foreach (var alarm in cluster.Own.Alarms)
         {
+            if (FollowCheck.OfAlarm(cluster, alarm) is { } replaced)
+            {
+                yield return replaced;
+                continue;
+            }
+
             var member = cluster.Members.FirstOrDefault(one => one.Member.Id == alarm.Member);
             var where = member is null ? "" : $" for node {member.Name}";
             var subject = member is null ? alarm.Kind : $"{member.Name}/{alarm.Kind}";

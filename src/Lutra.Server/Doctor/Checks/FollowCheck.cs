@@ -1,4 +1,7 @@
+using System.Globalization;
+using Lutra.Keyspace.Following;
 using Lutra.Node;
+using Lutra.Node.Api;
 using Lutra.Protocol;
 
 namespace Lutra.Server.Doctor.Checks;
@@ -28,9 +31,30 @@ internal static class FollowCheck
                 Over = "No node has a source that the cluster cannot follow.",
             },
         ],
-        { Phase: FollowPhases.TakenOver } state => AfterTakeover(cluster, state),
-        var state => [.. OfNodes(cluster, state), .. OfPhase(state), .. OfCopy(state)],
+        { Phase: FollowPhases.TakenOver } state => [.. OfExposure(cluster), .. AfterTakeover(cluster, state)],
+        var state => [.. OfExposure(cluster), .. OfNodes(cluster, state), .. OfPhase(state), .. OfCopy(state)],
     };
+
+    /// <summary>Null unless a standby of this cluster has raised the alarm.</summary>
+    public static Finding? OfAlarm(ClusterView cluster, ReportedAlarm alarm) =>
+        alarm.Kind == AlarmNames.Corrupt && ulong.TryParse(alarm.Member, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var id)
+            && Successor.Of(new Alarm(id, AlarmKind.Corrupt)) is { } standby
+            ? new Finding(
+                "replaced_by_standby", null, FindingLevel.Problem, $"The standby {standby} has frozen this cluster to take over.",
+                "Writes, linearizable reads and renewals are refused. Move the clients to the cluster whose 'lutra follow status' shows "
+                + $"that id. To follow it, set {cluster.Names[OptionTable.Follow]} to its endpoints, {CopyAnew} "
+                + "Clear the alarm only if that cluster is lost for good, or both will accept writes.")
+            {
+                Over = "This cluster is no longer frozen by a standby.",
+            }
+            : null;
+
+    // The nodes log this themselves when they start.
+    private static IEnumerable<Finding> OfExposure(ClusterView cluster) =>
+        from node in cluster.Reports
+        where node.Following?.Exposure is not null
+        select new Finding(
+            "standby_open", node.Name, FindingLevel.Problem, $"Node {node.Name} is more open than its source.", node.Following!.Exposure!);
 
     private static IEnumerable<Finding> OfNodes(ClusterView cluster, FollowReport state)
     {
@@ -51,7 +75,7 @@ internal static class FollowCheck
             yield return new Finding(
                 "source_failing", null, worst.IsLeader ? FindingLevel.Problem : FindingLevel.Warning,
                 $"Following {state.Source} fails on {ClusterView.Nodes(failing)}.",
-                $"{worst.Following!.Failure} The nodes keep trying. If the source is lost for good, see 'lutra follow takeover --force'.")
+                $"{worst.Following!.Failure} If the source is lost for good, see 'lutra follow takeover --force'.")
             {
                 Over = "Following the source works again.",
             };
@@ -95,7 +119,7 @@ internal static class FollowCheck
             },
             FollowPhases.Thawing => new Finding(
                 "takeover_aborting", null, FindingLevel.Warning, "A takeover is being aborted, and the source may still be frozen.",
-                "The leader disarms its alarm in the source as soon as the source responds.")
+                $"The leader disarms its alarm in the source as soon as the source responds. {FollowText.ThawByHand}")
             {
                 Over = "The takeover is aborted.",
             },
@@ -108,6 +132,14 @@ internal static class FollowCheck
     {
         foreach (var obstacle in state.Obstacles)
             yield return new Finding("takeover_obstacle", null, FindingLevel.Warning, obstacle, "Resolve this before a takeover.");
+        if (state.ComparisonSkipped)
+        {
+            yield return new Finding(
+                "source_not_compared", null, FindingLevel.Note, "The copy is not compared with the source on a schedule.",
+                "Only the source's leader answers, and a hash would delay all writes. List its other members, or run at a quiet time:",
+                "lutra follow compare");
+        }
+
         if (state.FreezeExposesUsers)
         {
             yield return new Finding(

@@ -1,17 +1,19 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Lutra.Acceptance.Etcd.Following;
 
 /// <summary>
 /// Stands between a follower and its source, and cuts them apart at a chosen call. .NET sends the names of methods as plain text.
 /// </summary>
-internal sealed class SourceProxy : IDisposable
+internal sealed partial class SourceProxy : IDisposable
 {
     // Of HTTP/2.
-    private const int PrefaceBytes = 24, FrameHeaderBytes = 9;
+    private const int PrefaceBytes = 24, FrameHeaderBytes = 9, HeadersFrame = 1;
 
     private readonly TcpListener listener = new(IPAddress.Loopback, LoopbackPorts.Next());
     private readonly IPEndPoint target;
@@ -28,6 +30,12 @@ internal sealed class SourceProxy : IDisposable
         listener.Start();
         _ = AcceptAsync();
     }
+
+    /// <summary>An option for etcd, so that a standby cannot go around the proxy.</summary>
+    public static string OnlyWay => $"--advertise-client-urls=http://127.0.0.1:{LoopbackPorts.Next()}";
+
+    /// <summary>The name of the method of each call so far.</summary>
+    public ConcurrentQueue<string> Calls { get; } = [];
 
     public string Address => listener.LocalEndpoint.ToString()!;
 
@@ -60,6 +68,9 @@ internal sealed class SourceProxy : IDisposable
         listener.Dispose();
         Cut();
     }
+
+    [GeneratedRegex(@"/[a-z0-9.]+\.[A-Z][A-Za-z]+/([A-Za-z]+)")]
+    private static partial Regex Method();
 
     private void Reset(bool refusing)
     {
@@ -105,6 +116,8 @@ internal sealed class SourceProxy : IDisposable
             await from.ReadExactlyAsync(header);
             byte[] frame = [.. header, .. new byte[BinaryPrimitives.ReadInt32BigEndian(header) >>> 8]];
             await from.ReadExactlyAsync(frame.AsMemory(FrameHeaderBytes));
+            if (header[3] == HeadersFrame && Method().Match(Encoding.Latin1.GetString(frame)) is { Success: true } call)
+                Calls.Enqueue(call.Groups[1].Value);
             var (stream, holding) = (BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(5)), hold);
             while (holding is null && held.TryDequeue(out var earlier))
                 await to.WriteAsync(earlier);

@@ -25,8 +25,8 @@ public sealed class TakeoverTests
         };
         await lutra.FollowAsync();
         var exposed = await etcd.IsBeforeAsync(minor: 6) ? "The source is an etcd before 3.6" : "";
-        await lutra.UntilPrintsAsync(
-            $"^1 .*{exposed}.*The takeover will:.*keeps a lock.*Confirm with --yes", "follow", "takeover");
+        if (members > 1)
+            await lutra.UntilPrintsAsync($"^1 .*{exposed}.*The takeover will:.*keeps a lock.*Confirm with --yes", "follow", "takeover");
 
         var first = await etcd.RevisionAsync() + 1;
         var writing = WriteUntilFrozenAsync(etcd);
@@ -44,7 +44,9 @@ public sealed class TakeoverTests
                 break;
         }
 
-        await lutra.UntilPrintsAsync("^1 .*The takeover is complete", "follow", "abort");
+        await lutra.UntilAsync("/doctor", "is more open than its source");
+        if (members > 1)
+            await lutra.UntilPrintsAsync("^1 .*The takeover is complete", "follow", "abort");
         await lutra.UntilAsync("/doctor", "is frozen, but still answers reads");
         await lutra.UntilAsync("/doctor", $"keeps a lock that this cluster gives away. {exposed}");
         etcd.KillAll();
@@ -62,7 +64,7 @@ public sealed class TakeoverTests
     [InlineData(2, true, true)]
     public async Task After_a_crash_of_everything_a_takeover_is_finished_or_aborted(int call, bool isDelivered, bool aborts)
     {
-        await using var etcd = await RealEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync(options: SourceProxy.OnlyWay);
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(3, $"--follow={proxy.Address}");
         await new RandomWrites(etcd.Client, seed: 3).RunAsync(50);
@@ -82,7 +84,7 @@ public sealed class TakeoverTests
             await reached;
             await CrashAsync(etcd, proxy, lutra, "thawing");
             proxy.Heal();
-            Assert.StartsWith("0 ", Line(await lutra.RunAsync("follow", "abort")), StringComparison.Ordinal);
+            Assert.StartsWith("0 ", Line(await lutra.RunAsync("follow", "abort", "--timeout=2m")), StringComparison.Ordinal);
             Assert.Equal((true, false), (await etcd.AcceptsWritesAsync(), await lutra.AcceptsWritesAsync()));
             await lutra.UntilEqualAsync(etcd);
         }
@@ -97,7 +99,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task After_a_crash_before_the_final_comparison_the_source_stays_frozen_and_leases_expire()
     {
-        await using var etcd = await RealEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync(options: SourceProxy.OnlyWay);
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
         await lutra.FollowAsync();
@@ -129,7 +131,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task A_forced_takeover_jumps_the_revision_and_freezes_the_source_when_it_returns()
     {
-        await using var etcd = await RealEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync(options: SourceProxy.OnlyWay);
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
         var kept = (await etcd.Client.PutAsync("kept", "1")).Revision;
@@ -171,7 +173,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task A_former_source_that_refuses_the_login_is_a_problem()
     {
-        await using var etcd = await RealEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync(options: SourceProxy.OnlyWay);
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}", "--follow-user=root:wrong");
         await lutra.FollowAsync();
@@ -229,7 +231,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task A_takeover_is_given_up_if_users_change_in_the_frozen_source()
     {
-        await using var etcd = await RealEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync(options: SourceProxy.OnlyWay);
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
         await lutra.FollowAsync();
@@ -259,7 +261,7 @@ public sealed class TakeoverTests
     [FullTier]
     public async Task The_source_is_not_frozen_while_a_hash_stalls_it()
     {
-        await using var etcd = await RealEtcd.StartAsync();
+        await using var etcd = await RealEtcd.StartAsync(options: SourceProxy.OnlyWay);
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
         await lutra.FollowAsync();
@@ -300,14 +302,15 @@ public sealed class TakeoverTests
     }
 
     [Fact]
-    public async Task A_takeover_from_a_follower_is_given_up()
+    [FullTier]
+    public async Task A_takeover_from_a_standby_is_given_up()
     {
         await using var etcd = await RealEtcd.StartAsync();
         await using var first = new LutraStore(1, $"--follow={etcd.Endpoints}");
         await first.FollowAsync();
         await using var second = new LutraStore(1, $"--follow={first.Endpoints}");
         await second.FollowAsync();
-        Assert.Matches("^1 .*has not taken over.*itself a follower", Line(await second.RunAsync("follow", "takeover", "--yes")));
+        Assert.Matches("^1 .*has not taken over.*itself a standby", Line(await second.RunAsync("follow", "takeover", "--yes")));
         Assert.Matches("^0 .*accepts writes", Line(await first.RunAsync("follow", "takeover", "--yes")));
         var written = (await first.Client.PutAsync("a", "1")).Revision;
         await second.FollowAsync();
@@ -329,6 +332,8 @@ public sealed class TakeoverTests
         await standby.UntilEqualAsync(old);
         Assert.Matches("^0 .*accepts writes. The hashes were equal", Line(await standby.RunAsync("follow", "takeover", "--yes")));
         Assert.False(await old.AcceptsWritesAsync());
+        var id = Regex.Match(Line(await standby.RunAsync("follow", "status")), "standby [0-9a-f]{8}").Value;
+        Assert.Matches($"^1 .*The {id} has frozen this cluster.*--follow", Line(await old.RunAsync("doctor")));
 
         old.KillAll();
         Directory.Delete(Path.Combine(old.Folder, "1"), recursive: true);
@@ -363,6 +368,31 @@ public sealed class TakeoverTests
         await new Etcdctl(etcd.Addresses).PrintAsync("alarm", "disarm");
         Assert.Equal(expected, await etcd.PortraitAsync());
         Assert.True(await etcd.AcceptsWritesAsync());
+    }
+
+    [Theory]
+    [FullTier]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_source_that_its_balancer_has_dropped_is_reached_directly_or_thawed_by_hand(bool isReachable)
+    {
+        await using var etcd = await RealEtcd.StartAsync(options: isReachable ? [] : [SourceProxy.OnlyWay]);
+        using var balancer = new SourceProxy(etcd.Addresses[0]);
+        await using var lutra = new LutraStore(1, $"--follow={balancer.Address}");
+        await lutra.FollowAsync();
+        Assert.Equal(!isReachable, Line(await lutra.RunAsync("follow", "takeover")).Contains("alarm disarm", StringComparison.Ordinal));
+        var reached = balancer.CutAt(Alarm, 1, delivers: true);
+        await lutra.RequestAsync(HttpMethod.Post, "/follow/takeover");
+        await reached;
+        await etcd.UntilAsync(async () => !await etcd.AcceptsWritesAsync());
+        await CrashAsync(etcd, balancer, lutra, isReachable ? "taken_over" : "freezing");
+        if (!isReachable)
+        {
+            await lutra.UntilPrintsAsync("^5 .*may still be frozen.*etcdctl alarm disarm", "follow", "abort", "--timeout=3");
+            await etcd.Etcdctl.PrintAsync("alarm", "disarm");
+        }
+
+        Assert.Equal((!isReachable, isReachable), (await etcd.AcceptsWritesAsync(), await lutra.AcceptsWritesAsync()));
     }
 
     /// <summary>Kills both sides, and starts them again without a connection between them.</summary>
