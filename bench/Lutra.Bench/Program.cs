@@ -21,6 +21,7 @@ return args switch
     ["scale", var lutra, .. var rest] => await ScaleBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["backup", var lutra, .. var rest] => await BackupBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["follow", var lutra, "lag", .. var rest] => await LagBench.RunAsync(lutra, LoadOptions.Parse(rest)),
+    ["follow", var lutra, "cost", .. var rest] => await SourceCostBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["follow", var lutra, "large", .. var rest] => await LargeSourceBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["follow", var lutra, "back", .. var rest] => await WayBackBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["noisy-neighbours", var lutra, .. var rest] => await NoisyNeighbours.RunAsync(lutra, NoiseOptions.Parse(rest)),
@@ -32,6 +33,6 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine("bench/run compare | kubernetes etcd | kubernetes lutra | recovery | scale | backup | noisy-neighbours | "
-        + "follow lag | follow large | follow back | commit | caches | rest | lock | idle | watchers | leases | users");
+        + "follow lag | follow cost | follow large | follow back | commit | caches | rest | lock | idle | watchers | leases | users");
     return 2;
 }

@@ -5,7 +5,7 @@ using Lutra.Bench.Load;
 
 namespace Lutra.Bench.Following;
 
-/// <summary>Saturates three members of etcd with puts, in alternating runs with no follower, with one of one node, and of three.</summary>
+/// <summary>Saturates three members of etcd with puts, in alternating runs with no standby, with one of one node, and of three.</summary>
 internal static class LagBench
 {
     private static readonly int[] FollowerNodes = [1, 3];
@@ -23,7 +23,7 @@ internal static class LagBench
                 pairs.Add((nodes, alone, await MeasureAsync(lutra, nodes, seconds)));
         }
 
-        Console.WriteLine("| follower | etcd's puts/s | compared with no follower | etcd's CPU for each put | greatest lag |");
+        Console.WriteLine("| standby | etcd's puts/s | compared with no standby | etcd's CPU for each put | greatest lag |");
         Console.WriteLine("| --- | --- | --- | --- | --- |");
         foreach (var row in pairs.GroupBy(pair => pair.Nodes))
         {

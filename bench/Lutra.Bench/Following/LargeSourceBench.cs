@@ -35,9 +35,7 @@ internal static class LargeSourceBench
         try
         {
             await FollowSteps.UntilReportsAsync(follower, "lag", printsLog: true);
-            Print($"Caught up after {clock.Elapsed.TotalSeconds:0} s, with {follower.CpuTime.TotalSeconds:0} s of CPU.");
-            await FollowSteps.UntilReportsAsync(follower, "last_comparison", printsLog: true);
-            Print($"Compared the hashes after {clock.Elapsed.TotalSeconds:0} s.");
+            Print($"Copied after {clock.Elapsed.TotalSeconds:0} s, with {follower.CpuTime.TotalSeconds:0} s of CPU.");
             Console.Write(await Programs.RunAsync(lutra, "follow", "takeover", "--yes", $"--endpoints={follower.Endpoints}"));
             var (stall, pause) = await writing;
             Print($"From etcd's last write to Lutra's first: {pause.TotalSeconds:0.00} s.");
