@@ -23,7 +23,8 @@ public static partial class Do
 
     /// <inheritdoc cref="PutJson{T}(string, T, JsonTypeInfo{T}, long)"/>
     [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
-    public static PutOperation PutJson<T>(string key, T value, long lease = 0) => PutJson(key, value, JsonExtensions.TypeOf<T>(), lease);
+    public static PutOperation PutJson<T>(string key, T value, long lease = 0) =>
+        PutJson(key, value, ReflectedJson.ForWriting<T>(), lease);
 
     /// <summary>Reads a key.</summary>
     public static RangeOperation Get(string key) => new(KeyRange.Single(Encoding.UTF8.GetBytes(key)));

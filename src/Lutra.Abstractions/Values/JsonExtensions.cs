@@ -6,8 +6,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace Lutra;
 
 /// <summary>
-/// Values as JSON, by reflection and with <see cref="JsonSerializerOptions.Default"/>. Trimmed and NativeAOT programs, and those that
-/// need other options, use the overloads with a <see cref="JsonTypeInfo{T}"/>.
+/// Values as JSON, by reflection. Names are written as declared and read in any case, and a type without properties, such as a tuple,
+/// keeps its public fields. For other options, trimming or NativeAOT, use the overloads with a <see cref="JsonTypeInfo{T}"/>.
 /// </summary>
 public static partial class JsonExtensions
 {
@@ -46,7 +46,7 @@ public static partial class JsonExtensions
         where T : class => client.UpdateJsonAsync(key, update, TypeOf<T>(), cancellationToken);
 
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
-    internal static JsonTypeInfo<T> TypeOf<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Default.GetTypeInfo(typeof(T));
+    internal static JsonTypeInfo<T> TypeOf<T>() => ReflectedJson.ForReading<T>();
 }
 
 /// <summary>Numbers and other value types as JSON. Constraints cannot tell overloads of one class apart.</summary>
