@@ -52,6 +52,7 @@ public sealed class HostedBackupTests : IDisposable
         var node = hosts[1].Services.GetRequiredService<LutraNode>();
         await node.WaitUntilReadyAsync().WaitAsync(TimeSpan.FromMinutes(1));
         Assert.Equal("otter", (await node.GetAsync("name"))?.Text());
+        await Poll.UntilAsync(() => replicas.Log.Lines.Any(line => line.Contains("no backup of this cluster", StringComparison.Ordinal)));
 
         void Configure(HostApplicationBuilder builder) => builder.AddLutraNode(settings =>
             (settings.ClusterName, settings.Backup.Destination, settings.Backup.KeyFile) = ("shop", $"{folder}/backup", $"{folder}/key"));
@@ -75,6 +76,24 @@ public sealed class HostedBackupTests : IDisposable
             var refused = await Assert.ThrowsAnyAsync<Exception>(() => LutraNode.RestoreBackupAsync(options, point));
             Assert.Contains(expected, refused.Message, StringComparison.Ordinal);
         }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_cluster_that_starts_empty_says_if_the_backup_has_data(bool hasData)
+    {
+        if (hasData)
+            await BackUpDeletionAsync();
+        var (options, isTold) = (new LutraNodeOptions { InMemory = true, Backup = new BackupOptions($"{folder}/backup") }, false);
+        await using var node = await LutraNode.StartAsync(options, line =>
+        {
+            if (line.Message.Contains("has started empty", StringComparison.Ordinal))
+                isTold = true;
+        });
+        await node.PutAsync("name", "beaver");
+        await Poll.UntilAsync(async () => (await node.ReportAsync(TimeSpan.FromMinutes(1))).Backup is { Oldest: not null });
+        Assert.Equal(hasData, isTold);
     }
 
     [Fact]
