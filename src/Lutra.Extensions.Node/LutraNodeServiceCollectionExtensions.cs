@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Reflection;
 using Lutra;
 using Lutra.Extensions.Hosting;
 using Lutra.Extensions.Node;
@@ -25,6 +26,10 @@ public static class LutraNodeServiceCollectionExtensions
         {
             services.AddSingleton<IValidateOptions<LutraNodeSettings>, NodeSettingsValidation>();
             services.AddOptions<LutraNodeSettings>().Configure<IServiceProvider>(Bind);
+
+            // Build-time OpenAPI starts the app, without a replica's settings. That must not open its data or join its cluster.
+            if (Assembly.GetEntryAssembly()?.GetName().Name == "GetDocument.Insider")
+                services.PostConfigure<LutraNodeSettings>(settings => settings.InMemory = true);
             services.AddSingleton(Create);
             services.AddSingleton(provider => provider.GetRequiredService<HostedNode>().Node);
             services.AddSingleton<ILutraClient>(provider => provider.GetRequiredService<LutraNode>());
