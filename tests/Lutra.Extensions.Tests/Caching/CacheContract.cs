@@ -129,7 +129,7 @@ public sealed class EmbeddedCacheContractTests(RunningStore store) : LutraCacheC
 
 public sealed class RemoteCacheContractTests(RunningStore store) : LutraCacheContract(store.Connect());
 
-[CheckTier]
+[FullTier]
 public sealed class RedisCacheContractTests(RedisServer redis) : CacheContract, IClassFixture<RedisServer>
 {
     private readonly Task<StackExchange.Redis.IConnectionMultiplexer> connection = Task.FromResult(redis.Connection);

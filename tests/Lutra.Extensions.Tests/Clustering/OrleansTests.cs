@@ -30,12 +30,12 @@ public sealed class OrleansTests(RunningStore store)
     }
 
     [Fact]
-    [CheckTier]
+    [FullTier]
     public async Task The_last_silo_stops_without_a_majority_and_the_cluster_starts_again()
     {
         using var replicas = new Replicas(3);
         var ports = Enumerable.Range(0, 3).Select(_ => LoopbackPorts.Next()).ToArray();
-        for (var round = 0; round < Tier.Pick(1, 1, 2); round++)
+        for (var round = 0; round < 2; round++)
         {
             var silos = ports.Select((port, at) => replicas.Build(at, builder =>
             {

@@ -37,10 +37,14 @@ public sealed class HostFeatureTests : IDisposable
         await node.PutAsync("name", "beaver");
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_needed_replica_stops_when_another_is_back_or_the_shutdown_times_out(bool comesBack)
+    [Fact]
+    public Task A_needed_replica_stops_when_the_shutdown_times_out() => StopNeededReplicaAsync(comesBack: false);
+
+    [Fact]
+    [FullTier]
+    public Task A_needed_replica_stops_when_another_is_back() => StopNeededReplicaAsync(comesBack: true);
+
+    private static async Task StopNeededReplicaAsync(bool comesBack)
     {
         using var replicas = new Replicas(3);
         var hosts = await replicas.StartAsync((_, builder) =>

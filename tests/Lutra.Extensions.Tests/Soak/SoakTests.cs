@@ -28,7 +28,7 @@ public sealed class SoakTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task Disk_memory_leases_and_watches_stay_flat()
     {
-        var (rounds, operations) = Tier.Pick((2, 1_000), (2, 20_000), (20, 250_000));
+        var (rounds, operations) = Tier.Pick((2, 1_000), (20, 250_000));
         List<Usage> usage = [];
         for (var round = 1; round <= rounds; round++)
         {
