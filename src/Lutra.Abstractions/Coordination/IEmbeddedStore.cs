@@ -8,5 +8,11 @@ internal interface IEmbeddedStore
     /// <summary>Cancelled before another process can take this one's place, and so revoke its leases.</summary>
     CancellationToken Ending { get; }
 
+    /// <summary>It has data, and has known no leader for longer than an election takes.</summary>
+    bool IsCutOff { get; }
+
+    /// <summary>The quota or the size of the disk, whichever is less; null without either.</summary>
+    long? CapacityBytes { get; }
+
     ValueTask<GrantLeaseResult> GrantHeldLeaseAsync(long ttlSeconds, CancellationToken cancellationToken);
 }

@@ -124,6 +124,9 @@ public class LutraException : Exception
     /// <summary>For a watch that a node refuses as compacted: the compact revision of the state that refused it.</summary>
     internal Revision CompactRevision { get; init; }
 
+    /// <summary>Tells a client that has stopped for good from a server that is stopping.</summary>
+    internal bool IsClientDisposed { get; init; }
+
     /// <summary>True if the request certainly had no effect: for every error but <see cref="LutraError.OutcomeUnknown"/>.</summary>
     public bool CertainlyNotDone => Error != LutraError.OutcomeUnknown;
 }

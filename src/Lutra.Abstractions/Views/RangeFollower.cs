@@ -26,6 +26,8 @@ internal sealed class RangeFollower : IAsyncDisposable
     private readonly Task probing;
     private volatile Position position = new(default, Keys: 0);
     private long freshAt = Never;
+    private Task advancing = Task.CompletedTask;
+    private long advancingSince;
 
     /// <param name="apply">
     /// Gets one batch at a time, and whether it comes from a list. The first list has all keys; later ones, the net effect of a gap.
@@ -33,6 +35,7 @@ internal sealed class RangeFollower : IAsyncDisposable
     public RangeFollower(ILutraClient client, KeyRange range, Action<WatchBatch, bool> apply)
     {
         (this.client, this.range, this.apply) = (client, range, apply);
+        FollowerSet.Of(client).Add(this);
         using (ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow())
         {
             _ = Task.Run(FollowAsync);
@@ -55,6 +58,39 @@ internal sealed class RangeFollower : IAsyncDisposable
             await current.Passed.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Whether the copy has yet to reach a revision. One that the store refuses, or that has ended, never will.</summary>
+    public bool IsBehind(Revision revision) => position is { HasFailed: false } current && current.Revision < revision;
+
+    /// <summary>
+    /// Reaches a revision without waiting for the watch to report progress. Callers share the reads, and the timeout counts from the first
+    /// of them, so a copy that is stuck delays them only once.
+    /// </summary>
+    public async ValueTask<bool> CatchUpAsync(Revision revision, TimeSpan timeout)
+    {
+        for (var calledAt = Environment.TickCount64; IsBehind(revision);)
+        {
+            Task step;
+            TimeSpan left;
+            lock (gate)
+            {
+                if (advancing.IsCompleted && IsBehind(revision))
+                {
+                    (advancing, advancingSince) = (position.Passed.Task, Environment.TickCount64);
+                    _ = Task.Run(async () => await ((Task)IsUnchangedAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing));
+                }
+
+                step = advancing;
+                left = timeout - TimeSpan.FromMilliseconds(Environment.TickCount64 - Math.Min(calledAt, advancingSince));
+            }
+
+            if (left <= TimeSpan.Zero)
+                break;
+            await step.WaitAsync(left).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return !IsBehind(revision);
+    }
+
     // Does not wait for the watch, because a handler of a change may call this.
     public async ValueTask DisposeAsync()
     {
@@ -64,9 +100,12 @@ internal sealed class RangeFollower : IAsyncDisposable
 
     private async Task FollowAsync()
     {
-        var watch = new ListAndWatch(client, range) { ProgressEvery = ProgressInterval };
+        var watch = new ListAndWatch(client, range) { ProgressEvery = ProgressInterval, MayBeginLocally = true };
         var askedAt = (long?)Environment.TickCount64;
         await watch.FollowAsync(Apply, FailWaiters, ending.Token).ConfigureAwait(false);
+        FollowerSet.Of(client).Remove(this);
+        await ending.CancelAsync().ConfigureAwait(false);
+        FailWaiters(reason: null);
         lock (gate)
             position.Passed.TrySetException(Stopped());
 
@@ -76,7 +115,7 @@ internal sealed class RangeFollower : IAsyncDisposable
                 apply(batch, watch.HasListedLast);
 
             // The first list is a proof as well.
-            if (askedAt is { } listedAfter)
+            if (askedAt is { } listedAfter && watch.ListOptions.Consistency == Consistency.Linearizable)
                 Volatile.Write(ref freshAt, listedAfter);
             askedAt = null;
             Advance(watch.HasListedLast, new Position(batch.Revision, watch.KeyCount));
@@ -130,7 +169,7 @@ internal sealed class RangeFollower : IAsyncDisposable
             return false;
         lock (gate)
         {
-            if (ReferenceEquals(position, known))
+            if (ReferenceEquals(position, known) && !ending.IsCancellationRequested)
                 Advance(mayGoBack: false, new Position(found.Revision, known.Keys));
         }
 
@@ -153,15 +192,15 @@ internal sealed class RangeFollower : IAsyncDisposable
         lock (gate)
         {
             var failed = position;
-            position = new Position(failed.Revision, failed.Keys);
+            position = new Position(failed.Revision, failed.Keys, HasFailed: true);
             failed.Passed.TrySetException(reason ?? Stopped());
             _ = failed.Passed.Task.Exception;
         }
     }
 
-    private static LutraException Stopped() => new(LutraError.Stopped, "The view was disposed, and follows the store no longer.");
+    private static LutraException Stopped() => new(LutraError.Stopped, "The view has ended: it was disposed, or its store has stopped.");
 
-    private sealed record Position(Revision Revision, long Keys)
+    private sealed record Position(Revision Revision, long Keys, bool HasFailed = false)
     {
         public TaskCompletionSource Passed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

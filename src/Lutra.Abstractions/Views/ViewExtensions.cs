@@ -7,8 +7,8 @@ namespace Lutra;
 public static class ViewExtensions
 {
     /// <summary>
-    /// Returns a view of the keys with a prefix, once it has all of them. Waits for as long as the store is unavailable. Open a view
-    /// once, share it, and dispose it at the end.
+    /// Returns a view of the keys with a prefix, once it has all of them. Waits for as long as the store is unavailable, but an
+    /// embedded node without a majority supplies its own copy. Open a view once and share it. It ends with its store, or when disposed.
     /// </summary>
     /// <param name="parse">Called once for each version of a key. If it throws, the key is among <see cref="LiveView{T}.Errors"/>.</param>
     /// <exception cref="LutraException">The store has stopped, or denies reading the prefix.</exception>

@@ -18,6 +18,12 @@ internal sealed class ListAndWatch(ILutraClient client, KeyRange range)
     /// <summary>If set, batches without events are passed on too.</summary>
     public TimeSpan? ProgressEvery { get; init; }
 
+    /// <summary>Whether the first list may come from an embedded node that is cut off.</summary>
+    public bool MayBeginLocally { get; init; }
+
+    /// <summary>How the latest list was read.</summary>
+    public ReadOptions ListOptions { get; private set; }
+
     /// <summary>The number of keys as of the latest batch.</summary>
     public int KeyCount => delivered.Count;
 
@@ -25,7 +31,8 @@ internal sealed class ListAndWatch(ILutraClient client, KeyRange range)
     public bool HasListedLast { get; private set; }
 
     /// <summary>
-    /// Applies batches until it is cancelled. Unlike <see cref="RunAsync"/>, it also outlives refusals, such as a denied permission.
+    /// Applies batches until it is cancelled or the store has stopped. Unlike <see cref="RunAsync"/>, it outlives refusals, such as a
+    /// denied permission.
     /// </summary>
     /// <param name="interrupted">Gets the reason before each new attempt; null after a cancellation or a disposal.</param>
     public async Task FollowAsync(Action<WatchBatch> apply, Action<LutraException?> interrupted, CancellationToken cancellationToken)
@@ -40,6 +47,9 @@ internal sealed class ListAndWatch(ILutraClient client, KeyRange range)
             catch (Exception failure) when (failure is LutraException or OperationCanceledException or ObjectDisposedException)
             {
                 interrupted(failure as LutraException);
+                if (failure is LutraException { IsClientDisposed: true }
+                    || client is IEmbeddedStore { Ending.IsCancellationRequested: true })
+                    return;
                 await Task.Delay(RefusalDelay, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -111,7 +121,11 @@ internal sealed class ListAndWatch(ILutraClient client, KeyRange range)
         var current = new Dictionary<string, Revision>();
         var changes = ImmutableArray.CreateBuilder<WatchEvent>();
         var revision = Revision.None;
-        await foreach (var page in new RangePager(client).PagesAsync(new RangeOperation(range), cancellationToken).ConfigureAwait(false))
+        ListOptions = MayBeginLocally && deliveredAt == default
+            ? await client.BestReadOptionsAsync(range, cancellationToken).ConfigureAwait(false)
+            : default;
+        var pager = new RangePager(client, ListOptions);
+        await foreach (var page in pager.PagesAsync(new RangeOperation(range), cancellationToken).ConfigureAwait(false))
         {
             revision = page.Revision;
             if (revision < deliveredAt)

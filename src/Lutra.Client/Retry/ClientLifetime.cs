@@ -16,5 +16,6 @@ internal sealed class ClientLifetime : IAsyncDisposable
     public bool Caused(Exception failure, CancellationToken cancellationToken) =>
         HasEnded && !cancellationToken.IsCancellationRequested && failure is (OperationCanceledException or ObjectDisposedException);
 
-    public static LutraException Stopped(Exception? cause = null) => new(LutraError.Stopped, "This client was disposed. Nothing was changed.", cause);
+    public static LutraException Stopped(Exception? cause = null) =>
+        new(LutraError.Stopped, "This client was disposed. Nothing was changed.", cause) { IsClientDisposed = true };
 }

@@ -32,7 +32,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         {
             // The host listens only after this. If the keys may come later, it does not wait for its own node to find a majority.
             var mayComeLater = source is { IsOptional: true, ReloadsOnChange: true } && following is null && store is IEmbeddedStore;
-            Blocking.Run(mayComeLater ? ReadSoonAsync : () => ReadAsync(default, ending.Token));
+            Blocking.Run(mayComeLater ? ReadSoonAsync : ReadBestAsync);
         }
         catch (LutraException) when (source.IsOptional)
         {
@@ -50,6 +50,9 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         if (source.OwnsStore)
             Blocking.Run(store.DisposeAsync);
     }
+
+    private async ValueTask ReadBestAsync() =>
+        await ReadAsync(await store.BestReadOptionsAsync(range, ending.Token).ConfigureAwait(false), ending.Token).ConfigureAwait(false);
 
     private async ValueTask ReadSoonAsync()
     {
@@ -75,7 +78,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         // By path, because several keys can spell the same setting, and deleting one must uncover the other.
         var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var previous = readAt;
-        return new ListAndWatch(store, range).FollowAsync(
+        return new ListAndWatch(store, range) { MayBeginLocally = true }.FollowAsync(
             batch =>
             {
                 Apply(batch, values, previous);

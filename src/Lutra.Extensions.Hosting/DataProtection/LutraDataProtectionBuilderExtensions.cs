@@ -20,7 +20,7 @@ public static class LutraDataProtectionBuilderExtensions
         var preload = new KeyRingPreload();
         builder.Services.AddSingleton<IHostedService>(preload);
         builder.Services.AddOptions<KeyManagementOptions>().Configure<IServiceProvider>((options, provider) =>
-            options.XmlRepository = new LutraXmlRepository(provider.GetStore(store), prefix, preload));
+            options.XmlRepository = new LutraXmlRepository(provider.GetStore(store), prefix, preload, options));
         return builder;
     }
 }

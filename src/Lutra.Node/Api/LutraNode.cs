@@ -368,6 +368,10 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
 
     CancellationToken IEmbeddedStore.Ending => processLeases.Ending;
 
+    bool IEmbeddedStore.IsCutOff => TimeWithoutLeader.TotalMilliseconds > 3 * Options.ElectionTimeoutMillis && Revision.Value > 1;
+
+    long? IEmbeddedStore.CapacityBytes => new[] { Options.QuotaBytes, Reporter.MeasureDisk()?.TotalBytes }.Where(bytes => bytes > 0).Min();
+
     ValueTask<GrantLeaseResult> IEmbeddedStore.GrantHeldLeaseAsync(long ttlSeconds, CancellationToken cancellationToken) =>
         processLeases.GrantAsync(ttlSeconds, cancellationToken);
 

@@ -54,7 +54,7 @@ public sealed class LiveViewTests(RunningStore store) : IClassFixture<RunningSto
         await store.Node.DeleteAsync($"{prefix}a");
         var since = TimeProvider.System.GetTimestamp();
         await store.Node.CompactAsync((await store.Node.PutAsync($"{prefix}b", "2")).Revision);
-        await Poll.UntilAsync(() => view.Staleness > TimeSpan.FromSeconds(2));
+        await Poll.UntilAsync(() => client.HasBrokenWatch && view.Staleness > TimeSpan.FromSeconds(Tier.Pick(1.1, 2)));
         Assert.False(IsFresherThanDeletion());
         Assert.Equal(["a"], view.Keys);
 
@@ -93,6 +93,18 @@ public sealed class LiveViewTests(RunningStore store) : IClassFixture<RunningSto
             var isRight = view.TryGetValue("a", out var value) && value == view["a"] && !view.ContainsKey("b");
             return isRight ? GC.GetAllocatedBytesForCurrentThread() - before : -1;
         }));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_view_ends_with_its_store(bool isEmbedded)
+    {
+        ILutraClient client = isEmbedded ? await LutraNode.StartInMemoryAsync() : store.Connect();
+        var view = await client.ViewAsync(prefix);
+        await client.DisposeAsync();
+        await Poll.UntilAsync(() => FollowerSet.Of(client).IsEmpty);
+        await Assert.ThrowsAsync<LutraException>(() => view.WaitForAsync(new Revision(long.MaxValue)).AsTask());
     }
 
     [Fact]

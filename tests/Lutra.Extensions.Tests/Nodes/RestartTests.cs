@@ -31,7 +31,7 @@ public sealed class RestartTests
     }
 
     [Fact]
-    public async Task A_host_starts_without_waiting_for_a_majority()
+    public async Task A_host_starts_without_a_majority_and_restarts_alone_from_its_own_data()
     {
         using var replicas = new Replicas(2);
         ConfigurationManager? configuration = null;
@@ -47,10 +47,20 @@ public sealed class RestartTests
             return host.StartAsync();
         }).WaitAsync(TimeSpan.FromMinutes(1));
 
-        await replicas.Build(1).StartAsync();
+        var other = replicas.Build(1);
+        await other.StartAsync();
         await store.PutAsync("shop/Name", "otter");
         await Poll.UntilAsync(() => configuration!["Name"] == "otter");
         var protector = host.Services.GetDataProtector("test");
-        Assert.Equal("secret", protector.Unprotect(protector.Protect("secret")));
+        var cookie = protector.Protect("secret");
+        Assert.Equal("secret", protector.Unprotect(cookie));
+
+        await Task.WhenAll(other.StopAsync(), host.StopAsync());
+        var alone = replicas.Build(0, builder => builder.Services.AddDataProtection().PersistKeysToLutra()).Services;
+        store = alone.GetRequiredService<ILutraClient>();
+        await using var view = await store.ViewAsync("shop/").AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(("otter", TimeSpan.MaxValue), (view["Name"], view.Staleness));
+        Assert.Equal("otter", new ConfigurationBuilder().AddLutra(store, "shop/").Build()["Name"]);
+        Assert.Equal("secret", alone.GetDataProtector("test").Unprotect(cookie));
     }
 }
