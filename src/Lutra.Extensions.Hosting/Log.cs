@@ -17,15 +17,28 @@ internal static partial class Log
     [LoggerMessage(4, LogLevel.Error, "The leader service '{Name}' failed and will start again.")]
     public static partial void WorkFailed(this ILogger logger, Exception failure, string name);
 
-    [LoggerMessage(5, LogLevel.Warning, "The cache does without the store for '{Key}': {Reason}")]
-    public static partial void CacheBypassed(this ILogger logger, string key, string reason);
+    [LoggerMessage(5, LogLevel.Warning, "The cache '{Prefix}' does without the store: {Reason}")]
+    public static partial void CacheBypassed(this ILogger logger, string prefix, string reason);
 
     [LoggerMessage(6, LogLevel.Warning, "The cache entry '{Key}' cannot be deserialized, and counts as missing.")]
     public static partial void CacheEntryUnreadable(this ILogger logger, Exception failure, string key);
 
-    [LoggerMessage(7, LogLevel.Error, "The value of '{Key}' is not cached: it has {SizeBytes} bytes, and the limit is {SizeBytesMax}.")]
-    public static partial void CacheEntryTooLarge(this ILogger logger, string key, int sizeBytes, int sizeBytesMax);
+    [LoggerMessage(7, LogLevel.Error, "A value is not cached: its key is blank, has control characters or is longer than {LengthMax}.")]
+    public static partial void CacheKeyInvalid(this ILogger logger, int lengthMax);
 
     [LoggerMessage(8, LogLevel.Warning, "Lutra client '{Name}': {Doubt}")]
     public static partial void DoubtfulSetting(this ILogger logger, string name, string doubt);
+
+    [LoggerMessage(9, LogLevel.Warning, "The caches bypass the store and defer invalidations until it responds again: {Reason}")]
+    public static partial void CachesCutOff(this ILogger logger, string reason);
+
+    [LoggerMessage(10, LogLevel.Information, "The caches use the store again.")]
+    public static partial void CachesReconnected(this ILogger logger);
+
+    [LoggerMessage(11, LogLevel.Error, "Deferred invalidations are lost, so old values may be served until they expire: {Reason}")]
+    public static partial void InvalidationsLost(this ILogger logger, string reason);
+
+    [LoggerMessage(12, LogLevel.Warning,
+        "The cache '{Prefix}' has used its {LimitBytes} bytes of the store. New values stay in memory until old ones are compacted.")]
+    public static partial void CacheBudgetUsed(this ILogger logger, string prefix, long limitBytes);
 }

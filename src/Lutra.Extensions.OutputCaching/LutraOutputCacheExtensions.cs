@@ -3,6 +3,7 @@ using Lutra.Extensions.Hosting;
 using Lutra.Extensions.OutputCaching;
 using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -11,6 +12,7 @@ public static class LutraOutputCacheExtensions
 {
     /// <summary>
     /// Adds output caching whose responses and evictions by tag all replicas share. Responses above 1 MiB are not cached.
+    /// <see cref="OutputCacheOptions.SizeLimit"/> bounds its size in the store, history included, and in each replica's memory.
     /// </summary>
     /// <param name="store">The service key of the <see cref="ILutraClient"/>; null: the one without a key.</param>
     /// <param name="prefix">Precedes all keys of the cache.</param>
@@ -24,7 +26,13 @@ public static class LutraOutputCacheExtensions
             throw new ArgumentOutOfRangeException(nameof(storeTimeout), storeTimeout, "Must be positive, and at most a day.");
         services.TryAddSingleton(provider => new RequestStarts(provider.GetTime()));
         services.AddOptions<OutputCacheOptions>().Configure<RequestStarts>((options, starts) => options.AddBasePolicy(starts));
-        return services.AddOutputCache().Replace(ServiceDescriptor.Singleton<IOutputCacheStore>(provider => new LutraOutputCacheStore(
-            provider.GetStore(store), prefix, timeout, provider.GetRequiredService<RequestStarts>(), provider.GetTime())));
+        services.TryAddSingleton(provider => new CacheConnections(provider));
+        return services.AddOutputCache().Replace(ServiceDescriptor.Singleton<IOutputCacheStore>(provider =>
+        {
+            var (limit, time) = (provider.GetRequiredService<IOptions<OutputCacheOptions>>().Value.SizeLimit, provider.GetTime());
+            var connection = provider.GetRequiredService<CacheConnections>().To(store);
+            var entries = new TaggedStore(connection, prefix, safeShare => Math.Min(limit, safeShare ?? limit), timeout, time);
+            return new LutraOutputCacheStore(entries, limit, provider.GetRequiredService<RequestStarts>(), time);
+        }));
     }
 }

@@ -3,89 +3,126 @@ using System.Security.Cryptography;
 using System.Text;
 using Lutra.Extensions.Hosting;
 using Microsoft.AspNetCore.OutputCaching;
+using Microsoft.Extensions.Caching.Memory;
 
 namespace Lutra.Extensions.OutputCaching;
 
 /// <summary>
-/// Responses in the store. Replicas keep none in memory, so an eviction applies to all of them at once. It also leaves a mark, which keeps
-/// the responses that were being generated from being stored after it. See docs/decisions/caches.md.
+/// Responses in the store, and in memory those that it does not take. An eviction leaves a mark, which outdates the latter, and keeps the
+/// responses that were being generated from being stored. See docs/decisions/caches.md.
 /// </summary>
-internal sealed class LutraOutputCacheStore(ILutraClient store, string prefix, TimeSpan timeout, RequestStarts starts, TimeProvider time)
-    : IOutputCacheStore
+internal sealed class LutraOutputCacheStore(TaggedStore entries, long memoryBytes, RequestStarts starts, TimeProvider time)
+    : IOutputCacheStore, IDisposable
 {
-    private const int ValueBytesMax = 1024 * 1024;
+    private const int OverheadBytes = 500;
 
-    // A response that took longer is not stored, because the mark of an eviction may have expired meanwhile.
-    private static readonly TimeSpan GenerationMax = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan MarkLifetime = 2 * GenerationMax;
+    // A response that was begun longer ago cannot be checked, because the mark of an eviction may have expired meanwhile.
+    private static readonly TimeSpan AgeMax = CacheFeed.MarkLifetime / 2;
 
-    private readonly TaggedStore entries = new(store, prefix, time);
-    private readonly SharedLeases markLeases = new(store, time);
+    private readonly ILutraClient store = entries.Connection.Store;
+    private readonly CacheFeed feed = new(entries);
+    private readonly CacheMetrics metrics = new(entries.Keys.Prefix, entries.Budget);
+    private readonly MemoryCache local = new(new MemoryCacheOptions { SizeLimit = memoryBytes });
 
     public async ValueTask<byte[]?> GetAsync(string key, CancellationToken cancellationToken)
     {
-        var found = await InTimeAsync(entries.ReadAsync(NameOf(key), cancellationToken)).ConfigureAwait(false);
-        starts.Saw(found.ReadAt);
-        starts.Current?.Lookup ??= (key, found.ReadAt);
-        return found.Entry?.Value.ToArray();
+        cancellationToken.ThrowIfCancellationRequested();
+        await feed.Opened.ConfigureAwait(false);
+        var name = NameOf(key);
+        var found = await entries.ReadAsync(name).ConfigureAwait(false);
+        if ((found.Entry ?? await RecallAsync(name).ConfigureAwait(false)) is { } entry)
+        {
+            metrics.Hit();
+            return entry.Value.ToArray();
+        }
+
+        metrics.Miss();
+        var reached = await CatchUpAsync(found.ReadAt).ConfigureAwait(false);
+        starts.Current?.Lookup ??= (key, reached);
+        return null;
     }
 
     public async ValueTask SetAsync(string key, byte[] value, string[]? tags, TimeSpan validFor, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(value);
+        cancellationToken.ThrowIfCancellationRequested();
+        await feed.Opened.ConfigureAwait(false);
+        var (name, start) = (NameOf(key), starts.Current);
         var entry = new TaggedEntry(IsClaim: false, entries.DeadlineAfter(validFor), TaggedStore.TagsOf(tags), value);
-        var start = starts.Current;
-        if (start is { HasTimedOut: true })
-            return;
-        if (value.Length > ValueBytesMax || (start is not null && time.GetElapsedTime(start.Timestamp) > GenerationMax))
+        var checkableFor = AgeMax - (start is null ? TimeSpan.Zero : time.GetElapsedTime(start.Timestamp));
+        var isCacheable = value.Length <= TaggedStore.ValueBytesMax && checkableFor > TimeSpan.Zero && validFor > TimeSpan.Zero;
+        var conditions = start is null ? [] : NotEvictedAfter(start.Before(key), entry.Tags);
+        local.Remove(name);
+        if (isCacheable && await entries.WriteAsync(name, entry, validFor, conditions).ConfigureAwait(false) is { } written)
         {
-            await InTimeAsync(store.DeleteAsync(entries.Remove(NameOf(key)), cancellationToken)).ConfigureAwait(false);
+            await CheckAsync(written).ConfigureAwait(false);
             return;
         }
 
-        ImmutableArray<Compare> conditions = start is null ? [] : [.. entry.Tags.Select(tag => NotEvictedAfter(start.Before(key), tag))];
-        var writing = entries.WriteAsync(NameOf(key), entry, validFor, conditions, [], cancellationToken);
-        starts.Saw((await InTimeAsync(writing).ConfigureAwait(false)).Revision);
+        var removal = new DeleteOperation(entries.Keys.Entry(name));
+        if (await entries.TryAsync(token => store.DeleteAsync(removal, token)).ConfigureAwait(false) is not { } removed || !isCacheable)
+            return;
+        var kept = new Kept(entry with { Value = value.ToArray() }, start?.Before(key) ?? removed.Revision);
+        local.Set(name, kept, new MemoryCacheEntryOptions
+        {
+            AbsoluteExpirationRelativeToNow = validFor < checkableFor ? validFor : checkableFor,
+            Size = OverheadBytes + value.Length + entry.Tags.Sum(tag => sizeof(char) * tag.Length),
+        });
     }
 
-    public async ValueTask EvictByTagAsync(string tag, CancellationToken cancellationToken)
+    public ValueTask EvictByTagAsync(string tag, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(tag);
-        try
-        {
-            starts.Saw((await markLeases.WriteAsync(MarkLifetime, EvictWith, cancellationToken).ConfigureAwait(false)).Revision);
-        }
-        catch (LutraException full) when (full.Error == LutraError.NoSpace)
-        {
-            // A full store refuses the mark, but also the responses that the mark would keep out.
-            await store.DeleteAsync(entries.RemoveTag(tag), cancellationToken).ConfigureAwait(false);
-        }
+        return new(feed.InvalidateAsync(entries.Keys.Tag(tag), name: "", entries.Keys.Mark(tag)).WaitAsync(cancellationToken));
+    }
 
-        ValueTask<TransactionResult> EvictWith(long lease) =>
-            store.Transaction().Then(entries.RemoveTag(tag), new PutOperation(MarkOf(tag), default, lease)).RunAsync(cancellationToken);
+    public void Dispose()
+    {
+        metrics.Dispose();
+        local.Dispose();
     }
 
     // A key contains the request's URL and headers, so any visitor chooses its length, and it may hold secrets.
     private static string NameOf(string key) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)));
 
-    // The middleware logs the timeout, and goes on without the cache.
-    private async ValueTask<T> InTimeAsync<T>(ValueTask<T> call)
+    private async ValueTask<TaggedEntry?> RecallAsync(string name)
     {
-        if (call.IsCompleted || starts.Current is not { } start)
-            return await call.ConfigureAwait(false);
-        try
+        if (local.Get<Kept>(name) is not { } kept || kept.Entry.DeadlineMillis <= entries.NowMillis)
+            return null;
+        foreach (var conditions in NotEvictedAfter(kept.BegunAt, kept.Entry.Tags).Chunk(LutraLimits.TransactionOperationsMax))
         {
-            return await call.AsTask().WaitAsync(timeout, time).ConfigureAwait(false);
+            var result = await entries.TryAsync(token => store.TransactAsync(new([.. conditions], [], []), token)).ConfigureAwait(false);
+            if (result is null || !await CheckAsync(result).ConfigureAwait(false))
+                return null;
         }
-        catch (TimeoutException)
-        {
-            start.HasTimedOut = true;
-            throw;
-        }
+
+        return kept.Entry;
     }
 
-    private byte[] MarkOf(string tag) => Encoding.UTF8.GetBytes($"{prefix}x/{tag}");
+    /// <summary>Whether the conditions held. If not, removes the other causes than an eviction: no feed, or an old revision.</summary>
+    private async ValueTask<bool> CheckAsync(TransactionResult result)
+    {
+        if (result.Succeeded)
+            return true;
+        feed.Reopen();
+        await CatchUpAsync(result.Revision).ConfigureAwait(false);
+        return false;
+    }
 
-    private Compare NotEvictedAfter(Revision revision, string tag) =>
-        new(KeyRange.Single(MarkOf(tag)), CompareTarget.ModRevision, CompareResult.Less, revision.Next.Value);
+    /// <returns>The revision, if this process now shows all invalidations up to it; otherwise none.</returns>
+    private async ValueTask<Revision> CatchUpAsync(Revision revision)
+    {
+        if (revision == default || !await feed.CatchUpAsync().ConfigureAwait(false))
+            return default;
+        starts.Saw(revision);
+        return revision;
+    }
+
+    private ImmutableArray<Compare> NotEvictedAfter(Revision revision, ImmutableArray<string> tags) => tags.IsEmpty ? [] :
+    [
+        .. CacheKeys.HasExisted(entries.Keys.Feed, since: revision),
+        .. tags.Select(tag => new Compare(entries.Keys.Mark(tag), CompareTarget.ModRevision, CompareResult.Less, revision.Next.Value)),
+    ];
+
+    private sealed record Kept(TaggedEntry Entry, Revision BegunAt);
 }

@@ -14,7 +14,7 @@ internal sealed class RequestStarts(TimeProvider time) : IOutputCachePolicy
     /// <summary>Null outside of a request.</summary>
     public Start? Current => current.Value;
 
-    /// <summary>Notes a revision that the store has reached. Any will do, but a recent one lets more responses be stored.</summary>
+    /// <summary>Notes a revision whose invalidations this process shows. A recent one lets more responses be stored.</summary>
     public void Saw(Revision revision) => Volatile.Write(ref seen, revision.Value);
 
     // Not async, so that the value stays set in the middleware.
@@ -31,11 +31,8 @@ internal sealed class RequestStarts(TimeProvider time) : IOutputCachePolicy
     /// <param name="Seen">A revision that the store had reached before the request.</param>
     internal sealed record Start(long Timestamp, Revision Seen)
     {
-        /// <summary>The request's first lookup.</summary>
+        /// <summary>The request's first miss.</summary>
         public (string Key, Revision ReadAt)? Lookup { get; set; }
-
-        /// <summary>The request has waited for the store in vain, and does not wait again.</summary>
-        public bool HasTimedOut { get; set; }
 
         /// <summary>The latest known revision from before the response for a key was begun.</summary>
         public Revision Before(string key) => Lookup is { } lookup && lookup.Key == key ? lookup.ReadAt : Seen;

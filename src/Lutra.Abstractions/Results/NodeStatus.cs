@@ -50,6 +50,9 @@ public sealed record NodeStatus(
     /// <summary>Why automatic membership holds back the readiness of a node in this process, or null.</summary>
     internal string? MembershipNotReady { get; init; }
 
+    /// <summary>Null without a quota, and for etcd and releases before 0.5.0.</summary>
+    internal long? QuotaBytes { get; init; }
+
     /// <summary>The disk is full: writes fail, reads work.</summary>
     public bool OutOfSpace { get; init; }
 

@@ -33,6 +33,7 @@ internal static class ReplyReader
         reply.Version, reply.Health, [.. reply.Waiting])
     {
         OutOfSpace = reply.OutOfSpace,
+        QuotaBytes = reply.QuotaBytes,
         Alarms = [.. reply.Alarms.Select(ToAlarm)],
     };
 

@@ -4,9 +4,8 @@ using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Options;
 #if NET9_0_OR_GREATER
 using Microsoft.Extensions.Caching.Hybrid;
+using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 #endif
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -28,7 +27,7 @@ public static class LutraCacheServiceCollectionExtensions
 
     /// <summary>
     /// Adds a <see cref="HybridCache"/> that is coherent: a change on one replica removes the old value from the memory of all. Call it
-    /// instead of <c>AddHybridCache</c>.
+    /// instead of <c>AddHybridCache</c>, or beside it: its options apply unless these are set.
     /// </summary>
     public static IServiceCollection AddLutraHybridCache(
         this IServiceCollection services, Action<LutraHybridCacheOptions>? configure = null)
@@ -38,13 +37,17 @@ public static class LutraCacheServiceCollectionExtensions
             .Validate(options => IsUpToADay(options.StoreTimeout), "StoreTimeout must be from zero to a day.")
             .Validate(options => IsUpToADay(options.SharedComputationTimeout), "SharedComputationTimeout must be from zero to a day.")
             .Validate(options => options.LocalCacheBytes >= 0, "LocalCacheBytes must not be negative.")
+            .Validate(options => options.StoreBytes is null or >= 0, "StoreBytes must not be negative.")
+            .PostConfigure<IOptions<MemoryCacheOptions>>((options, memory) => options.OwnLocalCacheBytes ??= memory.Value.SizeLimit)
             .ValidateOnStart();
+        services.TryAddSingleton(provider => new CacheConnections(provider));
         return services.Replace(ServiceDescriptor.Singleton<HybridCache>(provider =>
         {
             var options = provider.GetRequiredService<IOptions<LutraHybridCacheOptions>>().Value;
             var serializers = new CacheSerializers(provider, options.JsonSerializerOptions);
-            var logger = provider.GetService<ILogger<HybridCache>>() ?? NullLogger<HybridCache>.Instance;
-            return new LutraHybridCache(provider.GetStore(options.Store), options, serializers, provider.GetTime(), logger);
+            var standard = provider.GetRequiredService<IOptions<HybridCacheOptions>>().Value;
+            var connection = provider.GetRequiredService<CacheConnections>().To(options.Store);
+            return new LutraHybridCache(connection, options, standard, serializers, provider.GetTime());
         }));
 
         static bool IsUpToADay(TimeSpan timeout) => timeout >= TimeSpan.Zero && timeout <= TimeSpan.FromDays(1);

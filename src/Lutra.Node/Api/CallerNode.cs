@@ -161,8 +161,13 @@ public sealed class CallerNode : ILutraClient
             (host, token) => host.Snapshots.StreamEtcdAsync(Client, options, token),
             cancellationToken);
 
-    public ValueTask<NodeStatus> StatusAsync(CancellationToken cancellationToken = default) =>
-        path.RunAsync<NodeStatus>(Report, (host, _) => new(host.Ask(StatusReport.Status, cancellationToken)), cancellationToken);
+    public ValueTask<NodeStatus> StatusAsync(CancellationToken cancellationToken = default) => path.RunAsync<NodeStatus>(
+        Report,
+        async (host, _) => await host.Ask(StatusReport.Status, cancellationToken).ConfigureAwait(false) with
+        {
+            QuotaBytes = host.Options.QuotaBytes is > 0 and var quota ? quota : null,
+        },
+        cancellationToken);
 
     public ValueTask<MemberList> MembersAsync(CancellationToken cancellationToken = default) =>
         path.RunAsync<MemberList>(Report, (host, _) => new(host.Ask(StatusReport.Members, cancellationToken)), cancellationToken);

@@ -55,6 +55,9 @@ public sealed record StatusReply
 
     public required bool OutOfSpace { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? QuotaBytes { get; init; }
+
     public IReadOnlyList<AlarmReply> Alarms { get; init; } = [];
 
     /// <summary>Until the cluster is created: what the node waits for, one line each.</summary>

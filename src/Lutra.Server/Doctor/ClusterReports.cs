@@ -70,7 +70,7 @@ internal sealed class ClusterReports : IAsyncDisposable
         var status = await call.Node.StatusAsync(call.Aborted);
         var (asked, cluster) = await CollectAsync(call, status);
         var findings = ClusterCheck.Run(cluster);
-        var summary = ClusterSummary.Of(cluster, status.Cluster is null ? [] : await prefixes.ReadableByAsync(call)).WithProblem(findings);
+        var summary = ClusterSummary.Of(cluster, cluster.Prefixes).WithProblem(findings);
         var reply = new ClusterReply
         {
             Asked = asked.Id,
@@ -109,7 +109,8 @@ internal sealed class ClusterReports : IAsyncDisposable
         var asked = ReportedMember.Own(node()?.Standing, list, report);
         var all = await Task.WhenAll(list.Select(member =>
             member.Id == asked.Member.Id ? Task.FromResult(asked) : members.AskAsync(member, report, caller, own.Timeout, call.Aborted)));
-        return (asked.Member, new ClusterView(report, all, node()?.Options.Names ?? OptionNames.Embedded));
+        var largest = status.Cluster is null ? [] : await prefixes.ReadableByAsync(call);
+        return (asked.Member, new ClusterView(report, all, node()?.Options.Names ?? OptionNames.Embedded) { Prefixes = largest });
     }
 
     private static bool IsRoot(RestCall call) => call.Node is CallerNode { IsRestricted: false };

@@ -13,6 +13,9 @@ internal sealed record ClusterView(MemberReport Own, IReadOnlyList<ReportedMembe
 
     public IReadOnlyList<ReportedMember> Voters { get; } = [.. Members.Where(member => !member.Member.IsLearner)];
 
+    /// <summary>The largest prefixes on the node that was asked, if the caller may read them.</summary>
+    public IReadOnlyList<PrefixShare> Prefixes { get; init; } = [];
+
     public int Majority => (Voters.Count / 2) + 1;
 
     public bool HasLeader => Own.Leader is not null;

@@ -72,6 +72,55 @@ public sealed class HybridCacheTests(RunningStore store) : IClassFixture<Running
     }
 
     [Fact]
+    public async Task A_forced_computation_that_fails_keeps_the_value()
+    {
+        var (one, other) = (Replica(store.Node), Replica(store.Node));
+        await GetAsync(one, "good");
+        var flags = HybridCacheEntryFlags.DisableLocalCacheRead | HybridCacheEntryFlags.DisableDistributedCacheRead;
+        await Assert.ThrowsAsync<IOException>(
+            () => one.GetOrCreateAsync<string>("key", _ => throw new IOException(), new() { Flags = flags }, ["new tag"]).AsTask());
+        Assert.Equal(("good", "good"), (await RememberedAsync(one), await GetAsync(other, "lost")));
+    }
+
+    [Fact]
+    public async Task Changes_of_other_keys_evict_nothing()
+    {
+        var cache = Replica(store.Node);
+        var inMemory = new HybridCacheEntryOptions { Flags = HybridCacheEntryFlags.DisableDistributedCache };
+        Assert.Equal(5000, await SumAsync(computed: 1));
+        GC.Collect();
+        await Task.WhenAll(Enumerable.Range(0, 200).Select(key => cache.SetAsync($"other/{key}", 1).AsTask()));
+        await cache.RemoveByTagAsync("7");
+        Assert.Equal(4999, await SumAsync(computed: 0));
+
+        ValueTask<int> SumAsync(int computed) => AsyncEnumerable.Range(0, 5000)
+            .Select((int key, CancellationToken token) =>
+                cache.GetOrCreateAsync($"{key}", _ => ValueTask.FromResult(computed), inMemory, [$"{key}"], token))
+            .SumAsync();
+    }
+
+    [Fact]
+    public async Task Another_type_reads_the_right_value_or_none()
+    {
+        var (one, other) = (Replica(store.Node), Replica(store.Node));
+        Assert.Equal("computed", await ReadAsAsync(12345, "computed"));
+        Assert.Equal("computed", await ReadAsAsync(new byte[] { 255 }, "computed"));
+        Assert.Equal(7, await ReadAsAsync("12345", 7));
+        Assert.Equal(12345L, await ReadAsAsync(12345, 7L));
+        Assert.Equal(7f, await ReadAsAsync(123456789, 7f));
+        Assert.Equal(7, (await ReadAsAsync(new { Cost = 5 }, new { Price = 7 })).Price);
+        Assert.Equal(7, (await ReadAsAsync(new { Of = new[] { new { A = 5 } } }, new { Of = new[] { new { A = 5, B = 7 } } })).Of[0].B);
+        Assert.Equal(2, (await ReadAsAsync(new { A = 1, B = 2 }, new { B = 0, A = 0 })).B);
+
+        async Task<TNew> ReadAsAsync<TOld, TNew>(TOld stored, TNew computed)
+        {
+            var key = $"{Guid.NewGuid()}";
+            await one.SetAsync(key, stored);
+            return await other.GetOrCreateAsync(key, _ => ValueTask.FromResult(computed));
+        }
+    }
+
+    [Fact]
     public async Task A_value_that_is_set_only_in_memory_outdates_those_of_the_store_and_the_other_replica()
     {
         var (one, other) = (Replica(store.Node), Replica(store.Node));
@@ -121,8 +170,11 @@ public sealed class HybridCacheTests(RunningStore store) : IClassFixture<Running
         await one.RemoveAsync("key");
         await Poll.UntilAsync(async () => await GetAsync(other, "new") == "new");
 
-        // A further removal cannot be announced, and says so.
-        Assert.Equal(LutraError.NoSpace, (await Assert.ThrowsAsync<LutraException>(() => one.RemoveAsync("key").AsTask())).Error);
+        await one.RemoveAsync("key");
+        await Poll.UntilAsync(async () => await GetAsync(other, "newer") == "newer");
+
+        await node.ChangeAlarmAsync(new Alarm(0, AlarmKind.NoSpace), raises: false);
+        await Poll.UntilAsync(async () => await GetAsync(other, "newest") == await RememberedAsync(other));
     }
 
     [Fact]
@@ -219,7 +271,7 @@ public sealed class HybridCacheTests(RunningStore store) : IClassFixture<Running
         time.Advance(TimeSpan.FromMinutes(59));
         Assert.Equal("long", await GetAsync(cache, "not computed"));
         time.Advance(TimeSpan.FromMinutes(20));
-        Assert.Equal(["changed"], await node.ListAsync("").Select(found => found.KeyText()).ToArrayAsync());
+        Assert.Equal(["changed", "size"], await node.ListAsync("").Select(found => found.KeyText()).ToArrayAsync());
     }
 
     private static ValueTask ChangeAsync(HybridCache cache, string change) => change switch
@@ -241,7 +293,7 @@ public sealed class HybridCacheTests(RunningStore store) : IClassFixture<Running
         return replicas[^1].GetRequiredService<HybridCache>();
     }
 
-    /// <summary>Cancels the caller once its transaction is committed, and holds the response back.</summary>
+    /// <summary>Cancels the caller once its claim is committed, and holds the response back.</summary>
     private sealed class LateClient(ILutraClient store, CancellationTokenSource caller) : OlderClient(store)
     {
         public TaskCompletionSource Responses { get; } = new();
@@ -250,6 +302,8 @@ public sealed class HybridCacheTests(RunningStore store) : IClassFixture<Running
             TransactionOperation transaction, WriteOptions options = default, CancellationToken cancellationToken = default)
         {
             var result = await base.TransactAsync(transaction, options, cancellationToken);
+            if (transaction.Then is not [PutOperation { Lease: not 0 }])
+                return result;
             await caller.CancelAsync();
             await Responses.Task.WaitAsync(cancellationToken);
             return result;

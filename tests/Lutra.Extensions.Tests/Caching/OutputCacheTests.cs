@@ -91,25 +91,18 @@ public sealed class OutputCacheTests(RunningStore store)
     {
         using var replicas = new Replicas(2);
         var alone = replicas.Build(0, builder => builder.Configuration["Lutra:RequestTimeout"] = "10m");
-        await using var app = App(new OlderClient(alone.Services.GetRequiredService<ILutraClient>()));
-        var generated = new TaskCompletionSource();
-        app.MapGet("/", () => generated.TrySetResult()).CacheOutput();
+        await using var app = App(new OlderClient(alone.Services.GetRequiredService<ILutraClient>()), TimeSpan.FromMilliseconds(50));
+        app.MapGet("/", () => true).CacheOutput();
         await app.StartAsync();
 
         using var http = new HttpClient();
-        var response = http.GetStringAsync(url);
-        await Poll.UntilAsync(() =>
-        {
-            clock.Advance(TimeSpan.FromSeconds(1));
-            return generated.Task.IsCompleted;
-        });
-        Assert.Equal("true", await response);
+        Assert.Equal("true", await http.GetStringAsync(url));
     }
 
-    private WebApplication App(ILutraClient client)
+    private WebApplication App(ILutraClient client, TimeSpan? timeout = null)
     {
         var builder = WebApplication.CreateSlimBuilder([$"--urls={url}", "--Logging:LogLevel:Default=None"]);
-        builder.Services.AddSingleton(_ => client).AddSingleton<TimeProvider>(clock).AddLutraOutputCache(prefix: prefix);
+        builder.Services.AddSingleton(_ => client).AddSingleton<TimeProvider>(clock).AddLutraOutputCache(null, prefix, timeout ?? Hour);
         var app = builder.Build();
         app.UseOutputCache();
         return app;
@@ -117,5 +110,5 @@ public sealed class OutputCacheTests(RunningStore store)
 
     private IOutputCacheStore Create(ILutraClient? client = null) => new ServiceCollection()
         .AddSingleton(client ?? store.Node).AddSingleton<TimeProvider>(time)
-        .AddLutraOutputCache(prefix: prefix).BuildServiceProvider().GetRequiredService<IOutputCacheStore>();
+        .AddLutraOutputCache(null, prefix, Hour).BuildServiceProvider().GetRequiredService<IOutputCacheStore>();
 }

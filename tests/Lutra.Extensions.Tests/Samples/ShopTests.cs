@@ -24,7 +24,7 @@ public sealed class ShopTests : IDisposable
 
     [Fact]
     [CheckTier]
-    public async Task Replicas_share_products_and_caches_and_go_on_when_one_is_killed()
+    public async Task Replicas_share_products_and_caches()
     {
         await StartAsync(size: 3, 0, 1, 2);
         await EventuallyAsync($"{urls[0]}/products", "revision", () => http.PutAsync($"{urls[0]}/products/otter?price=5", null));
@@ -35,6 +35,13 @@ public sealed class ShopTests : IDisposable
         await OrderAsync(urls[1], "ann", "beaver");
         await EventuallyAsync($"{urls[2]}/orders/ann", """["beaver","otter"]""");
         await EventuallyAsync($"{urls[2]}/orders", """["ann/beaver","ann/otter"]""");
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task Replicas_go_on_when_one_is_killed()
+    {
+        await Replicas_share_products_and_caches();
         var report = await EventuallyAsync($"{urls[2]}/report", "2 orders");
 
         // The replica that reports is killed. Its restart ends its leadership, and a waiting replica takes over.
@@ -45,6 +52,28 @@ public sealed class ShopTests : IDisposable
         await EventuallyAsync($"{urls[other]}/orders/cid", """["otter"]""");
         await StartAsync(size: 3, reporting);
         await EventuallyAsync($"{urls[other]}/report", "3 orders");
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task Orders_and_the_report_go_on_after_a_crawl_and_a_lone_replica_shows_its_products()
+    {
+        await Replicas_share_products_and_caches();
+        var random = new Random(1);
+        for (var order = 0; order < 25; order++)
+            await OrderAsync(urls[0], "bob", random.GetHexString(4000));
+        for (var visit = 0; visit < 600; visit++)
+            await http.GetStringAsync($"{urls[visit % 3]}/orders?campaign={visit}");
+        Kill(0);
+        await OrderAsync(urls[1], "abe", "otter");
+        await EventuallyAsync($"{urls[2]}/orders?campaign=599", """["abe/otter""");
+
+        Kill(1);
+        Kill(2);
+        replicas[0] = Process.Start(CommandOf(0, size: 3))!;
+        await EventuallyAsync($"{urls[0]}/products", """{"otter":{"price":5}}""");
+        await StartAsync(size: 3, 1, 2);
+        await EventuallyAsync($"{urls[0]}/report", "28 orders");
     }
 
     [Fact]
@@ -60,7 +89,7 @@ public sealed class ShopTests : IDisposable
         Assert.True(build.ExitCode == 0 && !output.Contains("warning", StringComparison.Ordinal), output);
 
         native = $"{folder}/out/Shop";
-        await Replicas_share_products_and_caches_and_go_on_when_one_is_killed();
+        await Replicas_go_on_when_one_is_killed();
     }
 
     [Fact]
@@ -131,7 +160,7 @@ public sealed class ShopTests : IDisposable
             Path.Combine(AppContext.BaseDirectory, "Shop.dll"), "--contentRoot", AppContext.BaseDirectory, "--urls", urls[at],
             "--Logging:LogLevel:Default=Warning",
             $"--Lutra:Label={at + 1}", $"--Lutra:Address={peers[at]}", $"--Lutra:ClientAddress={clients[at]}", $"--Lutra:Peers={string.Join(',', peers[..size])}",
-            $"--Lutra:Directory={folder}", $"--Lutra:PeerSecret={Support.Replicas.Secret}",
+            $"--Lutra:Directory={folder}", $"--Lutra:PeerSecret={Support.Replicas.Secret}", "--Lutra:QuotaBytes=16MiB",
         ];
         var command = native is null ? new ProcessStartInfo("dotnet", arguments) : new ProcessStartInfo(native, arguments[1..]);
         command.WorkingDirectory = folder;
@@ -182,7 +211,7 @@ public sealed class ShopTests : IDisposable
     // Only the response shows that a replica is ready.
     private static async Task<string> EventuallyAsync(string url, string start, Func<Task<HttpResponseMessage>> ask)
     {
-        for (var waited = Stopwatch.StartNew(); ; await Task.Delay(TimeSpan.FromMilliseconds(50)))
+        for (var waited = Stopwatch.StartNew(); ; await Task.Delay(TimeSpan.FromMilliseconds(200)))
         {
             string answer;
             try

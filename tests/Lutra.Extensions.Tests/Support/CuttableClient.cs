@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Lutra.Extensions.Tests.Support;
 
-/// <summary>A client that a test cuts off from its store: reads fail, and watches break at their next batch.</summary>
+/// <summary>A client that a test cuts off from its store: reads and transactions fail, and watches break at their next batch.</summary>
 internal sealed class CuttableClient(ILutraClient store) : OlderClient(store)
 {
     private int watches;
@@ -25,6 +25,10 @@ internal sealed class CuttableClient(ILutraClient store) : OlderClient(store)
         IsCut
             ? ValueTask.FromException<RangeResult>(Unavailable())
             : Replacement?.RangeAsync(range, options, cancellationToken) ?? base.RangeAsync(range, options, cancellationToken);
+
+    public override ValueTask<TransactionResult> TransactAsync(
+        TransactionOperation transaction, WriteOptions options = default, CancellationToken cancellationToken = default) =>
+        IsCut ? ValueTask.FromException<TransactionResult>(Unavailable()) : base.TransactAsync(transaction, options, cancellationToken);
 
     public override async IAsyncEnumerable<WatchBatch> WatchAsync(
         WatchOperation watch, [EnumeratorCancellation] CancellationToken cancellationToken = default)

@@ -66,14 +66,18 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
         return new Json<T>((JsonTypeInfo<T>)(json ?? Reflecting(typeof(T))).GetTypeInfo(typeof(T)));
     }
 
-    // A byte comes first, which tells null from an empty value.
+    // A byte comes first, which tells null from an empty value, and both from JSON.
     private sealed class Plain : IHybridCacheSerializer<string?>, IHybridCacheSerializer<byte[]?>
     {
+        private const byte Marker = 1;
+
+        private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
         string? IHybridCacheSerializer<string?>.Deserialize(ReadOnlySequence<byte> source) =>
-            source.IsEmpty ? null : Encoding.UTF8.GetString(source.Slice(1));
+            source.IsEmpty ? null : Strict.GetString(ContentOf(source));
 
         byte[]? IHybridCacheSerializer<byte[]?>.Deserialize(ReadOnlySequence<byte> source) =>
-            source.IsEmpty ? null : source.Slice(1).ToArray();
+            source.IsEmpty ? null : ContentOf(source).ToArray();
 
         public void Serialize(string? value, IBufferWriter<byte> target) =>
             Serialize(value is null ? null : Encoding.UTF8.GetBytes(value), target);
@@ -82,9 +86,12 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
         {
             if (value is null)
                 return;
-            target.Write<byte>([1]);
+            target.Write<byte>([Marker]);
             target.Write(value);
         }
+
+        private static ReadOnlySequence<byte> ContentOf(ReadOnlySequence<byte> source) =>
+            source.FirstSpan[0] == Marker ? source.Slice(1) : throw new FormatException("The cached value is neither text nor bytes.");
     }
 
     private sealed class Json<T>(JsonTypeInfo<T> type) : IHybridCacheSerializer<T>

@@ -18,7 +18,7 @@ internal sealed class CachedValue<T>
     public ReadOnlyMemory<byte> Bytes { get; }
 
     /// <summary>Set before the value enters the local cache.</summary>
-    public Invalidations.Proof Proof { get; set; }
+    public Proof Proof { get; set; }
 
     public T Value => IsShared ? shared : serializer.Deserialize(new(Bytes));
 
@@ -29,8 +29,13 @@ internal sealed class CachedValue<T>
         return new(serializer, bytes.WrittenSpan.ToArray(), value);
     }
 
-    /// <summary>Throws whatever the serializer throws for invalid bytes.</summary>
-    public static CachedValue<T> Read(ReadOnlyMemory<byte> bytes, IHybridCacheSerializer<T> serializer) =>
-        new(serializer, bytes, serializer.Deserialize(new(bytes)));
+    /// <summary>Throws if the bytes were written for another type, or whatever the serializer throws for invalid ones.</summary>
+    public static CachedValue<T> Read(ReadOnlyMemory<byte> bytes, IHybridCacheSerializer<T> serializer)
+    {
+        var value = serializer.Deserialize(new(bytes));
+        return value is not (string or byte[]) && JsonShape.Differs(bytes, Of(value, serializer).Bytes)
+            ? throw new FormatException($"The cached value does not have the members of {typeof(T)}.")
+            : new(serializer, bytes, value);
+    }
 }
 #endif

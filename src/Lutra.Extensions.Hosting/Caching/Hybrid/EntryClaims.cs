@@ -7,76 +7,66 @@ namespace Lutra.Extensions.Hosting;
 /// A replica claims a missing entry before it computes the value, and stores the value only over that claim. A removal deletes the claim,
 /// so a value that was computed from older data is never stored after it. Thread-safe.
 /// </summary>
-internal sealed class EntryClaims(ILutraClient store, TaggedStore entries, Invalidations invalidations, LutraHybridCacheOptions options)
+internal sealed class EntryClaims(TaggedStore entries, TimeSpan sharedComputationTimeout)
 {
     // A computation that takes longer than this and than the entry's lifetime is not cached.
     private static readonly TimeSpan ClaimLifetimeMin = TimeSpan.FromMinutes(5);
 
+    private readonly ILutraClient store = entries.Connection.Store;
+    private readonly CacheKeys keys = entries.Keys;
+
     /// <summary>Returns the entry's value, or else a claim under which to compute it.</summary>
     /// <param name="accepts">Whether a stored value can be used.</param>
-    /// <exception cref="TimeoutException">The store has not responded in time.</exception>
-    public async ValueTask<(TaggedStore.Found Found, bool IsOwnClaim)> ReadOrClaimAsync(
+    public async ValueTask<Claim> ReadOrClaimAsync(
         string key, ImmutableArray<string> tags, TimeSpan lifetime, Func<TaggedEntry, bool> accepts, CancellationToken cancellationToken)
     {
-        var waitsUntilMillis = entries.DeadlineAfter(options.SharedComputationTimeout);
+        var waitsUntilMillis = entries.DeadlineAfter(sharedComputationTimeout);
         while (true)
         {
-            var found = await InTimeAsync(entries.ReadAsync(key, cancellationToken)).ConfigureAwait(false);
-            if (found.Entry is { IsClaim: false } stored && accepts(stored))
-                return (found, false);
+            var found = await entries.ReadAsync(key).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+            var hasValue = found.Entry is { IsClaim: false };
+            if (found.ReadAt == default || (hasValue && accepts(found.Entry!)))
+                return new Claim(found);
             if (found.Entry is { IsClaim: true } other && !tags.Except(other.Tags).Any())
             {
                 // Whoever finishes first stores the value.
                 var leftMillis = Math.Min(other.DeadlineMillis, waitsUntilMillis) - entries.NowMillis;
                 if (leftMillis <= 0 || !await ChangesAsync(key, found.ReadAt, leftMillis, cancellationToken).ConfigureAwait(false))
-                    return (found, false);
+                    return new Claim(found, MayStore: true);
                 continue;
             }
 
-            var claim = new TaggedEntry(IsClaim: true, entries.DeadlineAfter(options.SharedComputationTimeout), tags, default);
-
-            // Other replicas may have a value in memory that this caller has rejected.
-            ImmutableArray<Operation> announcement = found.Entry is { IsClaim: false } ? [invalidations.OfKey(key)] : [];
-            var writing = entries.WriteAsync(
-                key, claim, lifetime > ClaimLifetimeMin ? lifetime : ClaimLifetimeMin, [entries.IsUnchanged(key, found.WrittenAt)],
-                announcement, CancellationToken.None).AsTask();
-            try
-            {
-                if (await writing.WaitAsync(options.StoreTimeout, cancellationToken).ConfigureAwait(false) is { Succeeded: true } claimed)
-                    return (new TaggedStore.Found(claim, claimed.Revision, claimed.Revision), true);
-            }
-            catch (Exception left) when (left is TimeoutException or OperationCanceledException)
-            {
-                _ = GiveUpOnceWrittenAsync(key, writing);
-                throw;
-            }
+            // A value that is to be replaced serves as the claim, so that it survives a computation that fails.
+            var claim = new TaggedEntry(IsClaim: true, entries.DeadlineAfter(sharedComputationTimeout), tags, default);
+            var written = await entries.WriteAsync(
+                hasValue ? null : key, claim, lifetime > ClaimLifetimeMin ? lifetime : ClaimLifetimeMin, [IsUnchanged(key, found)])
+                .ConfigureAwait(false);
+            if (written is null)
+                return new Claim(found);
+            if (written is { Succeeded: true, Revision: var at })
+                return new Claim(hasValue ? found with { ReadAt = at } : new(claim, at, at), MayStore: true, IsOwn: !hasValue);
         }
     }
 
-    /// <summary>Stores a computed value. Returns its revision, or null if the claim has ended.</summary>
-    /// <exception cref="TimeoutException">The store has not responded in time.</exception>
-    public async ValueTask<Revision?> FulfilAsync(string key, TaggedEntry entry, TimeSpan lifetime, Revision claimedAt)
+    /// <summary>Stores a computed value, unless the entry has changed or one of its tags was removed since the claim.</summary>
+    /// <inheritdoc cref="TaggedStore.WriteAsync"/>
+    public ValueTask<TransactionResult?> FulfilAsync(string key, TaggedEntry entry, TimeSpan lifetime, Claim claim, string? announced)
     {
-        var writing = entries.WriteAsync(key, entry, lifetime, entries.StillCounts(key, entry.Tags, claimedAt), [], CancellationToken.None);
-        return await InTimeAsync(writing).ConfigureAwait(false) is { Succeeded: true } written ? written.Revision : null;
+        var tagsExist = entry.Tags.SelectMany(tag => CacheKeys.HasExisted(keys.Tag(tag), since: claim.Found.ReadAt));
+        return claim.MayStore
+            ? entries.WriteAsync(key, entry, lifetime, [IsUnchanged(key, claim.Found), .. tagsExist], announced)
+            : default;
     }
 
     /// <summary>Ends a claim without a value, so that the replicas which wait for it go on.</summary>
-    public async Task GiveUpAsync(string key, Revision claimedAt)
+    public async Task GiveUpAsync(string key, Claim claim)
     {
-        var giveUp = new TransactionOperation([entries.IsUnchanged(key, claimedAt)], [entries.Remove(key)], []);
-        await ((Task)store.TransactAsync(giveUp).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var giveUp = new TransactionOperation([IsUnchanged(key, claim.Found)], [new DeleteOperation(keys.Entry(key))], []);
+        await entries.TryAsync(token => store.TransactAsync(giveUp, token)).ConfigureAwait(false);
     }
 
-    /// <exception cref="TimeoutException">The store has not responded in time.</exception>
-    public ValueTask<T> InTimeAsync<T>(ValueTask<T> call) => call.IsCompleted ? call : new(call.AsTask().WaitAsync(options.StoreTimeout));
-
-    private async Task GiveUpOnceWrittenAsync(string key, Task<TransactionResult> claiming)
-    {
-        await ((Task)claiming).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (claiming is { IsCompletedSuccessfully: true, Result: { Succeeded: true } claimed })
-            await GiveUpAsync(key, claimed.Revision).ConfigureAwait(false);
-    }
+    private Compare IsUnchanged(string key, TaggedStore.Found found) => CacheKeys.IsUnchanged(keys.Entry(key), found.WrittenAt);
 
     private async Task<bool> ChangesAsync(string key, Revision after, long withinMillis, CancellationToken cancellationToken)
     {
@@ -84,7 +74,7 @@ internal sealed class EntryClaims(ILutraClient store, TaggedStore entries, Inval
         timeout.CancelAfter(TimeSpan.FromMilliseconds(withinMillis));
         try
         {
-            await foreach (var batch in store.WatchAsync(new(entries.RangeOf(key), after.Next), timeout.Token).ConfigureAwait(false))
+            await foreach (var batch in store.WatchAsync(new(keys.Entry(key), after.Next), timeout.Token).ConfigureAwait(false))
             {
                 if (!batch.Events.IsEmpty)
                     break;
@@ -92,10 +82,14 @@ internal sealed class EntryClaims(ILutraClient store, TaggedStore entries, Inval
 
             return true;
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception ended) when (ended is LutraException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
             return false;
         }
     }
+
+    /// <param name="MayStore">A computed value may replace what was found.</param>
+    /// <param name="IsOwn">This caller wrote the claim, and has to end it.</param>
+    internal readonly record struct Claim(TaggedStore.Found Found, bool MayStore = false, bool IsOwn = false);
 }
 #endif

@@ -4,98 +4,132 @@ using System.Text;
 namespace Lutra.Extensions.Hosting;
 
 /// <summary>
-/// Tells whether something that was true at a revision still is. Every change of the cache also writes the name of its key or tag into one
-/// key, which all replicas watch. Each remembers the latest revision for the hash of a name, so memory is fixed, and a collision only
-/// costs a read. Thread-safe.
+/// Follows the feed of a cache, and ends the proofs that depend on an announced name. A name has a stamp for as long as a proof refers to
+/// it, so memory is proportional to the cached entries. Thread-safe.
 /// </summary>
 internal sealed class Invalidations : IAsyncDisposable
 {
-    private const int Slots = 64 * 1024;
-    private const char KeyKind = 'k';
-    private const char TagKind = 't';
-    private const string Everything = "*";
+    public const string Everything = "*";
 
-    private readonly byte[] feed;
+    private const int Slots = 16 * 1024;
+    private const int SweepCountMin = 1024;
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<string, WeakReference<Proof.Stamp>> stamps = [];
+
+    // The latest revision for each hash of a name. A new stamp begins there, because an entry's tags are known only after it was read.
+    private readonly long[] recent = new long[Slots];
     private readonly TimeSpan maxStaleness;
     private readonly RangeFollower follower;
-    private volatile Table table = new(since: new Revision(long.MaxValue));
-    private KeyValue? latest;
+    private volatile KeyValue? latest;
+    private int sweepCount = SweepCountMin;
 
-    public Invalidations(ILutraClient store, LutraHybridCacheOptions options)
+    public Invalidations(ILutraClient store, CacheKeys keys, TimeSpan maxStaleness)
     {
-        (feed, maxStaleness) = (Encoding.UTF8.GetBytes($"{options.Prefix}changed"), options.MaxStaleness);
-        follower = new RangeFollower(store, KeyRange.Single(feed), Apply);
+        this.maxStaleness = maxStaleness;
+        follower = new RangeFollower(store, keys.Feed, Apply);
     }
 
-    public bool IsFresh => follower.Staleness <= maxStaleness;
+    public bool HasFeed => latest is not null;
 
-    public PutOperation OfKey(string key) => Announcement(KeyKind + key);
+    /// <summary>Whether proofs can be trusted.</summary>
+    public bool IsFresh => HasFeed && follower.Staleness <= maxStaleness;
 
-    public PutOperation OfTag(string tag) => Announcement(TagKind + tag);
+    public static string OfKey(string key) => AsAnnounced($"k{key}");
 
-    public PutOperation OfEverything() => Announcement(Everything);
+    public static string OfTag(string tag) => AsAnnounced($"t{tag}");
 
-    /// <summary>Makes all replicas forget everything, and needs no space. It announces nothing if it deletes nothing.</summary>
-    public DeleteOperation Reset() => new(KeyRange.Single(feed));
+    /// <summary>Records an announcement. This process records its own at once, so that it reads its own writes.</summary>
+    public void Announced(string name, Revision revision)
+    {
+        lock (gate)
+        {
+            RecentOf(name) = Math.Max(RecentOf(name), revision.Value);
+            Find(name)?.Raise(revision.Value);
+        }
+    }
 
-    /// <summary>Records this process's own announcement at once, so that it reads its own writes.</summary>
-    public void Announced(PutOperation announcement, Revision revision) => table.Add(announcement.Value.Span, revision);
+    /// <summary>Ends all present proofs that depend on a name, for a change that has no revision yet.</summary>
+    public void Revoke(string name)
+    {
+        lock (gate)
+        {
+            Find(name)?.Raise(long.MaxValue);
+            stamps.Remove(name);
+        }
+    }
 
     /// <summary>A proof that begins now, for a value that is about to be read or computed.</summary>
     public Proof Begin(string key, IEnumerable<string> tags)
     {
-        var (current, slots) = (table, SlotsOf(key, tags));
-        var known = Volatile.Read(ref current.Floor);
-        return new Proof(current, slots, Math.Max(known, slots.Max(slot => Volatile.Read(ref current.Revisions[slot]))));
+        string[] names = [Everything, OfKey(key), .. tags.Select(OfTag)];
+        lock (gate)
+        {
+            var found = Array.ConvertAll(names, StampOf);
+            return new Proof(found, found.Max(stamp => stamp.ChangedAt));
+        }
     }
 
     /// <summary>
     /// A proof for a value that the store had at <paramref name="revision"/>, which was read after <paramref name="begun"/>.
     /// </summary>
-    public static Proof At(Proof begun, Revision revision, string key, IEnumerable<string> tags) =>
-        new(begun.Table, SlotsOf(key, tags), revision.Value);
-
-    /// <summary>Whether no change of its key or tags has become known since. Allocates nothing.</summary>
-    public bool Holds(Proof proof)
+    public Proof At(Proof begun, Revision revision, IEnumerable<string> tags)
     {
-        var current = table;
-        if (!ReferenceEquals(proof.Table, current) || Volatile.Read(ref current.Floor) > proof.Revision)
-            return false;
-        foreach (var slot in proof.Slots)
-        {
-            if (Volatile.Read(ref current.Revisions[slot]) > proof.Revision)
-                return false;
-        }
-
-        return true;
+        lock (gate)
+            return new Proof([.. begun.Stamps.AsSpan(0, 2), .. tags.Select(OfTag).Select(StampOf)], revision.Value);
     }
 
-    /// <summary>Completes when the watch has begun, before which nothing can be proved.</summary>
-    public ValueTask WaitUntilWatchingAsync() => follower.WaitForAsync(Revision.None.Next, CancellationToken.None);
+    /// <summary>Extends a proof past its holder's own announcement, if that is its only change. The watch must have reached it.</summary>
+    public Proof Past(Proof proof, Revision own)
+    {
+        lock (gate)
+        {
+            var isOnlyChange = proof.Stamps.All(stamp => stamp.ChangedAtExcept(own.Value) <= proof.Revision);
+            return isOnlyChange ? proof with { Revision = own.Value } : proof;
+        }
+    }
 
     public ValueTask DisposeAsync() => follower.DisposeAsync();
 
-    private static int[] SlotsOf(string key, IEnumerable<string> tags) =>
-        [SlotOf(KeyKind + key), .. tags.Select(tag => SlotOf(TagKind + tag))];
+    // UTF-8 replaces unpaired surrogates.
+    private static string AsAnnounced(string name) => Ascii.IsValid(name) ? name : Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(name));
 
-    // Through UTF-8, as the name travels, because that replaces unpaired surrogates.
-    private static int SlotOf(string name) => SlotOf(Encoding.UTF8.GetBytes(name));
+    private ref long RecentOf(string name) => ref recent[name.GetHashCode(StringComparison.Ordinal) & (Slots - 1)];
 
-    private static int SlotOf(ReadOnlySpan<byte> name)
+    private Proof.Stamp? Find(string name) => stamps.TryGetValue(name, out var weak) && weak.TryGetTarget(out var stamp) ? stamp : null;
+
+    private Proof.Stamp StampOf(string name)
     {
-        var hash = new HashCode();
-        hash.AddBytes(name);
-        return hash.ToHashCode() & (Slots - 1);
+        if (Find(name) is { } known)
+            return known;
+        if (stamps.Count >= sweepCount)
+        {
+            foreach (var (unused, _) in stamps.Where(pair => !pair.Value.TryGetTarget(out _)))
+                stamps.Remove(unused);
+            sweepCount = SweepCountMin + (2 * stamps.Count);
+        }
+
+        var stamp = new Proof.Stamp(RecentOf(name));
+        stamps[name] = new(stamp);
+        return stamp;
     }
 
-    private PutOperation Announcement(string name) => new(feed, Encoding.UTF8.GetBytes(name));
+    private void Reset(Revision since)
+    {
+        lock (gate)
+        {
+            Revoke(Everything);
+            stamps.Clear();
+            Array.Fill(recent, since.Value);
+        }
+    }
 
     private void Apply(WatchBatch batch, bool isList)
     {
         // A list follows a compaction or a replaced store. What was missed is unknown, so nothing is believed.
         if (isList)
         {
-            table = new Table(batch.Revision);
+            Reset(batch.Revision);
             if (batch.Events is [var listed])
                 latest = listed.IsDelete ? null : listed.Current;
             return;
@@ -103,34 +137,15 @@ internal sealed class Invalidations : IAsyncDisposable
 
         foreach (var change in batch.Events)
         {
-            // The same holds after a gap in the versions, as when the watch continues in a restored store.
+            // The same holds after a time without the feed, and after a gap in its versions, as in a restored store.
             var current = change.Current;
-            var follows = !change.IsDelete && current.Version == (latest?.Version ?? 0) + 1
-                && (latest is null || (current.CreateRevision == latest.CreateRevision && current.ModRevision > latest.ModRevision));
+            var follows = !change.IsDelete && latest is { } previous && current.Version == previous.Version + 1
+                && current.CreateRevision == previous.CreateRevision && current.ModRevision > previous.ModRevision;
             if (follows)
-                table.Add(current.Value.Span, current.ModRevision);
+                Announced(current.Text(), current.ModRevision);
             else
-                table = new Table(current.ModRevision);
+                Reset(current.ModRevision);
             latest = change.IsDelete ? null : current;
-        }
-    }
-
-    /// <summary>That a value was current at a revision, and the slots of the names whose change would end that.</summary>
-    internal readonly record struct Proof(Table Table, int[] Slots, long Revision);
-
-    /// <summary>All announcements after a revision.</summary>
-    internal sealed class Table(Revision since)
-    {
-        public readonly long[] Revisions = new long[Slots];
-
-        /// <summary>Nothing from before this revision holds.</summary>
-        public long Floor = since.Value;
-
-        public void Add(ReadOnlySpan<byte> name, Revision revision)
-        {
-            ref var newest = ref name is [(byte)'*'] ? ref Floor : ref Revisions[SlotOf(name)];
-            for (var known = Volatile.Read(ref newest); known < revision.Value; known = Volatile.Read(ref newest))
-                Interlocked.CompareExchange(ref newest, revision.Value, known);
         }
     }
 }

@@ -1,5 +1,6 @@
 #if NET9_0_OR_GREATER
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.Internal;
@@ -13,34 +14,39 @@ namespace Lutra.Extensions.Hosting;
 /// </summary>
 internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposable
 {
-    // As in Microsoft's implementation. Longer keys and larger values are not cached.
-    private const int KeyLengthMax = 1024;
-    private const int ValueBytesMax = 1024 * 1024;
     private const int LocalOverheadBytes = 300;
-    private const string AnyTag = "*";
+    private const int StampBytes = 120;
 
     private static readonly TimeSpan ExpirationDefault = TimeSpan.FromMinutes(5);
 
-    private readonly ILutraClient store;
-    private readonly LutraHybridCacheOptions options;
+    private readonly HybridCacheOptions standard;
+    private readonly HybridCacheEntryOptions defaults;
     private readonly CacheSerializers serializers;
     private readonly ILogger logger;
     private readonly TaggedStore entries;
+    private readonly CacheFeed feed;
     private readonly EntryClaims claims;
     private readonly Invalidations invalidations;
-    private readonly SharedLoads loads;
+    private readonly CacheMetrics metrics;
+    private readonly SharedLoads loads = new();
     private readonly MemoryCache local;
-    private readonly Task watching;
 
     public LutraHybridCache(
-        ILutraClient store, LutraHybridCacheOptions options, CacheSerializers serializers, TimeProvider time, ILogger logger)
+        CacheConnection connection, LutraHybridCacheOptions options, HybridCacheOptions standard, CacheSerializers serializers,
+        TimeProvider time)
     {
-        (this.store, this.options, this.serializers, this.logger) = (store, options, serializers, logger);
-        entries = new TaggedStore(store, options.Prefix, time);
-        invalidations = new Invalidations(store, options);
-        claims = new EntryClaims(store, entries, invalidations, options);
-        watching = invalidations.WaitUntilWatchingAsync().AsTask().WaitAsync(options.StoreTimeout);
-        loads = new SharedLoads(invalidations);
+        (this.standard, this.serializers, logger) = (standard, serializers, connection.Logger);
+        defaults = new HybridCacheEntryOptions
+        {
+            Flags = options.DefaultEntryOptions?.Flags ?? standard.DefaultEntryOptions?.Flags,
+            Expiration = options.DefaultEntryOptions?.Expiration ?? standard.DefaultEntryOptions?.Expiration,
+            LocalCacheExpiration = LocalLifetimeOf(options.DefaultEntryOptions) ?? LocalLifetimeOf(standard.DefaultEntryOptions),
+        };
+        entries = new TaggedStore(connection, options.Prefix, options.StoreLimitOf, options.StoreTimeout, time);
+        feed = new CacheFeed(entries);
+        claims = new EntryClaims(entries, options.SharedComputationTimeout);
+        invalidations = new Invalidations(connection.Store, entries.Keys, options.MaxStaleness);
+        metrics = new CacheMetrics(options.Prefix, entries.Budget);
         local = new MemoryCache(new MemoryCacheOptions { SizeLimit = options.LocalCacheBytes, Clock = new Clock(time) });
     }
 
@@ -49,87 +55,99 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
         IEnumerable<string>? tags = null, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return !FlagsOf(options).HasFlag(DisableLocalCacheRead) && local.TryGetValue(key, out var found) && found is CachedValue<T> cached
-            && invalidations.Holds(cached.Proof) && invalidations.IsFresh
-            ? new(cached.Value)
-            : MissAsync(RequestOf(key, options, tags), state, factory, cancellationToken);
+        if (!FlagsOf(options).HasFlag(DisableLocalCacheRead) && key is not null && local.TryGetValue(key, out var found)
+            && found is CachedValue<T> { Proof.Holds: true } cached && invalidations.IsFresh)
+        {
+            metrics.Hit();
+            return new(cached.Value);
+        }
+
+        if (IsValid(key))
+            return MissAsync(RequestOf(key, options, tags), state, factory, cancellationToken);
+        return FlagsOf(options).HasFlag(DisableUnderlyingData) ? default : factory(state, cancellationToken);
     }
 
+    // A caller that cancels a change only stops waiting for it.
     public override async ValueTask SetAsync<T>(
         string key, T value, HybridCacheEntryOptions? options = null, IEnumerable<string>? tags = null,
         CancellationToken cancellationToken = default)
     {
-        var request = RequestOf(key, options, tags);
-        if (key.Length > KeyLengthMax)
+        cancellationToken.ThrowIfCancellationRequested();
+        if (!IsValid(key))
             return;
         var cached = CachedValue<T>.Of(value, serializers.Of<T>());
-        if (!Fits(key, cached))
-        {
-            await RemoveAsync(key, cancellationToken).ConfigureAwait(false);
-            return;
-        }
-
-        var proof = await BeginAsync(request, cancellationToken).ConfigureAwait(false);
-        var entry = EntryOf(request, cached);
-        var announcement = invalidations.OfKey(key);
-
-        // A value that stays out of the store still outdates the one that is there, and those of the other replicas.
-        var change = request.Flags.HasFlag(DisableDistributedCacheWrite)
-            ? DeleteAsync(entries.Remove(key), announcement, cancellationToken)
-            : entries.WriteAsync(key, entry, request.Lifetime, [], [announcement], cancellationToken);
-        var revision = await AnnounceAsync(announcement, change, key).ConfigureAwait(false);
-        Keep(request, cached, proof with { Revision = revision.Value }, entry.DeadlineMillis);
+        await ReplaceAsync(RequestOf(key, options, tags), cached).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public override ValueTask RemoveAsync(string key, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return key.Length > KeyLengthMax ? default : RemoveAsync(entries.Remove(key), invalidations.OfKey(key), key, cancellationToken);
+        return key.Length > standard.MaximumKeyLength ? default : new(RemoveKeyAsync(key).WaitAsync(cancellationToken));
     }
 
-    public override ValueTask RemoveByTagAsync(string tag, CancellationToken cancellationToken = default)
+    public override ValueTask RemoveByTagAsync(string tag, CancellationToken cancellationToken = default) => tag switch
     {
-        ArgumentNullException.ThrowIfNull(tag);
-        return tag == AnyTag
-            ? RemoveAsync(entries.RemoveAll(), invalidations.OfEverything(), key: null, cancellationToken)
-            : RemoveAsync(entries.RemoveTag(tag), invalidations.OfTag(tag), key: null, cancellationToken);
-    }
+        null => default,
+        Invalidations.Everything => new(InvalidateAsync(entries.Keys.Entries, tag).WaitAsync(cancellationToken)),
+        _ => new(InvalidateAsync(entries.Keys.Tag(tag), Invalidations.OfTag(tag)).WaitAsync(cancellationToken)),
+    };
 
     public async ValueTask DisposeAsync()
     {
         await invalidations.DisposeAsync().ConfigureAwait(false);
+        metrics.Dispose();
         local.Dispose();
     }
 
     public void Dispose() => Blocking.Run(DisposeAsync);
 
-    private static bool IsOfStore(Exception failure) => failure is LutraException or TimeoutException;
+    private static TimeSpan? LocalLifetimeOf(HybridCacheEntryOptions? given) =>
+        given?.Expiration < given?.LocalCacheExpiration ? given?.Expiration : given?.LocalCacheExpiration ?? given?.Expiration;
 
-    private HybridCacheEntryFlags FlagsOf(HybridCacheEntryOptions? given) => given?.Flags ?? options.DefaultEntryOptions?.Flags ?? None;
-
-    private Request RequestOf(string key, HybridCacheEntryOptions? given, IEnumerable<string>? tags)
+    // The keys that Microsoft's implementation caches.
+    private bool IsValid([NotNullWhen(true)] string? key)
     {
-        var lifetime = given?.Expiration ?? options.DefaultEntryOptions?.Expiration ?? ExpirationDefault;
-        var localLifetime = given?.LocalCacheExpiration ?? options.DefaultEntryOptions?.LocalCacheExpiration ?? lifetime;
-        var flags = FlagsOf(given) | (key.Length > KeyLengthMax ? DisableLocalCache | DisableDistributedCache : None);
-        return new Request(key, TaggedStore.TagsOf(tags), flags, lifetime, localLifetime);
+        if (!string.IsNullOrWhiteSpace(key) && key.Length <= standard.MaximumKeyLength && !key.AsSpan().ContainsAnyInRange('\0', '\x1f'))
+            return true;
+        logger.CacheKeyInvalid(standard.MaximumKeyLength);
+        return false;
     }
 
-    private TaggedEntry EntryOf<T>(Request request, CachedValue<T> cached) =>
-        new(IsClaim: false, entries.DeadlineAfter(request.Lifetime), request.Tags, cached.Bytes);
+    private HybridCacheEntryFlags FlagsOf(HybridCacheEntryOptions? given) => given?.Flags ?? defaults.Flags ?? None;
 
-    private async ValueTask<Invalidations.Proof> BeginAsync(Request request, CancellationToken cancellationToken)
+    private Request RequestOf(string key, HybridCacheEntryOptions? given, IEnumerable<string>? tags) => new(
+        key, TaggedStore.TagsOf(tags), FlagsOf(given), given?.Expiration ?? defaults.Expiration ?? ExpirationDefault,
+        TaggedStore.Bounded(LocalLifetimeOf(given) ?? defaults.LocalCacheExpiration ?? ExpirationDefault));
+
+    /// <summary>Null if the value stays out of the store.</summary>
+    private TaggedEntry? EntryOf<T>(Request request, CachedValue<T> cached) =>
+        request.Flags.HasFlag(DisableDistributedCacheWrite) || cached.Bytes.Length > standard.MaximumPayloadBytes
+            ? null
+            : new(IsClaim: false, entries.DeadlineAfter(request.Lifetime), request.Tags, cached.Bytes);
+
+    private async Task ReplaceAsync<T>(Request request, CachedValue<T> cached)
     {
-        // Until the watch has begun nothing is kept in memory, so the first calls wait for it.
-        await watching.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        cancellationToken.ThrowIfCancellationRequested();
-        return invalidations.Begin(request.Key, request.Tags);
+        await feed.Opened.ConfigureAwait(false);
+        var (proof, name) = (invalidations.Begin(request.Key, request.Tags), Invalidations.OfKey(request.Key));
+        local.Remove(request.Key);
+        var written = EntryOf(request, cached) is { } entry
+            ? await entries.WriteAsync(request.Key, entry, request.Lifetime, [], name).ConfigureAwait(false)
+            : null;
+        if (written is not null)
+            invalidations.Announced(name, written.Revision);
+
+        // A value that stays out of the store still outdates the one that is there, and those of the other replicas.
+        var revision = written?.Revision ?? await RemoveKeyAsync(request.Key).ConfigureAwait(false);
+        Keep(request, cached, revision is { } at ? proof with { Revision = at.Value } : invalidations.Begin(request.Key, request.Tags));
     }
 
     private async ValueTask<T> MissAsync<TState, T>(
         Request request, TState state, Func<TState, CancellationToken, ValueTask<T>> factory, CancellationToken cancellationToken)
     {
-        var proof = await BeginAsync(request, cancellationToken).ConfigureAwait(false);
+        await feed.Opened.WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (!invalidations.HasFeed)
+            feed.Reopen();
+        var proof = invalidations.Begin(request.Key, request.Tags);
         var cached = await loads.RunAsync(
             request.Key, request.Flags, proof, shared => LoadAsync(request, proof, () => factory(state, shared), shared), cancellationToken)
             .ConfigureAwait(false);
@@ -137,30 +155,38 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
     }
 
     private async Task<CachedValue<T>?> LoadAsync<T>(
-        Request request, Invalidations.Proof proof, Func<ValueTask<T>> compute, CancellationToken cancellationToken)
+        Request request, Proof proof, Func<ValueTask<T>> compute, CancellationToken cancellationToken)
     {
         var serializer = serializers.Of<T>();
         CachedValue<T>? cached = null;
-        var (found, isOwnClaim) = await FindAsync(request, Accepts, cancellationToken).ConfigureAwait(false);
+        var claim = await FindAsync(request, Accepts, cancellationToken).ConfigureAwait(false);
+        var (stored, _, readAt) = claim.Found;
         if (cached is not null)
         {
-            Keep(request, cached, Invalidations.At(proof, found.ReadAt, request.Key, found.Entry!.Tags), found.Entry.DeadlineMillis);
+            metrics.Hit();
+            var left = TimeSpan.FromMilliseconds(
+                Math.Min(stored!.DeadlineMillis - entries.NowMillis, request.LocalLifetime.TotalMilliseconds));
+            Keep(request with { Tags = stored.Tags, LocalLifetime = left }, cached, invalidations.At(proof, readAt, stored.Tags));
             return cached;
         }
 
+        metrics.Miss();
         if (request.Flags.HasFlag(DisableUnderlyingData))
             return null;
+        var isStored = false;
         try
         {
+            var isCurrent = await (readAt == default ? feed.CatchUpAsync(new(proof.Revision)) : feed.CatchUpAsync()).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
             cached = CachedValue<T>.Of(await compute().ConfigureAwait(false), serializer);
-            if (Fits(request.Key, cached))
-                isOwnClaim &= !await StoreAsync(request, cached, proof, found).ConfigureAwait(false);
+            proof = proof with { Revision = Math.Max(proof.Revision, readAt.Value) };
+            isStored = await StoreAsync(request, isCurrent ? cached : null, proof, claim).ConfigureAwait(false);
             return cached;
         }
         finally
         {
-            if (isOwnClaim)
-                _ = claims.GiveUpAsync(request.Key, found.WrittenAt);
+            if (claim.IsOwn && !isStored)
+                _ = claims.GiveUpAsync(request.Key, claim);
         }
 
         bool Accepts(TaggedEntry entry)
@@ -179,94 +205,84 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
     }
 
     /// <summary>Reads the entry, and claims it if a computed value is to be stored. Finds nothing if the store fails.</summary>
-    private async ValueTask<(TaggedStore.Found, bool IsOwnClaim)> FindAsync(
+    private async ValueTask<EntryClaims.Claim> FindAsync(
         Request request, Func<TaggedEntry, bool> accepts, CancellationToken cancellationToken)
     {
-        try
-        {
-            var (key, tags, flags, lifetime, _) = request;
-            if ((flags & (DisableDistributedCacheWrite | DisableUnderlyingData)) == None)
-                return await claims.ReadOrClaimAsync(key, tags, lifetime, accepts, cancellationToken).ConfigureAwait(false);
-            if (flags.HasFlag(DisableDistributedCacheRead))
-                return default;
-            var found = await claims.InTimeAsync(entries.ReadAsync(key, cancellationToken)).ConfigureAwait(false);
-            return found.Entry is { IsClaim: false } entry && accepts(entry) ? (found, false) : default;
-        }
-        catch (Exception failure) when (IsOfStore(failure))
-        {
-            logger.CacheBypassed(request.Key, failure.Message);
+        var (key, tags, flags, lifetime, _) = request;
+        if ((flags & (DisableDistributedCacheWrite | DisableUnderlyingData)) == None)
+            return await claims.ReadOrClaimAsync(key, tags, lifetime, accepts, cancellationToken).ConfigureAwait(false);
+        if (flags.HasFlag(DisableDistributedCacheRead))
             return default;
-        }
+        var found = await entries.ReadAsync(key).ConfigureAwait(false);
+        return new(found.Entry is { IsClaim: false } entry && accepts(entry) ? found : found with { Entry = null });
     }
 
+    /// <param name="cached">Null if the computed value must not be cached.</param>
     /// <returns>Whether the store has the value.</returns>
-    private async ValueTask<bool> StoreAsync<T>(Request request, CachedValue<T> cached, Invalidations.Proof proof, TaggedStore.Found claim)
+    private async ValueTask<bool> StoreAsync<T>(Request request, CachedValue<T>? cached, Proof proof, EntryClaims.Claim claim)
     {
-        var entry = EntryOf(request, cached);
-        try
+        // Other replicas may have a value in memory that this caller has rejected.
+        const HybridCacheEntryFlags Refresh = DisableLocalCacheRead | DisableDistributedCacheRead;
+        var replaces = claim.Found.Entry is { IsClaim: false } || (request.Flags & (Refresh | DisableDistributedCacheWrite)) == Refresh;
+        var announced = replaces ? Invalidations.OfKey(request.Key) : null;
+        var written = cached is not null && EntryOf(request, cached) is { } entry
+            ? await claims.FulfilAsync(request.Key, entry, request.Lifetime, claim, announced).ConfigureAwait(false)
+            : null;
+        if (written is { Succeeded: true })
         {
-            if (claim.Entry is null)
-                Keep(request, cached, proof, entry.DeadlineMillis);
-            else if (await claims.FulfilAsync(request.Key, entry, request.Lifetime, claim.WrittenAt).ConfigureAwait(false) is { } revision)
-            {
-                Keep(request, cached, proof with { Revision = revision.Value }, entry.DeadlineMillis);
-                return true;
-            }
-        }
-        catch (Exception failure) when (IsOfStore(failure))
-        {
-            logger.CacheBypassed(request.Key, failure.Message);
+            if (announced is not null)
+                invalidations.Announced(announced, written.Revision);
+            Keep(request, cached!, proof with { Revision = written.Revision.Value });
+            return true;
         }
 
+        if (written is not null)
+            return false;
+        if (replaces)
+        {
+            var removing = RemoveKeyAsync(request.Key);
+            await ((Task)removing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (removing is { IsCompletedSuccessfully: true, Result: { } at } && await feed.CatchUpAsync(at).ConfigureAwait(false))
+                proof = invalidations.Past(proof, at);
+        }
+
+        if (cached is not null)
+            Keep(request, cached, proof);
         return false;
     }
 
-    private void Keep<T>(Request request, CachedValue<T> cached, Invalidations.Proof proof, long deadlineMillis)
+    private void Keep<T>(Request request, CachedValue<T> cached, Proof proof)
     {
-        var lifetime = TimeSpan.FromMilliseconds(Math.Min(deadlineMillis - entries.NowMillis, request.LocalLifetime.TotalMilliseconds));
-        if (request.Flags.HasFlag(DisableLocalCacheWrite) || lifetime <= TimeSpan.Zero || !invalidations.Holds(proof))
+        if (request.Flags.HasFlag(DisableLocalCacheWrite) || request.LocalLifetime <= TimeSpan.Zero || !proof.Holds)
             return;
         cached.Proof = proof;
-        var sizeBytes = LocalOverheadBytes + (sizeof(char) * request.Key.Length) + cached.Bytes.Length;
-        local.Set(request.Key, cached, new MemoryCacheEntryOptions { AbsoluteExpirationRelativeToNow = lifetime, Size = sizeBytes });
+        var sizeBytes = LocalOverheadBytes + (2L * sizeof(char) * request.Key.Length) + cached.Bytes.Length
+            + request.Tags.Sum(tag => StampBytes + (sizeof(char) * tag.Length));
+        local.Set(
+            request.Key, cached, new MemoryCacheEntryOptions { AbsoluteExpirationRelativeToNow = request.LocalLifetime, Size = sizeBytes });
     }
 
-    private bool Fits<T>(string key, CachedValue<T> cached)
+    private Task<Revision?> RemoveKeyAsync(string key)
     {
-        if (cached.Bytes.Length > ValueBytesMax)
-            logger.CacheEntryTooLarge(key, cached.Bytes.Length, ValueBytesMax);
-        return cached.Bytes.Length <= ValueBytesMax;
+        local.Remove(key);
+        return InvalidateAsync(entries.Keys.Entry(key), Invalidations.OfKey(key));
     }
 
-    private async ValueTask RemoveAsync(
-        DeleteOperation delete, PutOperation announcement, string? key, CancellationToken cancellationToken) =>
-        await AnnounceAsync(announcement, DeleteAsync(delete, announcement, cancellationToken), key).ConfigureAwait(false);
-
-    private async ValueTask<TransactionResult> DeleteAsync(
-        DeleteOperation delete, PutOperation announcement, CancellationToken cancellationToken)
+    /// <summary>This replica forgets the old values even if the store defers or refuses the removal.</summary>
+    private async Task<Revision?> InvalidateAsync(KeyRange removed, string name)
     {
+        Revision? revision = null;
         try
         {
-            return await store.Transaction().Then(delete, announcement).RunAsync(cancellationToken).ConfigureAwait(false);
+            return revision = await feed.InvalidateAsync(removed, name).ConfigureAwait(false);
         }
-        catch (LutraException full) when (full.Error == LutraError.NoSpace)
+        finally
         {
-            // A full store takes only deletions, and this cache may be what has filled it.
-            var result = await store.Transaction().Then(delete, invalidations.Reset()).RunAsync(cancellationToken).ConfigureAwait(false);
-            if (result.Results[1] is DeleteResult { Deleted: 0 })
-                throw;
-            return result;
+            if (revision is { } at)
+                invalidations.Announced(name, at);
+            else
+                invalidations.Revoke(name);
         }
-    }
-
-    private async ValueTask<Revision> AnnounceAsync(PutOperation announcement, ValueTask<TransactionResult> change, string? key)
-    {
-        // Frees the memory, and keeps this replica from serving the old value if the change fails.
-        if (key is not null)
-            local.Remove(key);
-        var revision = (await change.ConfigureAwait(false)).Revision;
-        invalidations.Announced(announcement, revision);
-        return revision;
     }
 
     private sealed record Request(

@@ -7,13 +7,16 @@ namespace Lutra;
 /// <summary>Where a <see cref="HybridCache"/> keeps its entries, and how long it trusts its memory.</summary>
 public sealed class LutraHybridCacheOptions
 {
+    private const long DefaultBytes = 100L << 20;
+    private const long DefaultStoreBytesMax = 1L << 30;
+
     /// <summary>The service key of the <see cref="ILutraClient"/>; null: the one without a key.</summary>
     public string? Store { get; set; }
 
     /// <summary>Precedes all keys of the cache. Replicas that share entries use the same. Default: "hybrid-cache/".</summary>
     public string Prefix { get; set; } = "hybrid-cache/";
 
-    /// <summary>For what a call leaves unset. Default: entries expire after 5 minutes.</summary>
+    /// <summary>For what a call leaves unset. Default: those of <see cref="HybridCacheOptions"/>, or else 5 minutes.</summary>
     public HybridCacheEntryOptions? DefaultEntryOptions { get; set; }
 
     /// <summary>
@@ -21,7 +24,7 @@ public sealed class LutraHybridCacheOptions
     /// </summary>
     public TimeSpan MaxStaleness { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a miss waits for the store before it does without. Default: 2 seconds.</summary>
+    /// <summary>How long a call waits for the store before the cache does without, until it responds. Default: 2 seconds.</summary>
     public TimeSpan StoreTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -30,13 +33,25 @@ public sealed class LutraHybridCacheOptions
     /// </summary>
     public TimeSpan SharedComputationTimeout { get; set; }
 
-    /// <summary>The most that a replica keeps in memory, counted in serialized bytes. Default: 100 MiB.</summary>
-    public long LocalCacheBytes { get; set; } = 100 * 1024 * 1024;
+    /// <summary>
+    /// The most that a replica keeps in memory, counted in serialized bytes. Default: the size limit of the memory cache, or else 100 MiB.
+    /// </summary>
+    public long LocalCacheBytes { get => OwnLocalCacheBytes ?? DefaultBytes; set => OwnLocalCacheBytes = value; }
+
+    /// <summary>
+    /// The most that the cache takes in the store, history included. Further values stay in memory. Default: an eighth of the quota or the
+    /// disk, up to 1 GiB; 100 MiB if neither is known.
+    /// </summary>
+    public long? StoreBytes { get; set; }
 
     /// <summary>
     /// For types without an <see cref="IHybridCacheSerializer{T}"/> among the services. Trimmed and NativeAOT programs pass the options of
     /// a source-generated context. Default: <see cref="JsonSerializerOptions.Default"/>, with public fields.
     /// </summary>
     public JsonSerializerOptions? JsonSerializerOptions { get; set; }
+
+    internal long? OwnLocalCacheBytes { get; set; }
+
+    internal long StoreLimitOf(long? safeShare) => StoreBytes ?? Math.Min(safeShare ?? DefaultBytes, DefaultStoreBytesMax);
 }
 #endif

@@ -5,13 +5,13 @@ using Microsoft.Extensions.Caching.Hybrid;
 namespace Lutra.Extensions.Hosting;
 
 /// <summary>Lets concurrent misses of one key share a load, which is cancelled only when all of them are. Thread-safe.</summary>
-internal sealed class SharedLoads(Invalidations invalidations)
+internal sealed class SharedLoads
 {
     private readonly Dictionary<(string Key, Type Type, HybridCacheEntryFlags Flags), Load> running = [];
 
     /// <param name="proof">Begun now. Once it no longer holds, the load may return an old value, so later callers start their own.</param>
     public async ValueTask<T> RunAsync<T>(
-        string key, HybridCacheEntryFlags flags, Invalidations.Proof proof, Func<CancellationToken, Task<T>> load,
+        string key, HybridCacheEntryFlags flags, Proof proof, Func<CancellationToken, Task<T>> load,
         CancellationToken cancellationToken)
     {
         var name = (key, typeof(T), flags);
@@ -19,7 +19,7 @@ internal sealed class SharedLoads(Invalidations invalidations)
         bool isFirst;
         lock (running)
         {
-            isFirst = !running.TryGetValue(name, out var found) || found.Callers == 0 || !invalidations.Holds(found.Proof);
+            isFirst = !running.TryGetValue(name, out var found) || found.Callers == 0 || !found.Proof.Holds;
             running[name] = shared = isFirst ? new Load<T>(proof) : (Load<T>)found!;
             shared.Callers++;
         }
@@ -56,16 +56,16 @@ internal sealed class SharedLoads(Invalidations invalidations)
     }
 
     [SuppressMessage("Reliability", "CA1001", Justification = "A token source without timer or link holds nothing to dispose of.")]
-    private class Load(Invalidations.Proof proof)
+    private class Load(Proof proof)
     {
-        public Invalidations.Proof Proof => proof;
+        public Proof Proof => proof;
 
         public CancellationTokenSource Cancellation { get; } = new();
 
         public int Callers { get; set; }
     }
 
-    private sealed class Load<T>(Invalidations.Proof proof) : Load(proof)
+    private sealed class Load<T>(Proof proof) : Load(proof)
     {
         public TaskCompletionSource<T> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

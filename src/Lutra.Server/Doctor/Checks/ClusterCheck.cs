@@ -17,6 +17,7 @@ internal static class ClusterCheck
             .. ProgressCheck.Of(cluster),
             .. ClientCheck.Of(cluster),
             .. SpaceCheck.Of(cluster),
+            .. CacheCheck.Of(cluster),
             .. TlsCheck.Of(cluster),
             .. DataCheck.Of(cluster),
             .. SettingsCheck.Of(cluster),

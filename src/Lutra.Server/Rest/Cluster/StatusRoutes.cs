@@ -77,6 +77,7 @@ internal static class StatusRoutes
             Version = status.Version,
             Health = status.Health,
             OutOfSpace = status.OutOfSpace,
+            QuotaBytes = status.QuotaBytes,
             Alarms = [.. status.Alarms.Select(alarm => new AlarmReply(alarm.Member.ToString("x16", CultureInfo.InvariantCulture), AlarmKindNames.Of(alarm.Kind)))],
             Waiting = status.Waiting.IsDefault ? [] : status.Waiting,
         };

@@ -1,0 +1,102 @@
+using Microsoft.Extensions.Logging;
+
+namespace Lutra.Extensions.Hosting;
+
+/// <summary>Admits a replica's writes while its cache is within its limit. Reserves space in the ledger in portions. Thread-safe.</summary>
+internal sealed class CacheBudget
+{
+    private const int SharesOfCapacity = 8;
+    private const int PortionsMin = 64;
+    private const long FirstPortionBytes = 32 * 1024;
+    private const long RetryMillis = 1000;
+
+    private readonly Lock gate = new();
+    private readonly ILutraClient store;
+    private readonly string prefix;
+    private readonly Func<long?, long> limit;
+    private readonly ILogger logger;
+    private readonly CacheLedger ledger;
+    private readonly Throttled reclaiming;
+    private readonly Throttled measuring;
+    private Task reserving = Task.CompletedTask;
+    private long capacityBytes;
+    private long balanceBytes;
+    private long portionBytes = FirstPortionBytes;
+    private long refusedUntil;
+    private bool isUsedUp;
+
+    /// <param name="limit">Gets a safe share of the store's capacity, or null if that is unknown.</param>
+    public CacheBudget(ILutraClient store, CacheKeys keys, Func<long?, long> limit, ILogger logger)
+    {
+        (this.store, prefix, this.limit, this.logger) = (store, keys.Prefix, limit, logger);
+        ledger = new CacheLedger(store, keys);
+        reclaiming = new Throttled(ledger.ReclaimAsync);
+        measuring = new Throttled(MeasureCapacityAsync);
+    }
+
+    public long LimitBytes => limit(Volatile.Read(ref capacityBytes) is > 0 and var capacity ? capacity / SharesOfCapacity : null);
+
+    /// <summary>Returns the last known size, and has it updated.</summary>
+    public long Observe()
+    {
+        measuring.Request();
+        reclaiming.Request();
+        return ledger.UsedBytes;
+    }
+
+    /// <summary>Counts a write that is never refused. The next reservation pays for it.</summary>
+    public void Spend(long bytes)
+    {
+        lock (gate)
+            balanceBytes -= bytes;
+    }
+
+    public async ValueTask<bool> TrySpendAsync(long bytes, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            Task reserved;
+            lock (gate)
+            {
+                if (balanceBytes >= bytes)
+                {
+                    balanceBytes -= bytes;
+                    return true;
+                }
+
+                if (Environment.TickCount64 < refusedUntil)
+                    return false;
+                var balance = balanceBytes;
+                if (reserving.IsCompleted)
+                    reserving = Task.Run(() => ReserveAsync(bytes, balance), CancellationToken.None);
+                reserved = reserving;
+            }
+
+            await reserved.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task MeasureCapacityAsync()
+    {
+        var bytes = store is IEmbeddedStore node ? node.CapacityBytes : (await store.StatusAsync().ConfigureAwait(false)).QuotaBytes;
+        Volatile.Write(ref capacityBytes, bytes ?? 0);
+    }
+
+    private async Task ReserveAsync(long wantedBytes, long balance)
+    {
+        using var untraced = StoreDiagnostics.Suppress();
+        measuring.Request();
+        reclaiming.Request();
+        var (limitBytes, missing, debt) = (LimitBytes, wantedBytes - balance, Math.Max(0, -balance));
+
+        // Portions grow, because what a process has left at its end counts as used until the next compaction.
+        portionBytes = Math.Min(2 * portionBytes, (limitBytes / PortionsMin) + 1);
+        var added = await ledger.AddAsync(used => used + missing > limitBytes ? debt : Math.Min(missing + portionBytes, limitBytes - used))
+            .ConfigureAwait(false);
+        if (added < missing && !isUsedUp)
+            logger.CacheBudgetUsed(prefix, limitBytes);
+        isUsedUp = added < missing;
+        lock (gate)
+            (balanceBytes, refusedUntil) = (balanceBytes + added, isUsedUp ? Environment.TickCount64 + RetryMillis : 0);
+    }
+}
