@@ -101,7 +101,8 @@ internal static class OperationRunner
         var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, request.Client);
         try
         {
-            reader.Result = WriteWindow.Limits(request.Client, request.Operation, request.Write)
+            var bypassesWindow = host.Writes.AwaitsSpace && !Growth.Needs(new WriteCommand(request.Operation));
+            reader.Result = !bypassesWindow && WriteWindow.Limits(request.Client, request.Operation, request.Write)
                 ? await WriteInWindowAsync(host, caller, request, reader, cancellationToken).ConfigureAwait(false)
                 : await ProposeAsync(host, caller, request).WaitAsync(cancellationToken).ConfigureAwait(false);
             reader.HasWritten = true;
