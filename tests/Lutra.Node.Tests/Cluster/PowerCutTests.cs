@@ -52,7 +52,8 @@ public sealed class PowerCutTests
         var cluster = Small(seed);
         var ledger = new Ledger(cluster);
         var victim = cluster.Nodes.First(node => node != cluster.Leader);
-        for (var at = 1; CutWhileTakingOver(cluster, ledger, victim, faults => faults.CrashIn = at, $"operation {at}"); at += Tier.Pick(11, full: 1))
+        for (var at = 1; CutWhileTakingOver(cluster, ledger, victim, faults => faults.CrashIn = at, $"operation {at}");
+             at += Tier.Pick(11, full: 1))
         {
             // Until the transfer ends before the power cut.
         }
