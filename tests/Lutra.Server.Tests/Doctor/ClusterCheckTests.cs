@@ -254,6 +254,13 @@ public sealed class ClusterCheckTests
         string Advice(OptionNames names) => ClusterCheck.Run(full with { Names = names })[0].Advice;
     }
 
+    [Fact]
+    public void Revisions_that_Lua_rounds_are_noted()
+    {
+        Assert.Empty(Check($"{Healthy},\"revision\":99999999999999", Healthy, Healthy));
+        Assert.Equal("long_revisions", Assert.Single(Check($"{Healthy},\"revision\":1790000000000000", Healthy, Healthy)).Code);
+    }
+
     private static string Certificate(string kind, long days, bool forPeers = true, long startDays = -1, string more = "") => $$"""
         {{Healthy}},"certificates":[{"for_peers":{{(forPeers ? "true" : "false")}},"kind":"{{kind}}","subject":"CN=x","file":"x.crt",
         "start":{{Now + (startDays * Day)}},"end":{{Now + (days * Day)}}{{more}}}]

@@ -20,6 +20,7 @@ internal static class ClusterCheck
             .. CacheCheck.Of(cluster),
             .. TlsCheck.Of(cluster),
             .. DataCheck.Of(cluster),
+            .. RevisionCheck.Of(cluster),
             .. SettingsCheck.Of(cluster),
             .. SnapshotCheck.Of(cluster),
             .. BackupCheck.Of(cluster),
