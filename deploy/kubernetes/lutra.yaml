@@ -22,7 +22,8 @@ data:
   formed: "false"
   members: "3"
   join: "false"
-  pods: "42adfe2433389359"
+  acceptOlderCopy: "false"
+  pods: "bdea9d0e0c651f9f"
 ---
 # Source: lutra/templates/services.yaml
 apiVersion: v1
@@ -117,6 +118,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: LUTRA_ACCEPT_OLDER_COPY
+              valueFrom: { configMapKeyRef: { name: lutra-state, key: acceptOlderCopy, optional: true } }
             - name: LUTRA_JOIN
               valueFrom: { configMapKeyRef: { name: lutra-state, key: join } }
             # The controller stops a pod for a rollout even while another one is down. A variable, which older images ignore.

@@ -69,6 +69,9 @@ public sealed class LutraNodeSettings
     /// <inheritdoc cref="LutraNodeOptions.CreateCluster"/>
     public bool CreateCluster { get => node.CreateCluster; set => node = node with { CreateCluster = value }; }
 
+    /// <inheritdoc cref="LutraNodeOptions.AcceptOlderCopy"/>
+    public bool AcceptOlderCopy { get => node.AcceptOlderCopy; set => node = node with { AcceptOlderCopy = value }; }
+
     /// <summary>Where this node listens for the others, if that differs from the address that it tells them.</summary>
     public string? PeerListenAddress { get => node.PeerListenAddress; set => node = node with { PeerListenAddress = value }; }
 

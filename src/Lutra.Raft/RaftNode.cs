@@ -100,6 +100,16 @@ public sealed class RaftNode
         }
     }
 
+    /// <summary>The term of an entry; null if the log does not reach it, or no longer has it.</summary>
+    public Term? TermAt(LogIndex index) => state.Log.TermAt(index);
+
+    /// <summary>Becomes a follower in <paramref name="term"/>, as if a peer had reported it. Ignored unless it is a later term.</summary>
+    public void AdvanceTerm(Term term)
+    {
+        if (term > state.Term)
+            state.BecomeFollower(term, leader: null);
+    }
+
     /// <summary>One tick has passed.</summary>
     public void Tick() => state.Tick();
 

@@ -42,6 +42,10 @@ auth:
 # true forbids pods with empty volumes to create a cluster. auto: true from the first upgrade that finds a ready pod.
 join: auto
 
+# Pods that start on older copies of their volumes do not wait for all members, and lose the writes that no running pod has.
+# Set it only if their log asks for it, and only until the cluster serves.
+acceptOlderCopy: false
+
 retention:
   # How much history to keep: a duration (periodic) or a number of revisions (revision). 0 keeps everything.
   mode: periodic

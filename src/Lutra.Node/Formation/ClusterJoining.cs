@@ -109,6 +109,7 @@ internal sealed class ClusterJoining(FormationState state)
                 ? $"Found {cluster}. To join it, {names[OptionTable.Peers]} must include this node "
                     + $"or at least {Roster.RedundantVoters} others."
                 : $"Waiting for {cluster} to remove the previous member {state.Self.Label}. That member must be down, "
+                    + $"this node must answer at {state.Self.PeerAddress}, "
                     + $"and a majority must be up with its data and with {names[OptionTable.AutoMembership]}.";
         }
 

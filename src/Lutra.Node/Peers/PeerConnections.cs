@@ -84,6 +84,9 @@ internal sealed class PeerConnections
     /// <summary>Connected peers at an address: first the node that answered there, then nodes that advertise it.</summary>
     public IEnumerable<Hello> HellosAt(string address) => links.At(address).Select(peer => peer.Hello);
 
+    /// <summary>Whether a node that is not a member has answered when this one dialled the address that it advertises.</summary>
+    public bool IsAtItsAddress(Hello newcomer) => links.Answered(newcomer.Node, newcomer.PeerAddress);
+
     /// <summary>The hello that this node announces.</summary>
     public Hello Own => links.Own;
 

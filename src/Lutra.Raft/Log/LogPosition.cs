@@ -14,5 +14,5 @@ public readonly record struct LogPosition(LogIndex Index, Term Term)
     /// Whether a log that ends here is at least as up to date as one that ends with <paramref name="other"/>: the later last term wins,
     /// then the longer log (Raft paper, section 5.4.1; pitfall E03).
     /// </summary>
-    internal bool IsAtLeastAsCompleteAs(LogPosition other) => Term > other.Term || (Term == other.Term && Index >= other.Index);
+    public bool IsAtLeastAsCompleteAs(LogPosition other) => Term > other.Term || (Term == other.Term && Index >= other.Index);
 }

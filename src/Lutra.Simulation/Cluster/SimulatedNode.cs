@@ -45,7 +45,10 @@ public sealed class SimulatedNode : IDisposable
     public string Label => options.Label;
 
     /// <summary>The host name of the machine.</summary>
-    public string Host => HostAndPort.Split(options.EffectivePeerAddress).Host;
+    public string Host => HostAndPort.Split(ListenAddress ?? options.EffectivePeerAddress).Host;
+
+    /// <summary>Where the node runs, if not at the address that it advertises.</summary>
+    internal string? ListenAddress { get; set; }
 
     public SimulatedDisk Disk { get; private set; }
 
@@ -127,7 +130,7 @@ public sealed class SimulatedNode : IDisposable
             return;
         }
 
-        network.Listen(options.EffectivePeerAddress, () => loop.Peers.Accept());
+        network.Listen(ListenAddress ?? options.EffectivePeerAddress, () => loop.Peers.Accept());
         loop.Start();
         ScheduleTick(process, loop);
         Backup = options.Backup is null ? null : new SimulatedBackup(process, loop, context, options, scheduler.RandomFor($"backup of {Label}, start {starts}"));

@@ -12,7 +12,7 @@ namespace Lutra.Simulation.Runs;
 public static class RandomScenario
 {
     private const double FaultOff = 0.4;
-    private const double MistakeOff = 0.75;
+    private const double MistakeOff = 0.8;
     private const double NoFaults = 0.05;
     private const double RangeBeyond = 0.1;
     private static readonly int[] voters = [1, 2, 3, 3, 3, 3, 3, 5, 5, 7];

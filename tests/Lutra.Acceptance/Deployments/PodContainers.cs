@@ -67,6 +67,7 @@ internal sealed partial class PodContainers(IKubernetes api, string directory)
     private async Task<string> ValueAsync(V1Pod pod, V1EnvVarSource source) => source switch
     {
         { FieldRef.FieldPath: "metadata.name" } => pod.Name(),
+        { FieldRef.FieldPath: "metadata.namespace" } => pod.Namespace(),
         { ConfigMapKeyRef: { } map } => (await api.CoreV1.ReadNamespacedConfigMapAsync(map.Name, pod.Namespace())).Data[map.Key],
         { SecretKeyRef: { } secret } => Encoding.UTF8.GetString((await api.CoreV1.ReadNamespacedSecretAsync(secret.Name, pod.Namespace())).Data[secret.Key]),
         _ => throw new NotSupportedException(KubernetesJson.Serialize(source)),

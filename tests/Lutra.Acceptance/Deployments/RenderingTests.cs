@@ -37,6 +37,22 @@ public sealed class RenderingTests
     }
 
     [Fact]
+    public void Pods_do_not_name_the_namespace_of_the_release()
+    {
+        var set = KubernetesYaml.LoadAllFromString(Render("--namespace=original")).OfType<V1StatefulSet>().Single();
+        Assert.DoesNotContain("original", KubernetesYaml.Serialize(set.Spec.Template), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Pods_read_the_acceptance_of_older_copies_from_the_state()
+    {
+        var objects = KubernetesYaml.LoadAllFromString(Render("--set=acceptOlderCopy=true"));
+        var source = objects.OfType<V1StatefulSet>().Single().Spec.Template.Spec.Containers[0].Env
+            .Single(variable => variable.Name == "LUTRA_ACCEPT_OLDER_COPY").ValueFrom.ConfigMapKeyRef;
+        Assert.Equal("true", objects.OfType<V1ConfigMap>().Single(map => map.Name() == source.Name).Data[source.Key]);
+    }
+
+    [Fact]
     public void OpenShift_assigns_the_user_and_groups()
     {
         var set = KubernetesYaml.LoadAllFromString(Render("--api-versions=security.openshift.io/v1")).OfType<V1StatefulSet>().Single();

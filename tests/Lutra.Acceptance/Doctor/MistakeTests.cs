@@ -51,7 +51,11 @@ public sealed class MistakeTests
         cluster[3].Kill();
         Directory.Delete(cluster.DirectoryOf(3), recursive: true);
         Directory.Move(cluster.PathOf("image"), cluster.DirectoryOf(3));
+        cluster[2].Kill();
         cluster.Start(3);
+        await cluster.FindsAsync("Node 3 was started on an older copy", advice: "once all members are running");
+        cluster[3].Kill();
+        cluster.Start(2);
         var finding = await cluster.FindsAsync("Node 3 was started on an older copy", advice: "empty that copy");
 
         await ReplaceAsync(cluster, finding);

@@ -6,19 +6,19 @@ using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Cluster;
 
-/// <summary>A disk that was reverted to an older copy has lost promises (pitfall D11). Nodes that know better must refuse it.</summary>
+/// <summary>A disk that was reverted to an older copy has lost promises (pitfall D11). It waits for all other members.</summary>
 public sealed class OlderCopyTests
 {
     [Fact]
-    public void D11_a_disk_that_lost_what_it_had_acknowledged_since_it_was_started_last_is_refused_by_the_leader()
+    public void D11_a_disk_that_lost_what_it_had_acknowledged_since_it_was_started_last_waits_and_catches_up()
     {
         var (cluster, follower, copy) = WithOlderCopy(1);
         PutBack(follower, copy);
-        IsRefused(cluster, follower, "its log ends at entry");
+        WaitsForAllMembers(cluster, follower, "its log ends at entry");
     }
 
     [Fact]
-    public void D11_a_disk_that_was_put_back_to_before_its_last_start_is_refused_by_all_who_met_it_since()
+    public void D11_a_disk_that_was_put_back_to_before_its_last_start_waits_and_catches_up()
     {
         var cluster = Started(2, 3);
         var follower = cluster.Nodes.First(node => node != cluster.Leader);
@@ -28,23 +28,28 @@ public sealed class OlderCopyTests
         follower.Start();
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(2));
         PutBack(follower, copy);
-        IsRefused(cluster, follower, "that did not happen in this directory");
+        WaitsForAllMembers(cluster, follower, "that did not happen in this directory");
     }
 
     [Fact]
-    public void D11_a_refused_copy_does_not_start_again_and_is_reported_until_the_member_is_back()
+    public void D11_a_refused_copy_still_waits_after_a_restart_and_is_reported_until_the_member_is_back()
     {
         var (cluster, follower, copy) = WithOlderCopy(5);
         follower.Kill();
         var current = follower.Disk.Save();
+        var (leader, third) = (cluster.Leader!, Third(cluster, follower));
+        third.Kill();
         PutBack(follower, copy);
-        Assert.True(cluster.Scheduler.RunUntil(() => !follower.IsUp, Long));
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(3));
         follower.PowerCut();
         follower.Start();
-        Assert.False(follower.IsUp);
-        Assert.Contains($"run 'lutra member replace {follower.Label}'", follower.Failure!.Message, StringComparison.Ordinal);
+        Assert.True(IsWaiting(follower));
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(10));
+        Assert.True(HasLogged(follower, $"run 'lutra member replace {follower.Label}'"));
+        follower.Kill();
+        third.Start();
         cluster.Scheduler.RunFor(TimeSpan.FromMinutes(2));
-        var report = Assert.Single(cluster.Leader!.Loop!.Formation.Guard.Refusals);
+        var report = Assert.Single(leader.Loop!.Formation.Guard.Refusals);
         Assert.Equal((RefusalKind.OlderCopy, follower.Label), (report.Kind, report.Label));
 
         PutBack(follower, current);
@@ -73,7 +78,7 @@ public sealed class OlderCopyTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_copy_that_has_run_in_a_rehearsal_stops_and_the_members_that_it_accuses_do_not(ulong seed)
+    public void A_copy_that_has_run_in_a_rehearsal_waits_despite_the_option_and_the_members_that_it_accuses_do_not(ulong seed)
     {
         var cluster = Started(seed, 3);
         var original = StopAndCopy();
@@ -82,9 +87,11 @@ public sealed class OlderCopyTests
         RunFrom(original);
 
         var mistaken = cluster.Nodes.First(node => node != cluster.Leader);
+        mistaken.Configure(options => options with { AcceptOlderCopy = true });
         PutBack(mistaken, rehearsed[mistaken]);
-        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(10));
-        Assert.Equal([mistaken], cluster.Nodes.Where(node => !node.IsUp));
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(12));
+        Assert.Equal([mistaken], cluster.Nodes.Where(IsWaiting));
+        Assert.True(HasLogged(mistaken, "cannot be merged"));
         cluster.MustPut(cluster.Leader!, "after", "1");
 
         Dictionary<SimulatedNode, SavedDisk> StopAndCopy()
@@ -146,7 +153,7 @@ public sealed class OlderCopyTests
     }
 
     [Fact]
-    public void A_node_whose_log_was_deleted_is_refused_by_the_leader()
+    public void A_node_whose_log_was_deleted_waits_and_catches_up()
     {
         var (cluster, follower, _) = WithOlderCopy(1);
         follower.PowerCut();
@@ -154,7 +161,7 @@ public sealed class OlderCopyTests
         follower.Disk.Restore(new SimulatedDisk(cluster.Scheduler, "empty").Save());
         follower.Disk.Plant("identity", identity);
         follower.Start();
-        IsRefused(cluster, follower, "its log ends at entry 0");
+        WaitsForAllMembers(cluster, follower, "its log ends at entry 0");
     }
 
     [Fact]
@@ -183,6 +190,124 @@ public sealed class OlderCopyTests
         }
     }
 
+    [Fact]
+    public void The_option_continues_without_a_member_that_is_gone()
+    {
+        var (cluster, follower, copy) = WithOlderCopy(9);
+        Third(cluster, follower).Kill();
+        follower.Configure(options => options with { AcceptOlderCopy = true });
+        PutBack(follower, copy);
+        CatchesUp(cluster, follower);
+        Assert.Equal("1", cluster.Get(follower, "k19"));
+    }
+
+    [Fact]
+    public void A_copy_that_runs_elsewhere_does_not_take_the_place_of_a_member_that_is_down()
+    {
+        var (cluster, follower, copy) = WithOlderCopy(12);
+        follower.Kill();
+        follower.ListenAddress = "elsewhere:2379";
+        PutBack(follower, copy);
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(10));
+        Assert.True(IsWaiting(follower));
+        Assert.True(HasLogged(follower, "does not run at the member's address"));
+    }
+
+    [Fact]
+    public void A_copy_catches_up_when_the_whole_cluster_has_moved()
+    {
+        var (cluster, follower, copy) = WithOlderCopy(13);
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(12));
+        foreach (var node in cluster.Nodes)
+        {
+            node.Kill();
+            node.MoveTo($"new{node.Label}:2379");
+            node.ListPeers(["new1:2379", "new2:2379", "new3:2379"]);
+        }
+
+        follower.Disk.Restore(copy);
+        cluster.StartAll();
+        CatchesUp(cluster, follower);
+    }
+
+    [Fact]
+    public void A_known_loss_needs_the_option_once()
+    {
+        var (cluster, follower, _) = WithOlderCopy(10);
+        var copies = cluster.Nodes.ToDictionary(node => node, node => node.Disk.Save());
+        for (var key = 0; key < 20; key++)
+            cluster.MustPut(follower, "lost", "1");
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(12));
+        var evidence = cluster.Nodes.ToDictionary(node => node, node => node.Disk.ReadAll(EvidenceFile.Path));
+        foreach (var node in cluster.Nodes)
+        {
+            node.Kill();
+            node.Disk.Restore(copies[node]);
+            node.Disk.Plant(EvidenceFile.Path, evidence[node]);
+        }
+
+        RestartAll(accepts: false);
+        Assert.Null(cluster.Leader);
+        Assert.Contains(cluster.Nodes, node => HasLogged(node, "were committed, but no member has them"));
+        RestartAll(accepts: true);
+        RestartAll(accepts: false);
+        Assert.All(cluster.Nodes, node => Assert.Equal(("1", null), (cluster.Get(node, "k19"), cluster.Get(node, "lost"))));
+
+        void RestartAll(bool accepts)
+        {
+            foreach (var node in cluster.Nodes)
+            {
+                node.Kill();
+                node.Configure(options => options with { AcceptOlderCopy = accepts });
+            }
+
+            cluster.StartAll();
+            cluster.Scheduler.RunFor(TimeSpan.FromSeconds(25));
+        }
+    }
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(400)]
+    [InlineData(800)]
+    [InlineData(1500)]
+    public void Machines_that_are_reverted_faster_than_they_catch_up_serve_again(int pauseMillis)
+    {
+        foreach (var seed in Search.Rounds(Tier.Pick(2, 10, 100)))
+        {
+            var (cluster, follower, _) = WithOlderCopy((ulong)seed);
+            var images = cluster.Nodes.ToDictionary(node => node, node => node.Disk.Save());
+            cluster.MustPut(follower, "later", "1");
+            cluster.Scheduler.RunFor(TimeSpan.FromSeconds(2));
+            foreach (var node in cluster.Nodes)
+            {
+                PutBack(node, images[node]);
+                cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(pauseMillis));
+            }
+
+            cluster.Scheduler.RunFor(TimeSpan.FromSeconds(20));
+            Assert.All(cluster.Nodes, node => Assert.Equal("1", cluster.Get(node, "k19")));
+        }
+    }
+
+    [Fact]
+    public void Copies_that_already_serve_are_not_stopped_by_a_newer_one_that_starts_late()
+    {
+        var (cluster, newest, _) = WithOlderCopy(11);
+        var copies = cluster.Nodes.Where(node => node != newest).ToDictionary(node => node, node => node.Disk.Save());
+        for (var key = 0; key < 20; key++)
+            cluster.MustPut(newest, "later", "1");
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(12));
+        newest.Kill();
+        foreach (var (node, copy) in copies)
+            PutBack(node, copy);
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(5));
+        newest.Start();
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(10));
+        Assert.All(copies.Keys, node => cluster.MustPut(node, "after", "1"));
+        Assert.True(HasLogged(newest, $"replace node {newest.Label}"));
+    }
+
     /// <summary>Three nodes, and a copy of a follower's disk that is older than some of its acknowledgements.</summary>
     private static (SimulatedCluster Cluster, SimulatedNode Follower, SavedDisk Copy) WithOlderCopy(ulong seed)
     {
@@ -203,14 +328,37 @@ public sealed class OlderCopyTests
         node.Start();
     }
 
-    private static void IsRefused(SimulatedCluster cluster, SimulatedNode node, string why)
+    private static SimulatedNode Third(SimulatedCluster cluster, SimulatedNode follower) =>
+        cluster.Nodes.Single(node => node != follower && node != cluster.Leader);
+
+    private static bool IsWaiting(SimulatedNode node) => node.Loop!.Formation.Guard.IsWithdrawn;
+
+    private static bool HasLogged(SimulatedNode node, string text) =>
+        node.LogLines.Any(line => line.Text.Contains(text, StringComparison.Ordinal));
+
+    private static void WaitsForAllMembers(SimulatedCluster cluster, SimulatedNode node, string why)
     {
-        Assert.True(
-            cluster.Scheduler.RunUntil(() => cluster.Nodes.Any(each => each.LogLines.Any(line => line.Text.Contains(why, StringComparison.Ordinal))), Long),
-            string.Join('\n', cluster.Nodes.SelectMany(each => each.LogLines)));
-        cluster.MustPut(cluster.Leader!, "after", "1");
-        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(5));
-        Assert.NotEqual(node, cluster.Leader);
-        Assert.False(cluster.Put(node, "through", "1") is { IsDone: true });
+        var third = Third(cluster, node);
+        third.Kill();
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(12));
+        Assert.True(HasLogged(node, why));
+        Assert.Null(cluster.Leader);
+        Assert.Contains("AcceptOlderCopy=true", cluster.Put(node, "through", "1")?.Message, StringComparison.Ordinal);
+        third.Start();
+        CatchesUp(cluster, node);
+
+        // From now on it is a member like any other.
+        third.Kill();
+        node.PowerCut();
+        node.Start();
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(8));
+        Assert.Equal("1", cluster.Get(node, "a"));
+    }
+
+    private static void CatchesUp(SimulatedCluster cluster, SimulatedNode node)
+    {
+        Assert.True(cluster.Scheduler.RunUntil(() => HasLogged(node, "has caught up"), Long), string.Join('\n', node.LogLines));
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
+        cluster.MustPut(node, "after", "1");
     }
 }

@@ -82,15 +82,19 @@ public sealed class IdentityFileTests
             {
                 removed = old.Current.Node;
                 disk.Plant("log/hard-state", "vote"u8);
+                disk.Plant("replaced/log/earlier", "vote"u8);
                 old.MarkRemoved();
             }
 
-            disk.Faults.CrashIn = 1 + (seed % 25);
+            disk.Faults.CrashIn = 1 + (seed % 40);
             Assert.True(Record.Exception(() => Open(seed: 2).Dispose()) is null or SimulatedCrashException);
             disk.Faults.CrashIn = 0;
             disk.PowerCut(new Random(seed));
             using var after = Open(seed: 3);
             Assert.Equal(after.Current.Node == removed, disk.Paths.Contains("log/hard-state"));
+            Assert.Equal(
+                after.Current.Node == removed ? ["replaced/log/earlier"] : ["replaced/identity", "replaced/log/hard-state"],
+                disk.Paths.Where(path => path.StartsWith("replaced/", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
         }
     }
 

@@ -19,7 +19,8 @@ public sealed class AutoMembershipTests
                 set.RequireHealthy();
             }
 
-            Assert.Contains(set[5].LogLines, line => line.Text.Contains("discarding its data", StringComparison.Ordinal));
+            Assert.Contains(set[5].LogLines, line => line.Text.Contains("moving its data aside", StringComparison.Ordinal));
+            Assert.Contains("replaced/identity", set[5].Disk.Paths);
         }
     }
 
@@ -47,6 +48,20 @@ public sealed class AutoMembershipTests
 
         set.Scale(3);
         set.RequireHealthy();
+    }
+
+    [Fact]
+    public void The_data_of_a_replaced_member_is_kept_until_its_space_is_needed()
+    {
+        var set = new StatefulSet(10, 4);
+        set.Upgrade(3);
+        set.RequireHealthy();
+        set.Scale(4);
+        set.RequireHealthy();
+        Assert.Contains(set[4].Disk.Paths, path => path.StartsWith("replaced/log/", StringComparison.Ordinal));
+        set[4].Disk.Faults.QuotaBytes = set[4].Disk.UsedBytes + 1000;
+        set.Run(seconds: 1);
+        Assert.DoesNotContain(set[4].Disk.Paths, path => path.StartsWith("replaced/", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -103,9 +103,10 @@ public sealed class RecoverTests
         Assert.True(cluster.Converge(Long));
         followers[0].PowerCut();
         followers[0].Disk.Restore(copy);
-        followers[0].Start();
-        Assert.True(cluster.Scheduler.RunUntil(() => !followers[0].IsUp, Long));
         followers[1].Kill();
+        followers[0].Start();
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(3));
+        followers[0].Kill();
 
         using var recovery = Open(cluster, followers);
         Assert.True(recovery.Loss is { HasMajority: false, MayHaveLost: true });

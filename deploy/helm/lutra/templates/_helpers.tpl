@@ -7,9 +7,12 @@
 app.kubernetes.io/name: {{ include "lutra.name" . }}
 {{- end }}
 
-{{/* What follows a pod's name in its address. Per-pod certificates need only cover the short form. */}}
+{{/*
+What follows a pod's name in its address. Per-pod certificates need only cover the short form. The namespace is the pod's, so that objects
+which are restored into another one do not dial the original cluster.
+*/}}
 {{- define "lutra.podDomain" -}}
-{{ include "lutra.name" . }}-peers{{ if ne .Values.tls.mode "perPod" }}.{{ .Release.Namespace }}.svc{{ end }}
+{{ include "lutra.name" . }}-peers{{ if ne .Values.tls.mode "perPod" }}.$(POD_NAMESPACE).svc{{ end }}
 {{- end }}
 
 {{- define "lutra.peers" -}}

@@ -1,6 +1,6 @@
 {{- /*
-What one upgrade must know of the earlier ones, even across a time without pods. "join" is here and not in the pod template, so that
-setting it restarts nothing. It waits for a ready pod, so that an upgrade can still repair a failed installation.
+What one upgrade must know of the earlier ones, even across a time without pods. "join" and "acceptOlderCopy" are not in the pod
+template, so that setting them restarts nothing. "join" waits for a ready pod, so that an upgrade can still repair a failed installation.
 */}}
 {{- $name := include "lutra.name" . }}
 {{- $directory := .Values.persistence.directory }}
@@ -26,4 +26,5 @@ data:
   formed: {{ quote $formed }}
   members: {{ $replicas | default $members | quote }}
   join: {{ ternary .Values.join $formed (kindIs "bool" .Values.join) | quote }}
+  acceptOlderCopy: {{ .Values.acceptOlderCopy | default false | quote }}
   pods: {{ quote $pods }}

@@ -132,6 +132,12 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            {{- if ne $mode "perPod" }}
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            {{- end }}
+            - name: LUTRA_ACCEPT_OLDER_COPY
+              valueFrom: { configMapKeyRef: { name: {{ $name }}-state, key: acceptOlderCopy, optional: true } }
             - name: LUTRA_JOIN
               valueFrom: { configMapKeyRef: { name: {{ $name }}-state, key: join } }
             # The controller stops a pod for a rollout even while another one is down. A variable, which older images ignore.

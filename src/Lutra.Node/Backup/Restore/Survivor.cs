@@ -36,7 +36,7 @@ internal sealed class Survivor : IDisposable
 
     public ClusterId Cluster { get; }
 
-    /// <summary>The node has found that this folder is a copy, so it does not start, and may lack what it had acknowledged.</summary>
+    /// <summary>The node has found that this folder is a copy, so it may lack what it had acknowledged.</summary>
     public bool IsRefusedCopy { get; private init; }
 
     /// <summary>The durable term.</summary>

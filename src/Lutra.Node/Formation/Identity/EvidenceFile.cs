@@ -9,8 +9,10 @@ namespace Lutra.Node.Identity;
 
 /// <summary>The contents of the file <c>evidence</c>.</summary>
 /// <param name="Members">The evidence about the other members.</param>
-/// <param name="Verdict">Why this directory is a copy that must not start; null if it is not known to be one.</param>
-internal sealed record StoredEvidence(StartHistory Starts, IReadOnlyList<MemberEvidence> Members, string? Verdict);
+/// <param name="Verdict">Why this directory is a copy; null if it is not known to be one, or has caught up.</param>
+/// <param name="Waived">See <see cref="SelfCheck.Waived"/>.</param>
+internal sealed record StoredEvidence(
+    StartHistory Starts, IReadOnlyList<MemberEvidence> Members, string? Verdict, LogIndex Waived = default);
 
 /// <summary>
 /// The file <c>evidence</c>, which is replaced as a whole in the background. Without it a node detects fewer copies, but is never taken
@@ -78,7 +80,9 @@ internal sealed class EvidenceFile(IFiles files, NodeId node, IScheduler schedul
         writer.Varint(evidence.Starts.Starts.Length);
         foreach (var start in evidence.Starts.Starts)
             EvidenceCodec.Write(writer, start);
-        EvidenceCodec.Write(writer, evidence.Members);
+        // As an entry about this node, which 0.4.0 can read.
+        var waived = new MemberEvidence { Node = node, Committed = evidence.Waived };
+        EvidenceCodec.Write(writer, evidence.Waived == default ? evidence.Members : [.. evidence.Members, waived]);
         writer.Text(TextLimit.Shorten(evidence.Verdict ?? "", HelloCodec.RefusalBytesMax));
         return writer.Detach();
     }
@@ -95,7 +99,11 @@ internal sealed class EvidenceFile(IFiles files, NodeId node, IScheduler schedul
         var verdict = reader.Text(HelloCodec.RefusalBytesMax);
         if (completeFrom == 0)
             throw new FormatException("Its first start has the number 0.");
-        return owner == node ? new(new StartHistory(completeFrom, [.. starts]), members, verdict.Length == 0 ? null : verdict) : null;
+        if (owner != node)
+            return null;
+        return new StoredEvidence(
+            new StartHistory(completeFrom, [.. starts]), [.. members.Where(member => member.Node != node)],
+            verdict.Length == 0 ? null : verdict, Array.Find(members, member => member.Node == node).Committed);
     }
 
     private sealed record Write(byte[] Bytes, Action<bool> Ended);

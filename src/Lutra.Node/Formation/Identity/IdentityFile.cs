@@ -22,7 +22,7 @@ internal sealed class IdentityFile : IDisposable
     private const ulong FirstSequence = 1;
 
     // If one of these has files but the identity is missing, the identity was lost and must not be replaced by a new one.
-    private static readonly string[] FoldersOfData = ["log", "tables"];
+    public static readonly string[] FoldersOfData = ["log", "tables"];
 
     private readonly IFiles files;
     private readonly IDisposable? folderLock;
@@ -96,7 +96,7 @@ internal sealed class IdentityFile : IDisposable
         }
     }
 
-    /// <summary>Makes the next <see cref="Open"/> delete the data and this identity.</summary>
+    /// <summary>Makes the next <see cref="Open"/> move the data and this identity aside.</summary>
     public void MarkRemoved()
     {
         if (!files.Exists(RemovedPath))
@@ -217,9 +217,18 @@ internal sealed class IdentityFile : IDisposable
     private void DiscardRemoved()
     {
         files.SyncDirectory("");
-        DiscardData();
-        if (files.Exists(Path))
-            files.Delete(Path);
+        try
+        {
+            ReplacedData.MoveAside(files);
+        }
+        catch (DiskException)
+        {
+            // A full disk has no room even for a folder. Any other fault occurs again here.
+            DiscardData();
+            if (files.Exists(Path))
+                files.Delete(Path);
+        }
+
         files.SyncDirectory("");
         files.Delete(RemovedPath);
         files.SyncDirectory("");

@@ -27,7 +27,11 @@ internal sealed class OlderReleaseCheck(ClusterMembers members)
         var last = met.GetValueOrDefault(hello.Node);
         var found = Contradiction(hello, recorded.Start, recorded.Committed) ?? Contradiction(hello, last.Start, last.Acknowledged);
         if (found is not null)
-            return new PeerRefusal(RefusalCause.ReceiverIsOlderCopy, SelfCheck.OlderCopyMessage(hello.Label, hello.Node, found));
+        {
+            var text = $"{SelfCheck.OlderCopyMessage(hello.Label, hello.Node, found)} {SelfCheck.ReplaceAdvice(hello.Label)}";
+            return new PeerRefusal(RefusalCause.ReceiverIsOlderCopy, text);
+        }
+
         met[hello.Node] = (hello.Start, last.Acknowledged);
         foreach (var removed in met.Keys.Where(node => !members.IsMember(node)).ToArray())
             met.Remove(removed);

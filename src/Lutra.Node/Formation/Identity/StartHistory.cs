@@ -13,6 +13,9 @@ internal sealed record StartHistory(ulong CompleteFrom, ImmutableArray<NodeStart
 {
     public const int StartsMax = 64;
 
+    /// <summary>The lowest number that a new start may have.</summary>
+    public ulong Next => Starts.Select(start => start.Boots + 1).Append(CompleteFrom).Max();
+
     /// <summary>Whether <paramref name="announced"/> was certainly a start of another copy of the directory.</summary>
     public bool Excludes(NodeStart announced) => announced.Boots >= CompleteFrom && !Starts.Contains(announced);
 

@@ -16,30 +16,27 @@ internal sealed class Witness
     private const long Unsaved = -1;
 
     private readonly NodeId self;
-    private readonly NodeStart start;
     private readonly ClusterMembers members;
     private readonly EvidenceFile file;
     private readonly Action<Action> onLoop;
     private readonly EvidenceTable table = new();
     private readonly HashSet<NodeId> downgraded = [];
-    private readonly SelfCheck check;
     private RaftNode? raft;
     private Func<Term> durableTerm = () => default;
     private bool isAnnounced;
     private bool isUrgent;
-    private bool isVerdictSent;
+    private string? savedVerdict;
     private (long Version, long AtMs) sent;
     private (long Version, long AtMs) saved;
 
-    /// <exception cref="LutraException">An earlier start has found that this directory is a copy.</exception>
     public Witness(NodeIdentity identity, ulong run, ClusterMembers members, EvidenceFile file, Action<Action> onLoop)
     {
-        (self, start) = (identity.Node, new NodeStart(identity.Boots, run));
+        self = identity.Node;
         (this.members, this.file, this.onLoop) = (members, file, onLoop);
         var stored = file.Load();
-        if (stored?.Verdict is { } verdict)
-            throw new LutraException(LutraError.Stopped, verdict);
-        check = new SelfCheck(identity, stored?.Starts ?? new StartHistory(identity.Boots, []));
+        Own = new SelfCheck(identity, stored);
+        Start = new NodeStart(Math.Max(identity.Boots, Own.Starts.Next), run);
+        savedVerdict = Own.Verdict;
         foreach (var member in stored?.Members ?? [])
             table.Merge(member);
         // A copy that has no history must not begin a new one at each start.
@@ -47,17 +44,16 @@ internal sealed class Witness
             (saved.Version, isUrgent) = (Unsaved, true);
     }
 
-    /// <inheritdoc cref="SelfCheck.Verdict"/>
-    public PeerRefusal? Verdict => check.Verdict;
+    public SelfCheck Own { get; }
+
+    /// <summary>This process, as the other members know it.</summary>
+    public NodeStart Start { get; private set; }
 
     /// <inheritdoc cref="IPeerEvents.Evidence"/>
     public IReadOnlyList<MemberEvidence> Evidence
     {
         get
         {
-            // What a copy knows may come from a history that the cluster never had.
-            if (Verdict is not null)
-                return [];
             Observe();
             return [.. table.All];
         }
@@ -68,24 +64,28 @@ internal sealed class Witness
     public void LogOpened(RaftNode opened, Func<Term> termOnDisk)
     {
         (raft, durableTerm) = (opened, termOnDisk);
-        check.CheckLog(opened.Term, opened.Last.Index);
+        Own.CheckLog(opened.Term, opened.Last.Index);
     }
 
     /// <summary>Checks this node against the evidence of a member of <paramref name="cluster"/>.</summary>
     public void Check(IReadOnlyList<MemberEvidence> evidence, ClusterId? cluster)
     {
-        if (!check.Receive(evidence))
+        if (!Own.Receive(evidence))
             return;
         // A copy from before the node joined has no log of that cluster.
         if (cluster != members.Cluster)
-            check.CheckLog(default, default);
+            Own.CheckLog(default, default);
         else if (raft is not null)
-            check.CheckLog(raft.Term, raft.Last.Index);
+            Own.CheckLog(raft.Term, raft.Last.Index);
     }
 
-    /// <summary>Whether this node works with a leader, although the sender of a hello knows a state that its directory lacks.</summary>
-    public bool IsAccusedWhileServing(Hello hello) => isAnnounced && Verdict is null && raft is { Leader: not null }
-        && hello.Cluster == members.Cluster && check.IsContradictedBy(hello.Evidence, raft.Term, raft.Last.Index);
+    /// <summary>
+    /// Whether this node works with a leader, although the sender of a hello knows a state that its directory lacks. False if the sender
+    /// knows newer members, because those may be another majority.
+    /// </summary>
+    public bool IsAccusedWhileServing(Hello hello) => isAnnounced && Own.Verdict is null && raft is { Leader: not null }
+        && hello.ConfigurationIndex <= raft.ConfigurationIndex
+        && hello.Cluster == members.Cluster && Own.IsContradictedBy(hello.Evidence, raft.Term, raft.Last.Index);
 
     /// <summary>What is on record about another member; the default if nothing is.</summary>
     public MemberEvidence EvidenceOf(NodeId member) => table.All.FirstOrDefault(known => known.Node == member);
@@ -106,12 +106,20 @@ internal sealed class Witness
     /// <summary>Adopts the evidence of an accepted peer about the other members.</summary>
     public void Merge(IReadOnlyList<MemberEvidence> evidence)
     {
+        // A copy that never catches up must not accuse the others of lacking what it lacks too.
+        if (Own.Verdict is not null)
+            return;
         foreach (var member in evidence.Where(member => member.Node != self && members.IsMember(member.Node)))
             isUrgent |= table.Merge(member);
     }
 
-    /// <inheritdoc cref="SelfCheck.FoundClone"/>
-    public void FoundClone(string message) => check.FoundClone(message);
+    /// <summary>Gives this start a number after those that the directory has missed. No peer may be connected.</summary>
+    public void SkipMissingStarts()
+    {
+        var before = Start;
+        Start = Own.SkipMissingStarts(before);
+        isAnnounced &= Start == before;
+    }
 
     /// <summary>Makes the next flush send and save the evidence, because a node stops and its directory may be replaced.</summary>
     public void Hasten() => isUrgent = true;
@@ -127,17 +135,12 @@ internal sealed class Witness
     /// <summary>Called after each batch of inputs, before consensus sends anything.</summary>
     public void Flush(PeerConnections peers, long nowMs)
     {
-        if (Verdict is { } verdict)
-        {
-            if (!isVerdictSent)
-                Withdraw(peers, verdict, nowMs);
+        if (savedVerdict != Own.Verdict)
+            Save(nowMs);
+        if (Own.Verdict is not null || !HasOtherMembers)
             return;
-        }
-
-        if (!HasOtherMembers)
-            return;
-        if (!isAnnounced && raft?.Leader is not null && !check.Starts.Starts.Contains(start))
-            (check.Starts, saved.Version, isUrgent) = (check.Starts.With(start), Unsaved, true);
+        if (!isAnnounced && raft?.Leader is not null && !Own.Starts.Starts.Contains(Start))
+            (Own.Starts, saved.Version, isUrgent) = (Own.Starts.With(Start), Unsaved, true);
         if (isUrgent)
             Observe();
         if (isUrgent || nowMs - sent.AtMs >= (sent.Version == table.Version ? SaveIntervalMs : SendIntervalMs))
@@ -147,20 +150,12 @@ internal sealed class Witness
         isUrgent = false;
     }
 
-    private void Withdraw(PeerConnections peers, PeerRefusal verdict, long nowMs)
-    {
-        CoveragePoints.CopyWithdraws.Hit();
-        isVerdictSent = true;
-        peers.RefuseAll(verdict);
-        Save(nowMs);
-    }
-
     private void Observe()
     {
         if (raft?.Role == RoleName.Leader)
             table.MergeAcknowledgements(raft.Status, except: downgraded);
-        if (isAnnounced && Verdict is null)
-            table.Merge(new MemberEvidence(self, start, durableTerm(), raft!.Commit < raft.Durable ? raft.Commit : raft.Durable));
+        if (isAnnounced && Own.Verdict is null)
+            table.Merge(new MemberEvidence(self, Start, durableTerm(), raft!.Commit < raft.Durable ? raft.Commit : raft.Durable));
     }
 
     private void Send(PeerConnections peers, long nowMs)
@@ -173,10 +168,9 @@ internal sealed class Witness
 
     private void Save(long nowMs)
     {
-        saved = (table.Version, nowMs);
-        var hasStart = check.Starts.Starts.Contains(start);
-        var evidence = new StoredEvidence(check.Starts, [.. table.All.Where(member => member.Node != self)], Verdict?.Text);
-        file.Save(evidence, isDurable => onLoop(() => Saved(isDurable, hasStart)));
+        (saved, savedVerdict) = ((table.Version, nowMs), Own.Verdict);
+        var evidence = new StoredEvidence(Own.Starts, [.. table.All.Where(member => member.Node != self)], Own.Verdict, Own.Waived);
+        file.Save(evidence, isDurable => onLoop(() => Saved(isDurable, hasStart: evidence.Starts.Starts.Contains(Start))));
     }
 
     // A start is announced only once it is durable. Otherwise the directory could forget it in a crash, and be taken for a copy.

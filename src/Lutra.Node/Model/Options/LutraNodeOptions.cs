@@ -47,6 +47,12 @@ public sealed record LutraNodeOptions
     public bool CreateCluster { get => Get(OptionTable.CreateCluster); init => Set(OptionTable.CreateCluster, value); }
 
     /// <summary>
+    /// A node on an older copy of its directory does not wait for all other members. Acknowledged writes that no running member has are
+    /// lost, so set this only until the cluster serves again. Option: --accept-older-copy.
+    /// </summary>
+    public bool AcceptOlderCopy { get => Get(OptionTable.AcceptOlderCopy); init => Set(OptionTable.AcceptOlderCopy, value); }
+
+    /// <summary>
     /// The members follow the running nodes: a node with an empty directory joins or replaces its predecessor, a removed one discards its
     /// data and joins again, and a member that is down and no longer in <see cref="Peers"/> is removed. Requires <see cref="PeerSecret"/> or
     /// <see cref="PeerTls"/>. Option: --auto-membership.

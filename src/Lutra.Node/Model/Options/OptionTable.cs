@@ -48,6 +48,10 @@ internal static class OptionTable
         "create-cluster", "Create a cluster even if members of an existing one dial this address. Only for the first start")
     { Property = "CreateCluster=true", Default = false };
 
+    public static readonly SwitchOption AcceptOlderCopy = new(
+        "accept-older-copy", "Continue from an older copy of the directory, and lose the writes that no running member has. For one start")
+    { Property = "AcceptOlderCopy=true", Default = false, ExtendsEtcd = true };
+
     public static readonly SwitchOption AutoMembership = new(
         "auto-membership", "Add, replace and remove members as nodes and --peers change. Needs --peer-secret or peer certificates")
     { Property = nameof(LutraNodeOptions.AutoMembership), Default = false };

@@ -8,6 +8,8 @@ internal static class EvidenceCodec
 {
     private const int MembersMax = 256;
     private const int MemberBytesMin = 19;
+    private const byte LacksStart = 1;
+    private const byte LacksCommitted = 2;
 
     public static void Write(ByteWriter writer, IReadOnlyList<MemberEvidence> members)
     {
@@ -27,6 +29,23 @@ internal static class EvidenceCodec
         foreach (ref var member in members.AsSpan())
             member = new MemberEvidence(new NodeId(reader.UInt64()), ReadStart(ref reader), reader.Term(), reader.Index());
         return members;
+    }
+
+    public static void Write(ByteWriter writer, DirectorySummary summary)
+    {
+        writer.Term(summary.Term);
+        writer.Position(summary.Last);
+        writer.Position(summary.Committed);
+        writer.Configuration(summary.Members);
+        Write(writer, summary.Evidence);
+        writer.Byte((byte)((summary.LacksStart ? LacksStart : 0) | (summary.LacksCommitted ? LacksCommitted : 0)));
+    }
+
+    public static DirectorySummary ReadSummary(ref ByteReader reader)
+    {
+        var summary = new DirectorySummary(reader.Term(), reader.Position(), reader.Position(), reader.Configuration(), Read(ref reader));
+        var flags = reader.Byte();
+        return summary with { LacksStart = (flags & LacksStart) != 0, LacksCommitted = (flags & LacksCommitted) != 0 };
     }
 
     public static void Write(ByteWriter writer, NodeStart start)

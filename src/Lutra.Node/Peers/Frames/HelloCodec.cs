@@ -9,9 +9,9 @@ namespace Lutra.Node.Peers.Frames;
 /// cluster], [u64 expected], label, varint boots, peer address, client address, varint count of configured addresses and these, u128 base
 /// state, varint term and varint last index at its start, varint index of the configuration, u64 run, varint feature level (missing from
 /// release 0.1.0), [i8 leader priority], and since protocol 4 the u128 intended cluster, the evidence, with flag 64 the attributes, and
-/// u8 more flags (1: it wants to stop, 2: the configured address follows). Flag 128: it joins under any cluster name. Readers ignore what
-/// follows, so later versions can add fields. Refused: a text, and since protocol 4 a u8 cause and the sender's hello. Ping and Pong: u64,
-/// echoed.
+/// u8 more flags (1: it wants to stop, 2: the configured address follows, 4: a summary follows). Flag 128: it joins under any cluster
+/// name. Readers ignore what follows, so later versions can add fields. Refused: a text, and since protocol 4 a u8 cause and the sender's
+/// hello. Ping and Pong: u64, echoed.
 /// </summary>
 internal static class HelloCodec
 {
@@ -33,6 +33,7 @@ internal static class HelloCodec
     // In the second byte of flags.
     private const byte WantsToStop = 1;
     private const byte HasConfiguredAddress = 2;
+    private const byte HasSummary = 4;
 
     public static void Write(ByteWriter writer, Hello hello)
     {
@@ -79,9 +80,12 @@ internal static class HelloCodec
         EvidenceCodec.Write(writer, hello.Evidence);
         if (hello.Attributes.Length > 0)
             writer.Text(hello.Attributes);
-        writer.Byte((byte)((hello.WantsToStop ? WantsToStop : 0) | (hello.ConfiguredAddress is null ? 0 : HasConfiguredAddress)));
+        writer.Byte((byte)((hello.WantsToStop ? WantsToStop : 0) | (hello.ConfiguredAddress is null ? 0 : HasConfiguredAddress)
+            | (hello.Summary is null ? 0 : HasSummary)));
         if (hello.ConfiguredAddress is { } configured)
             writer.Text(configured);
+        if (hello.Summary is { } summary)
+            EvidenceCodec.Write(writer, summary);
     }
 
     /// <summary>Reads a hello. Null if the protocols have no version in common, because the rest may then have any format.</summary>
@@ -147,6 +151,7 @@ internal static class HelloCodec
             JoinsUnderAnyName = (flags & JoinsUnderAnyName) != 0,
             WantsToStop = (moreFlags & WantsToStop) != 0,
             ConfiguredAddress = (moreFlags & HasConfiguredAddress) != 0 ? reader.Text(AddressBytesMax) : null,
+            Summary = (moreFlags & HasSummary) != 0 ? EvidenceCodec.ReadSummary(ref reader) : null,
         };
     }
 

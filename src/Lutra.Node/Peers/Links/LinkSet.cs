@@ -55,6 +55,9 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
         return answered.Union(Peers.Where(peer => peer.Hello.PeerAddress == address));
     }
 
+    /// <inheritdoc cref="Dialler.Answered"/>
+    public bool Answered(NodeId node, string address) => dialler.Answered(node, address);
+
     /// <inheritdoc cref="Dialler.ExpectedAt"/>
     public NodeId? ExpectedAt(string address) => dialler.ExpectedAt(address);
 
@@ -189,7 +192,7 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
         Report(link, refusal, peer, byPeer: false, refusal.Text);
         if (refusal.ShowsEvidence)
             SendHello(link);
-        link.Outgoing.AddRefused(refusal, peer is { KeepsEvidence: true } ? Own : null);
+        link.Outgoing.AddRefused(refusal, peer is { KeepsEvidence: true } ? Own with { Summary = refusal.Answer } : null);
         CloseOnceSent(link, refusal.Text);
     }
 

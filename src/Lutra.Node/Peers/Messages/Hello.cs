@@ -78,6 +78,9 @@ public sealed record Hello(
     /// <summary>What the sender knew about the members when it sent this hello. The receiver checks itself against its own entry.</summary>
     internal IReadOnlyList<MemberEvidence> Evidence { get; init; } = [];
 
+    /// <summary>Set by a node that waits on an older copy of its directory, and in the refusal that answers it.</summary>
+    internal DirectorySummary? Summary { get; init; }
+
     /// <summary>The <see cref="MemberUrls"/> of a node that runs with etcd's options; empty for others.</summary>
     internal string Attributes { get; init; } = "";
 

@@ -20,7 +20,7 @@ internal enum RefusalCause : byte
     /// <summary>The sender has found that it runs on an older copy of its directory.</summary>
     SenderIsOlderCopy = 5,
 
-    /// <summary>The same for a receiver whose release cannot check itself.</summary>
+    /// <summary>The same for a receiver that has said so, or whose release cannot check itself.</summary>
     ReceiverIsOlderCopy = 6,
 }
 
@@ -29,4 +29,7 @@ internal sealed record PeerRefusal(RefusalCause Cause, string Text)
 {
     /// <summary>This node's hello is sent before the refusal, so that the peer can check itself against its evidence.</summary>
     public bool ShowsEvidence { get; init; }
+
+    /// <summary>Sent as the <see cref="Hello.Summary"/> of the refusal's hello.</summary>
+    public DirectorySummary? Answer { get; init; }
 }

@@ -28,7 +28,9 @@ internal sealed class FormationDriver : IDisposable
     private bool wantsToStop;
     private bool hasLeader;
     private ImmutableArray<Member> dialledReported = [];
-    private (FormationStage Stage, LogIndex ConfigurationIndex, ClusterId? Intended, string? Attributes) announced;
+    private (FormationStage, LogIndex, ClusterId?, string?, DirectorySummary?) announced;
+    private string[] newcomers = [];
+    private bool havePeersChanged;
     private ImmutableArray<string> loggedWaiting = [];
     private ImmutableArray<string> currentWaiting = [];
     private long waitingSinceMillis;
@@ -60,11 +62,14 @@ internal sealed class FormationDriver : IDisposable
         };
         listed = [.. list.Entries.Select(entry => entry.ToString())];
         formation = new ClusterFormation(self, identity.Current.Formation, context.Random);
-        Guard = new IdentityGuard(context, options.Names, identity.Current, run, Members, onLoop);
+        Guard = new IdentityGuard(context, options, identity.Current, run, Members, onLoop);
+        Replaced = new ReplacedData(context.Files, context.Scheduler, line => context.Log(NodeEventLevel.Warning, line));
         announced = Announcement;
     }
 
     public IdentityGuard Guard { get; }
+
+    public ReplacedData Replaced { get; }
 
     /// <summary>Null unless the node runs with etcd's options.</summary>
     public OwnUrls? Urls { get; }
@@ -87,11 +92,13 @@ internal sealed class FormationDriver : IDisposable
 
     public Hello Hello => new(
         PeerProtocol.Min, PeerProtocol.Max, options.ClusterName, Members.Cluster, Identity.Node, null, Identity.Label.Text, options.LabelGiven,
-        Identity.Boots, Urls?.PeerAddress ?? peerAddress.ToString(), clientAddress.ToString(), formation.Stage, listed, Members.KnownUpTo)
+        Guard.Start.Boots, Urls?.PeerAddress ?? peerAddress.ToString(), clientAddress.ToString(), formation.Stage, listed,
+        Members.KnownUpTo)
     {
         BaseState = Identity.BaseState,
         Opened = opened,
         Run = run,
+        Summary = Guard.Question,
         AutoMembership = options.AutoMembership,
         IsStopping = isStopping,
         WantsToStop = wantsToStop,
@@ -103,8 +110,8 @@ internal sealed class FormationDriver : IDisposable
     };
 
     /// <summary>The parts of the hello that the formation changes.</summary>
-    private (FormationStage, LogIndex, ClusterId?, string?) Announcement =>
-        (formation.Stage, Members.KnownUpTo, formation.Intended, Urls?.Attributes);
+    private (FormationStage, LogIndex, ClusterId?, string?, DirectorySummary?) Announcement =>
+        (formation.Stage, Members.KnownUpTo, formation.Intended, Urls?.Attributes, Guard.Question);
 
     /// <param name="run">A random number of this process.</param>
     /// <param name="onLoop">Runs an action on the loop.</param>
@@ -183,12 +190,27 @@ internal sealed class FormationDriver : IDisposable
     {
         if (raft.ConfigurationIndex <= raft.Commit)
             formation.Committed(raft.ConfigurationIndex, raft.Configuration);
-        if (ReferenceEquals(Members.Current, raft.Configuration) && hasLeader == raft.Leader is not null)
+        if (!FindNewcomers(peers) && ReferenceEquals(Members.Current, raft.Configuration) && hasLeader == raft.Leader is not null)
             return;
         Members.Change(raft.Configuration);
         Urls?.Follow(raft.Configuration, Identity.Node);
         hasLeader = raft.Leader is not null;
         Retarget(peers);
+    }
+
+    /// <summary>Notes the addresses that empty nodes advertise, at which they must answer. True if these have changed.</summary>
+    private bool FindNewcomers(PeerConnections peers)
+    {
+        if (!havePeersChanged || !options.AutoMembership)
+            return false;
+        havePeersChanged = false;
+        var before = newcomers;
+        newcomers =
+        [
+            .. peers.Hellos.Where(hello => hello.MayJoin(Members.Cluster) && FormationText.ProblemOf(hello) is null)
+                .Select(hello => hello.PeerAddress),
+        ];
+        return !newcomers.SequenceEqual(before);
     }
 
     /// <summary>
@@ -215,15 +237,23 @@ internal sealed class FormationDriver : IDisposable
             targets.AddRange(formation.Targets.Select(address => new PeerTarget(address, null)));
         }
 
+        targets.AddRange(newcomers.Select(address => new PeerTarget(address, null)));
         peers.SetTargets(targets);
     }
 
-    /// <summary>Refuses the request of a node with another cluster name, which may only take a place that was added for it.</summary>
+    /// <summary>
+    /// Refuses the request of a node with another cluster name, which may only take a place that was added for it, and with automatic
+    /// membership that of a node which runs elsewhere than it says.
+    /// </summary>
     public bool RefusesJoining(Hello joining, PeerConnections peers)
     {
-        if (joining.ClusterName == options.ClusterName)
+        var reason = joining.ClusterName != options.ClusterName
+            ? $"No member was added for {joining.PeerAddress}, and the cluster is named '{options.ClusterName}'."
+            : options.AutoMembership && !peers.IsAtItsAddress(joining)
+                ? $"The node has not answered at {joining.PeerAddress}, the address that it advertises."
+                : null;
+        if (reason is null)
             return false;
-        var reason = $"No member was added for {joining.PeerAddress}, and the cluster is named '{options.ClusterName}'.";
         peers.Send(joining.Node, new FormationFrame(new JoinRefused(reason)));
         return true;
     }
@@ -247,6 +277,7 @@ internal sealed class FormationDriver : IDisposable
 
     public void HelloReceived(Hello hello, string? address)
     {
+        havePeersChanged = true;
         Guard.HelloReceived(hello);
         formation.HelloReceived(address, hello);
     }
@@ -257,6 +288,7 @@ internal sealed class FormationDriver : IDisposable
 
     public void Lost(NodeId peer)
     {
+        havePeersChanged = true;
         Guard.Lost(peer);
         formation.Lost(peer);
     }

@@ -145,8 +145,6 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         OpenReplica();
         isAboutToCreate = replica is null && formation.IsAboutToCreate;
         formation.Guard.Flush(peers, nowMillis);
-        if (formation.Guard.IsCopy)
-            drained ??= () => { };
         replica?.Flush();
         peers.Flush();
         return more;
@@ -173,7 +171,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     {
         if (drained is not null)
             write.Failed(LutraError.Stopped, "The node is stopping. Nothing was changed.");
-        else if (replica is null)
+        else if (replica is null || formation.Guard.IsWithdrawn)
             write.Failed(LutraError.Unavailable, NotReady);
         else if (formation.Yields)
             write.Failed(LutraError.Unavailable, Yielding);
@@ -188,7 +186,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     {
         if (drained is not null)
             read.Failed(LutraError.Stopped, "The node is stopping.");
-        else if (replica is null)
+        else if (replica is null || formation.Guard.IsWithdrawn)
             read.Failed(LutraError.Unavailable, NotReady);
         else
             replica.Requests.Submit(read);
@@ -198,7 +196,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     {
         if (drained is not null)
             question.Answered(new LeaseAnswer(LutraError.Stopped, "The node is stopping.", 0, 0));
-        else if (replica is null)
+        else if (replica is null || formation.Guard.IsWithdrawn)
             question.Answered(new LeaseAnswer(LutraError.Unavailable, NotReady, 0, 0));
         else
             replica.Requests.Submit(question);
@@ -208,7 +206,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     {
         if (drained is not null)
             change.Answered(MemberChangeOutcome.Refuse(LutraError.Stopped, "The node is stopping. Nothing was changed."));
-        else if (replica is null)
+        else if (replica is null || formation.Guard.IsWithdrawn)
             change.Answered(MemberChangeOutcome.AskAgain(NotReady));
         else if (formation.Yields)
             change.Answered(MemberChangeOutcome.AskAgain(Yielding));
@@ -274,7 +272,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
             context.ReportReceived?.Invoke(from, report);
         else if (frame is EvidenceFrame evidence)
             formation.Guard.Receive(evidence);
-        else if (repair?.Receive(from, frame) != true)
+        else if (formation.Guard.Admits(frame) && repair?.Receive(from, frame) != true)
             replica?.Receive(from, frame);
     }
 
@@ -332,6 +330,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         formation.Tick(nowMillis);
         formation.Guard.Tick(peers, nowMillis);
         replica?.Tick(nowMillis);
+        formation.Replaced.Tick(isDiskShort: replica is { Maintenance.Space.HasDiskRoom: false });
         repair?.Tick(nowMillis);
         StopIfRemoved(nowMillis);
         EndDrainIfDone(nowMillis);
@@ -393,10 +392,10 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
             opened.Raft.Campaign();
     }
 
-    /// <summary>Why there is no <see cref="Replica"/>. Loop only.</summary>
-    public string NotReady => repair is null
-        ? formation.NotReady : $"This node's data is corrupt and is being replaced; use another node. {repair.Progress} Nothing was "
-            + "changed.";
+    /// <summary>Why there is no <see cref="Replica"/>, or it takes no requests. Loop only.</summary>
+    public string NotReady => formation.Guard.IsWithdrawn ? formation.Guard.NotReady
+        : repair is null ? formation.NotReady
+        : $"This node's data is corrupt and is being replaced; use another node. {repair.Progress} Nothing was changed.";
 
     private FolderNeeds NeedsOf(ClusterFound begun) => FolderNeeds.Of(
         context.Files, LogOf(begun), options.Tuning.LogOf(options), formation.Identity.BaseState != 0, IsAlone(begun));

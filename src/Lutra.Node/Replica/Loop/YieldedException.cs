@@ -5,5 +5,6 @@ internal sealed class YieldedException(string message) : LutraException(LutraErr
 {
     public static YieldedException Added() => new("This node is discarding its empty cluster and restarting to join the one that added it.");
 
-    public static YieldedException Removed() => new("This node is no longer a member of its cluster. It is discarding its data and restarting to join as a new member.");
+    public static YieldedException Removed() => new(
+        "This node is no longer a member of its cluster. It is moving its data aside and restarting to join as a new member.");
 }

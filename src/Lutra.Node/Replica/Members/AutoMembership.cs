@@ -91,7 +91,7 @@ internal sealed class AutoMembership(ReplicaContext context, RaftNode raft)
     {
         var (hasLabel, hasAddress) = (newcomer.Label == member.Label, newcomer.PeerAddress == member.PeerAddress);
         return newcomer is { AutoMembership: true, Stage: FormationStage.Fresh } && newcomer.MayJoin(context.Identity.Cluster)
-            && raft.Configuration.MemberOf(newcomer.Node) is null
+            && raft.Configuration.MemberOf(newcomer.Node) is null && context.Peers.IsAtItsAddress(newcomer)
             && ((hasLabel && hasAddress) || ((hasLabel || hasAddress) && IsDownFor(member, RemoveAfterElectionTimeouts)));
     }
 

@@ -67,7 +67,8 @@ internal sealed class MemberTasks(
 
     /// <summary>The node that is connected from the member's address and may take its place.</summary>
     private Hello? Visitor(Member member) => peers.HellosAt(member.PeerAddress).FirstOrDefault(hello =>
-        hello.MayJoin(peers.Own.Cluster) && raft.Configuration.MemberOf(hello.Node) is null && !raft.WasSeenAsMember(hello.Node));
+        hello.MayJoin(peers.Own.Cluster) && raft.Configuration.MemberOf(hello.Node) is null && !raft.WasSeenAsMember(hello.Node)
+        && (automatic is null || peers.IsAtItsAddress(hello)));
 
     /// <summary>
     /// The members with the addresses that their nodes report. All change at once, because two nodes may have swapped addresses. A node

@@ -54,6 +54,8 @@ internal static class RefusalCheck
                 "stop that node, save what clients have written to it, empty its directory, "),
         };
         var restart = $"If the current directory of node {member.Name} exists, start the node with it.";
+        if (evidence.Reason == RefusalKind.OlderCopy)
+            restart = $"A copy catches up once all members are running; its log says what it waits for. {restart}";
 
         // Members cannot be changed without a leader.
         return cluster.HasLeader

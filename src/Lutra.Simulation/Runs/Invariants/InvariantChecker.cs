@@ -19,6 +19,7 @@ internal sealed class InvariantChecker
     private readonly SortedDictionary<Term, NodeId> leaders = [];
     private readonly SortedDictionary<NodeId, (SimulatedNode Machine, DurableLog Disk)> disks = [];
     private readonly SortedDictionary<ulong, long> revisions = [];
+    private readonly List<SimulatedNode> rolledBack = [];
 
     public InvariantChecker(SimulatedCluster cluster, Supervisor supervisor, Action<SimulatedNode?, string> note)
     {
@@ -156,7 +157,10 @@ internal sealed class InvariantChecker
             Fail("I17 the log is truncated only behind durable tables", $"the log of node {node.Label} begins after {start}, and its tables end at {applied}");
     }
 
-    public bool IsSound(SimulatedNode node) => supervisor.IsSound(node);
+    /// <summary>The node's disk no longer shows what it has promised. What the node commits and when it leads is still checked.</summary>
+    public void RolledBack(SimulatedNode node) => rolledBack.Add(node);
+
+    public bool IsSound(SimulatedNode node) => supervisor.IsSound(node) && !rolledBack.Contains(node);
 
     private void Acknowledged(SimulatedNode node, ProposalId proposal)
     {
@@ -171,9 +175,9 @@ internal sealed class InvariantChecker
         node.Disk.Synced = (path, file) =>
         {
             shadow.Synced(path, file);
-            if (shadow.Contradiction is { } wrong && supervisor.IsSound(node))
+            if (shadow.Contradiction is { } wrong && IsSound(node))
                 Fail("I3 log matching", wrong);
-            if (path == LogStart.Path && supervisor.IsSound(node))
+            if (path == LogStart.Path && IsSound(node))
                 LogTruncated(node, shadow.Start);
         };
     }
@@ -202,10 +206,10 @@ internal sealed class InvariantChecker
 
     // A damaged disk does not show what it once promised, so nodes on such disks are not checked.
     private bool HoldsDurably(NodeId id, Entry entry) =>
-        disks.TryGetValue(id, out var known) && (known.Disk.Holds(entry.Index, entry.Term) || !supervisor.IsSound(known.Machine));
+        disks.TryGetValue(id, out var known) && (known.Disk.Holds(entry.Index, entry.Term) || !IsSound(known.Machine));
 
     private bool VotedFor(NodeId id, RaftNode candidate) =>
         disks.TryGetValue(id, out var known)
-        && (!supervisor.IsSound(known.Machine) || known.Disk.HardState.Term > candidate.Term
+        && (!IsSound(known.Machine) || known.Disk.HardState.Term > candidate.Term
             || (known.Disk.HardState.Term == candidate.Term && known.Disk.HardState.Vote == candidate.Id));
 }

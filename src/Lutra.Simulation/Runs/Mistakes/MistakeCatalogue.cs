@@ -11,6 +11,8 @@ internal static class MistakeCatalogue
     private static readonly (string Name, Action<MistakeWorld> Make)[] all =
     [
         (OlderCopyMistake.Title, OlderCopyMistake.Make),
+        (RollbackProcedures.Title, RollbackProcedures.Run),
+        (CopiedOptionsMistake.Title, CopiedOptionsMistake.Make),
         (CloneMistake.Title, CloneMistake.Make),
         (LostFirstNodeMistake.Title, LostFirstNodeMistake.Make),
         (SecondClusterMistakes.ReusedAddressTitle, SecondClusterMistakes.ReuseAddress),

@@ -38,7 +38,7 @@ internal sealed class MistakeWorld
 
     public SimulatedCluster Cluster { get; }
 
-    /// <summary>The machines of the cluster. They run on their own directories, so none of them may ever be refused (I16).</summary>
+    /// <summary>The machines of the cluster. None of them may ever stop by itself (I16).</summary>
     public IReadOnlyList<SimulatedNode> Members => Cluster.Nodes;
 
     public IEnumerable<SimulatedNode> Machines => Members.Concat(strangers);
@@ -132,6 +132,15 @@ internal sealed class MistakeWorld
     {
         Crash(node);
         Start(node);
+    }
+
+    /// <summary>Stops a member and puts an older copy of its disk back.</summary>
+    public void RollBack(SimulatedNode member, SavedDisk copy)
+    {
+        Crash(member);
+        Note(member, "is rolled back");
+        member.Disk.Restore(copy);
+        invariants.RolledBack(member);
     }
 
     /// <summary>Gives the place of a member to the empty node at its address, as the manual says.</summary>

@@ -6,28 +6,27 @@ namespace Lutra.Simulation.Runs.Mistakes;
 
 /// <summary>
 /// Puts older copies of one or several directories back at the worst moment: with the members that missed the last writes they are a
-/// majority. Copies and witnesses restart, and the copies must stay out (pitfall D11).
+/// majority. Copies and witnesses restart, and the copies must stay out while a member is down (pitfall D11).
 /// </summary>
 internal static class OlderCopyMistake
 {
     public const string Title = "older-copy";
 
     // The manual promises detection by every member for copies that are this much out of date, even if that member loses power.
-    private const double EvidenceSeconds = 12;
+    public const double EvidenceSeconds = 12;
 
     public static void Make(MistakeWorld world)
     {
         world.Create();
         var members = world.Shuffled(world.Members);
-        var victims = members[..world.Random.Next(1, world.Majority + 1)];
+        var victims = members[..world.Random.Next(1, world.Majority)];
         var laggards = members[victims.Length..world.Majority];
         var disks = world.Random.Chance(0.5) ? CopyStopped(world, victims) : CopyRunning(world, victims);
         world.Run(EvidenceSeconds);
 
         world.Crash(laggards);
         world.RequireWrite();
-        // Copies that are a majority by themselves are detected only while a member that knows better is running.
-        world.Crash(laggards.Length > 0 ? members : victims);
+        world.Crash(members);
         SimulatedNode[] copies = [.. victims.Zip(disks, (victim, disk) => world.AddCopy(victim.Options, disk))];
         if (world.Random.Chance(0.3))
             RestartUnseen(world, copies[0]);
@@ -38,7 +37,8 @@ internal static class OlderCopyMistake
             world.Restart(world.Random.OneOf<SimulatedNode>([.. laggards, .. copies]));
         }
 
-        world.Until(() => !copies.Any(copy => copy.IsUp), "an older copy does not stop");
+        world.Until(() => copies.All(copy => copy.Loop?.Formation.Guard.IsWithdrawn == true), "an older copy does not wait");
+        world.Crash(copies);
         Cure(world, victims);
     }
 
