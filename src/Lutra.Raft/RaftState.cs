@@ -211,8 +211,12 @@ internal sealed class RaftState
     /// <summary>Equal positions mean equal logs up to there (log matching), so what is committed in one is committed in the other.</summary>
     public void CommittedElsewhere(LogPosition position)
     {
-        if (Role is not Leader && position.Index > Commit && position.Index <= Log.Last.Index && Log.TermAt(position.Index) == position.Term)
-            CommitTo(position.Index);
+        if (Role is Leader || position.Index <= Commit || position.Index > Log.Last.Index || Log.TermAt(position.Index) != position.Term)
+            return;
+        CommitTo(position.Index);
+        // This may have committed the node's own demotion or removal.
+        if (!MayCampaign && Role is not Learner)
+            BecomeFollower(Term, Role.KnownLeader);
     }
 
     public void HardStatePersisted(HardState hardState)
