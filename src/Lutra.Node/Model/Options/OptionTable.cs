@@ -387,7 +387,7 @@ internal static class OptionTable
     public static readonly NumberOption<long> RevisionJump = new(
         "revision-jump", "NUMBER",
         "Raise the revision by this much, which must exceed the writes since the restored state; 0: there were none. "
-        + "The same for all nodes. By default the revision becomes the current time in microseconds")
+        + "The same for all nodes. By default the revision follows from the current time")
     { Property = "RestoreOptions.RevisionJump", Bounds = new(0, StateImport.RevisionJumpMax), IsOfNode = false };
 
     public static readonly TextOption Timeline = new(
