@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.RegularExpressions;
 using k8s;
 using k8s.Models;
-using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Deployments;
 

@@ -1,6 +1,5 @@
 using Lutra.Node.Transfer;
 using Lutra.Raft;
-using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Cluster;

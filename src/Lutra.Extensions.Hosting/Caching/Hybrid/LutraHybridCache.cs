@@ -176,7 +176,9 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
         var isStored = false;
         try
         {
-            var isCurrent = await (readAt == default ? feed.CatchUpAsync(new(proof.Revision)) : feed.CatchUpAsync()).ConfigureAwait(false);
+            var isCurrent = readAt == default
+                ? await feed.CatchUpAsync(new(proof.Revision)).ConfigureAwait(false)
+                : await feed.CatchUpAsync().ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             cached = CachedValue<T>.Of(await compute().ConfigureAwait(false), serializer);
             proof = proof with { Revision = Math.Max(proof.Revision, readAt.Value) };

@@ -1,5 +1,4 @@
 using Lutra.Node.Identity;
-using Lutra.Node.Peers;
 using Lutra.Raft;
 
 namespace Lutra.Node.Loop;

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Lutra.Acceptance.Processes;
 using static Lutra.Acceptance.Etcd.Following.FollowTests;
 using Pb = Lutra.Protocol.Etcd;
 
