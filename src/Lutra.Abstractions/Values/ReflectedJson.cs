@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
@@ -16,7 +17,12 @@ internal static class ReflectedJson
         TypeInfoResolver = JsonSerializerOptions.Default.TypeInfoResolver?.WithAddedModifier(AddFields),
     };
 
-    private static readonly JsonSerializerOptions AnyCase = new(ExactCase) { PropertyNameCaseInsensitive = true };
+    private static readonly JsonSerializerOptions AnyCase = new(ExactCase)
+    {
+        PropertyNameCaseInsensitive = true,
+        AllowDuplicateProperties = false,
+    };
+
     private static readonly ConcurrentDictionary<Type, JsonTypeInfo> Readers = new();
 
     public static JsonTypeInfo<T> ForWriting<T>() => (JsonTypeInfo<T>)ContractOf(typeof(T), ExactCase);
@@ -25,14 +31,20 @@ internal static class ReflectedJson
 
     private static JsonTypeInfo ReaderOf(Type type)
     {
+        // The keys of a JsonObject would ignore case too.
+        var exact = ContractOf(type, ExactCase);
+        if (type.IsAssignableTo(typeof(JsonNode)))
+            return exact;
         try
         {
-            return ContractOf(type, AnyCase);
+            var anyCase = ContractOf(type, AnyCase);
+            ExactCaseFallback.Register(anyCase, exact);
+            return anyCase;
         }
         catch (InvalidOperationException)
         {
             // Two of its names differ only in case.
-            return ContractOf(type, ExactCase);
+            return exact;
         }
     }
 

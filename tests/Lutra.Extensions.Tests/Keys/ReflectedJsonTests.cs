@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Lutra.Extensions.Tests.Support;
 
@@ -15,6 +16,26 @@ public sealed class ReflectedJsonTests(RunningStore store)
         Assert.Equal(new Item(5), await store.Node.GetJsonAsync<Item>(key));
         var exact = (JsonTypeInfo<Item>)JsonSerializerOptions.Default.GetTypeInfo(typeof(Item));
         Assert.Equal(new Item(0), await store.Node.GetJsonAsync(key, exact));
+    }
+
+    [Theory]
+    [InlineData("""{"Price":5,"price":6}""")]
+    [InlineData("""{"price":"low","Price":5}""")]
+    public async Task Names_of_a_document_that_differ_only_in_case_stay_apart(string json)
+    {
+        await store.Node.PutAsync(key, $"[{json}]");
+        var found = (await store.Node.GetAsync(key))!;
+        Assert.Equal(new Item(5), found.Json<Item[]>()[0]);
+        Assert.Equal(2, found.Json<JsonObject[]>()[0].Count);
+    }
+
+    [Fact]
+    public async Task An_invalid_value_in_camel_case_throws_and_a_node_keeps_exact_keys()
+    {
+        await store.Node.PutAsync(key, """{"price":"low"}""");
+        var found = (await store.Node.GetAsync(key))!;
+        Assert.Throws<JsonException>(() => found.Json<Item>());
+        Assert.Null(found.Json<JsonNode>()["Price"]);
     }
 
     [Fact]
