@@ -14,6 +14,7 @@ internal sealed class RangeFollower : IAsyncDisposable
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RequestedProgressTimeout = TimeSpan.FromMilliseconds(100);
 
     // Remote servers report progress at most once a second, and etcd hardly ever.
     private static readonly TimeSpan ProgressTimeout = TimeSpan.FromMilliseconds(1200);
@@ -23,6 +24,7 @@ internal sealed class RangeFollower : IAsyncDisposable
     private readonly Action<WatchBatch, bool> apply;
     private readonly CancellationTokenSource ending = new();
     private readonly Lock gate = new();
+    private readonly ProgressRequests progress = new();
     private readonly Task probing;
     private volatile Position position = new(default, Keys: 0);
     private long freshAt = Never;
@@ -62,11 +64,12 @@ internal sealed class RangeFollower : IAsyncDisposable
     public bool IsBehind(Revision revision) => position is { HasFailed: false } current && current.Revision < revision;
 
     /// <summary>
-    /// Reaches a revision without waiting for the watch to report progress. Callers share the reads, and the timeout counts from the first
+    /// Reaches a revision without waiting for the next periodic progress. Callers share the reads, and the timeout counts from the first
     /// of them, so a copy that is stuck delays them only once.
     /// </summary>
     public async ValueTask<bool> CatchUpAsync(Revision revision, TimeSpan timeout)
     {
+        var request = progress.Send;
         for (var calledAt = Environment.TickCount64; IsBehind(revision);)
         {
             Task step;
@@ -76,7 +79,10 @@ internal sealed class RangeFollower : IAsyncDisposable
                 if (advancing.IsCompleted && IsBehind(revision))
                 {
                     (advancing, advancingSince) = (position.Passed.Task, Environment.TickCount64);
-                    _ = Task.Run(async () => await ((Task)IsUnchangedAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing));
+                    _ = HurryAsync(advancing, request);
+
+                    // A server that lags would answer further requests with the same revision.
+                    request = null;
                 }
 
                 step = advancing;
@@ -100,7 +106,12 @@ internal sealed class RangeFollower : IAsyncDisposable
 
     private async Task FollowAsync()
     {
-        var watch = new ListAndWatch(client, range) { ProgressEvery = ProgressInterval, MayBeginLocally = true };
+        var watch = new ListAndWatch(client, range)
+        {
+            ProgressEvery = ProgressInterval,
+            ProgressRequests = progress,
+            MayBeginLocally = true,
+        };
         var askedAt = (long?)Environment.TickCount64;
         await watch.FollowAsync(Apply, FailWaiters, ending.Token).ConfigureAwait(false);
         FollowerSet.Of(client).Remove(this);
@@ -155,6 +166,15 @@ internal sealed class RangeFollower : IAsyncDisposable
         timeout.CancelAfter(ProgressTimeout);
         await WaitForAsync(revision, timeout.Token).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return Revision >= revision;
+    }
+
+    private async Task HurryAsync(Task passed, Action? requestProgress)
+    {
+        requestProgress?.Invoke();
+        var answered = requestProgress is null ? Task.CompletedTask : passed.WaitAsync(RequestedProgressTimeout);
+        await answered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        if (!passed.IsCompleted)
+            await ((Task)IsUnchangedAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     // For a watch without progress. The server scans the range, but sends at most one key.

@@ -18,6 +18,8 @@ internal sealed class ListAndWatch(ILutraClient client, KeyRange range)
     /// <summary>If set, batches without events are passed on too.</summary>
     public TimeSpan? ProgressEvery { get; init; }
 
+    public ProgressRequests? ProgressRequests { get; init; }
+
     /// <summary>Whether the first list may come from an embedded node that is cut off.</summary>
     public bool MayBeginLocally { get; init; }
 
@@ -97,7 +99,11 @@ internal sealed class ListAndWatch(ILutraClient client, KeyRange range)
     private async IAsyncEnumerable<WatchBatch> AttemptAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var listed = await ListChangesAsync(cancellationToken).ConfigureAwait(false);
-        var watch = new WatchOperation(range, listed.Revision.Next, ProgressEvery: ProgressEvery) { ContinuesRead = true };
+        var watch = new WatchOperation(range, listed.Revision.Next, ProgressEvery: ProgressEvery)
+        {
+            ContinuesRead = true,
+            ProgressRequests = ProgressRequests,
+        };
         HasListedLast = true;
         yield return listed;
         HasListedLast = false;

@@ -22,4 +22,6 @@ public sealed record WatchOperation(
     /// <see cref="LutraError.FutureRevision"/> instead of waiting for it.
     /// </summary>
     internal bool ContinuesRead { get; init; }
+
+    internal ProgressRequests? ProgressRequests { get; init; }
 }

@@ -30,7 +30,7 @@ internal sealed class GrpcWatch(EtcdConnection server)
             yield return begun;
 
             if (asksForProgress)
-                asking = AskAsync(call, watch.ProgressEvery!.Value, ending.Token);
+                asking = AskAsync(call, watch.ProgressEvery!.Value, watch.ProgressRequests, ending.Token);
             var parts = new WatchFragments(begun.Revision);
             while (true)
             {
@@ -48,11 +48,18 @@ internal sealed class GrpcWatch(EtcdConnection server)
         }
     }
 
-    private static async Task AskAsync(GrpcStream<Pb.WatchResponse> call, TimeSpan every, CancellationToken stop)
+    private static async Task AskAsync(
+        GrpcStream<Pb.WatchResponse> call, TimeSpan every, ProgressRequests? requests, CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(every > ProgressMin ? every : ProgressMin);
-        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
+        // Not disposed, because requests may outlast the watch.
+        var requested = new SemaphoreSlim(0);
+        if (requests is not null)
+            requests.Send = () => requested.Release();
+        while (true)
+        {
+            await requested.WaitAsync(every > ProgressMin ? every : ProgressMin, stop).ConfigureAwait(false);
             await call.SendAsync(new Pb.WatchRequest { ProgressRequest = new Pb.WatchProgressRequest() }, stop).ConfigureAwait(false);
+        }
     }
 
     private LutraException Canceled(Pb.WatchResponse last)

@@ -16,6 +16,7 @@ internal sealed class WatchSignal : IValueTaskSource, WatchWakeups.IReader, IDis
     private readonly Timer? timer;
     private ManualResetValueTaskSourceCore<bool> source = new() { RunContinuationsAsynchronously = true };
     private int state;
+    private bool isProgressRequested;
     private long sentMillis = Environment.TickCount64;
 
     /// <param name="quiet">Wakes the reader after this time without anything sent; null: never.</param>
@@ -31,6 +32,14 @@ internal sealed class WatchSignal : IValueTaskSource, WatchWakeups.IReader, IDis
     public bool IsQuiet => timer is not null && Environment.TickCount64 - Volatile.Read(ref sentMillis) >= quietMillis;
 
     public void RestartInterval() => Volatile.Write(ref sentMillis, Environment.TickCount64);
+
+    public void RequestProgress()
+    {
+        Interlocked.Exchange(ref isProgressRequested, true);
+        Call();
+    }
+
+    public bool TakeProgressRequest() => Volatile.Read(ref isProgressRequested) && Interlocked.Exchange(ref isProgressRequested, false);
 
     /// <summary>There may be new changes. Any thread may call it, even after the reader has left.</summary>
     public void Call()

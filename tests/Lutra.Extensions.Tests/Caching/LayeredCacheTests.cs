@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using Lutra.Client;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Server;
 
 namespace Lutra.Extensions.Tests.Caching;
 
@@ -28,10 +30,34 @@ public sealed class LayeredCacheTests
         async ValueTask<string> ComputeAsync(CancellationToken _) => $"{view["otter"]} {await lagging.GetAsync("inner", "new")}";
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_miss_after_an_invalidation_does_not_scan_the_views(bool isRemote)
+    {
+        var address = $"localhost:{LoopbackPorts.Next()}";
+        await using var node = await LutraNode.StartInMemoryAsync();
+        await using var server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = address });
+        await using var remote = LutraClient.Connect(address);
+        var client = new LaggingClient(isRemote ? remote : node);
+        await using var replica = new CacheReplica(client);
+        await using var view = await client.ViewAsync("prices/");
+        for (var round = 0; round < 40; round++)
+        {
+            await replica.Values.RemoveAsync("key");
+            Assert.Equal(round, await replica.GetAsync("key", round));
+        }
+
+        // On a busy machine, some progress comes too late.
+        Assert.InRange(client.Scans, 0, 20);
+    }
+
     /// <summary>Holds its watches back until somebody asks whether they have missed a change.</summary>
     private sealed class LaggingClient(ILutraClient store) : OlderClient(store)
     {
         private volatile TaskCompletionSource? asked;
+
+        public int Scans { get; private set; }
 
         public void Lag() => asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -39,7 +65,11 @@ public sealed class LayeredCacheTests
             RangeOperation range, ReadOptions options = default, CancellationToken cancellationToken = default)
         {
             if (range.MinModRevision != default)
+            {
+                Scans++;
                 asked?.TrySetResult();
+            }
+
             return base.RangeAsync(range, options, cancellationToken);
         }
 

@@ -26,6 +26,8 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
         using var wait = new WatchSignal(watch.ProgressEvery);
         using var reader = Open(watch, client, wait.Call);
         reader.Abort = abort;
+        if (watch.ProgressRequests is { } requests)
+            requests.Send = wait.RequestProgress;
         yield return ProgressAt(new Revision(reader.Watcher.Before));
         wait.RestartInterval();
         using var cancelled = cancellationToken.UnsafeRegister(static wait => ((WatchSignal)wait!).Call(), wait);
@@ -40,7 +42,7 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
                 current.Value = null;
                 wait.RestartInterval();
             }
-            else if (wait.IsQuiet)
+            else if (wait.TakeProgressRequest() || wait.IsQuiet)
             {
                 if (reader.Watcher.Progress() is { Value: > 0 } progress)
                     yield return ProgressAt(progress);
