@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.ComponentModel;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Lutra.Extensions.Tests.Support;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
@@ -16,6 +18,8 @@ public abstract class HybridCacheContract : IAsyncDisposable
     protected HybridCacheContract(Action<IServiceCollection> add)
     {
         var registered = new ServiceCollection().AddSingleton<IHybridCacheSerializer<Custom>, Custom>();
+        var json = new JsonSerializerOptions { NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals };
+        registered.AddKeyedSingleton<JsonSerializerOptions>(typeof(IHybridCacheSerializer<double>), json);
         add(registered);
         services = registered.BuildServiceProvider();
         cache = services.GetRequiredService<HybridCache>();
@@ -132,6 +136,10 @@ public abstract class HybridCacheContract : IAsyncDisposable
         var found = await cache.GetOrCreateAsync("a", _ => new ValueTask<WithCallback>(new WithCallback()));
         Assert.Equal(new WithCallback { Number = 7 }, found);
     }
+
+    [Fact]
+    public async Task Json_options_among_the_keyed_services_apply() =>
+        Assert.Equal(double.NaN, await cache.GetOrCreateAsync("a", _ => ValueTask.FromResult(double.NaN)));
 
     [Fact]
     public async Task Flags_switch_the_caches_and_the_computation_off()

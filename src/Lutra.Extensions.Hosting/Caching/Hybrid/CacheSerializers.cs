@@ -36,6 +36,10 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
         : throw new InvalidOperationException(
             $"Caching {type} needs JSON metadata. Set {nameof(LutraHybridCacheOptions.JsonSerializerOptions)} to a context's.");
 
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "It resolves nothing if reflection is disabled.")]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "The same.")]
+    private static IJsonTypeInfoResolver? DefaultResolver() => JsonSerializerOptions.Default.TypeInfoResolver;
+
     // JSON cannot write a delegate. Microsoft's cache accepts one in a field, because it ignores the fields of a type that has properties.
     private static void OmitDelegateFields(JsonTypeInfo type)
     {
@@ -63,8 +67,15 @@ internal sealed class CacheSerializers(IServiceProvider services, JsonSerializer
                 return created;
         }
 
-        return new Json<T>((JsonTypeInfo<T>)(json ?? Reflecting(typeof(T))).GetTypeInfo(typeof(T)));
+        var options = json ?? Registered(typeof(IHybridCacheSerializer<T>)) ?? Registered(typeof(IHybridCacheSerializer<>));
+        return new Json<T>((JsonTypeInfo<T>)(options ?? Reflecting(typeof(T))).GetTypeInfo(typeof(T)));
     }
+
+    // Microsoft's cache takes its JSON options from keyed services.
+    private JsonSerializerOptions? Registered(Type key) =>
+        (services as IKeyedServiceProvider)?.GetKeyedService<JsonSerializerOptions>(key) is { } found
+            ? new(found) { TypeInfoResolver = found.TypeInfoResolver ?? DefaultResolver() }
+            : null;
 
     // A byte comes first, which tells null from an empty value, and both from JSON.
     private sealed class Plain : IHybridCacheSerializer<string?>, IHybridCacheSerializer<byte[]?>
