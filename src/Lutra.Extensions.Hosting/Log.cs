@@ -41,4 +41,8 @@ internal static partial class Log
     [LoggerMessage(12, LogLevel.Warning,
         "The cache '{Prefix}' has used its {LimitBytes} bytes of the store. New values stay in memory until old ones are compacted.")]
     public static partial void CacheBudgetUsed(this ILogger logger, string prefix, long limitBytes);
+
+    [LoggerMessage(13, LogLevel.Warning,
+        "The cache '{Prefix}' has no space for invalidations. Each one empties the replicas' memory until the history is compacted.")]
+    public static partial void CacheOverdrawn(this ILogger logger, string prefix);
 }

@@ -78,6 +78,7 @@ internal sealed class LutraOutputCacheStore(TaggedStore entries, long memoryByte
 
     public void Dispose()
     {
+        Blocking.Run(entries.Connection.DrainAsync);
         metrics.Dispose();
         local.Dispose();
     }

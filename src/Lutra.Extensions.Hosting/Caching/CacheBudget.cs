@@ -10,6 +10,9 @@ internal sealed class CacheBudget
     private const long FirstPortionBytes = 32 * 1024;
     private const long RetryMillis = 1000;
 
+    // The share of etcd's default quota.
+    private const long OverdraftBytesDefault = 256L << 20;
+
     private readonly Lock gate = new();
     private readonly ILutraClient store;
     private readonly string prefix;
@@ -18,12 +21,14 @@ internal sealed class CacheBudget
     private readonly CacheLedger ledger;
     private readonly Throttled reclaiming;
     private readonly Throttled measuring;
+    private readonly Throttled settling;
     private Task reserving = Task.CompletedTask;
     private long capacityBytes;
     private long balanceBytes;
     private long portionBytes = FirstPortionBytes;
     private long refusedUntil;
     private bool isUsedUp;
+    private bool isOverdrawn;
 
     /// <param name="limit">Gets a safe share of the store's capacity, or null if that is unknown.</param>
     public CacheBudget(ILutraClient store, CacheKeys keys, Func<long?, long> limit, ILogger logger)
@@ -32,9 +37,12 @@ internal sealed class CacheBudget
         ledger = new CacheLedger(store, keys);
         reclaiming = new Throttled(ledger.ReclaimAsync);
         measuring = new Throttled(MeasureCapacityAsync);
+        settling = new Throttled(() => TrySpendAsync(1, CancellationToken.None).AsTask());
     }
 
-    public long LimitBytes => limit(Volatile.Read(ref capacityBytes) is > 0 and var capacity ? capacity / SharesOfCapacity : null);
+    public long LimitBytes => limit(ShareBytes);
+
+    private long? ShareBytes => Volatile.Read(ref capacityBytes) is > 0 and var capacity ? capacity / SharesOfCapacity : null;
 
     /// <summary>Returns the last known size, and has it updated.</summary>
     public long Observe()
@@ -44,11 +52,26 @@ internal sealed class CacheBudget
         return ledger.UsedBytes;
     }
 
-    /// <summary>Counts a write that is never refused. The next reservation pays for it.</summary>
-    public void Spend(long bytes)
+    /// <summary>Admits an announcement, which may exceed the limit by a share of the capacity. The next reservation pays for it.</summary>
+    public bool TryOverdraw(long bytes)
     {
         lock (gate)
-            balanceBytes -= bytes;
+        {
+            if (balanceBytes < -FirstPortionBytes)
+                settling.Request();
+            var wasOverdrawn = isOverdrawn;
+            isOverdrawn = ledger.UsedBytes - balanceBytes - (ShareBytes ?? OverdraftBytesDefault) > LimitBytes;
+            if (!isOverdrawn)
+            {
+                balanceBytes -= bytes;
+                return true;
+            }
+
+            if (!wasOverdrawn)
+                logger.CacheOverdrawn(prefix);
+            Observe();
+            return false;
+        }
     }
 
     public async ValueTask<bool> TrySpendAsync(long bytes, CancellationToken cancellationToken)

@@ -15,6 +15,7 @@ internal sealed class CacheConnection(ILutraClient store, ILogger logger) : IDis
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ReplayTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Lock gate = new();
     private Queue<Invalidation> deferred = [];
@@ -24,6 +25,8 @@ internal sealed class CacheConnection(ILutraClient store, ILogger logger) : IDis
     private volatile CancellationTokenSource outage = new();
     private volatile Task replaying = Task.CompletedTask;
     private volatile bool isDisposed;
+    private Task recovering = Task.CompletedTask;
+    private Task? draining;
 
     public delegate ValueTask<TransactionResult> Invalidation(CancellationToken cancellationToken);
 
@@ -59,7 +62,7 @@ internal sealed class CacheConnection(ILutraClient store, ILogger logger) : IDis
                 if (!current.IsCancellationRequested)
                 {
                     _ = current.CancelAsync();
-                    _ = Task.Run(() => RecoverAsync(failure.Message));
+                    recovering = Task.Run(() => RecoverAsync(failure.Message));
                 }
             }
 
@@ -88,6 +91,18 @@ internal sealed class CacheConnection(ILutraClient store, ILogger logger) : IDis
                 return null;
             }
         }
+    }
+
+    /// <summary>Gives deferred invalidations a last chance. The caches call it, because they are disposed before their client.</summary>
+    public async ValueTask DrainAsync()
+    {
+        lock (gate)
+        {
+            // A host stops its embedded node before it disposes of services.
+            draining ??= deferred.Count == 0 || store is IEmbeddedStore ? Task.CompletedTask : recovering.WaitAsync(DrainTimeout);
+        }
+
+        await draining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public void Dispose()

@@ -41,7 +41,8 @@ internal sealed class CacheFeed
         async ValueTask<TransactionResult> WriteAsync(CancellationToken token)
         {
             var announcement = keys.Announce(name);
-            entries.Budget.Spend(CacheLedger.CostOf(mark?.From ?? announcement.Key, announcement.Value.Length));
+            if (!entries.Budget.TryOverdraw(CacheLedger.CostOf(mark?.From ?? announcement.Key, announcement.Value.Length)))
+                return await With(new DeleteOperation(keys.Feed)).ConfigureAwait(false);
             try
             {
                 var writing = mark is { From: var marked }

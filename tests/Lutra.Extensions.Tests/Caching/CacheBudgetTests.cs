@@ -70,6 +70,28 @@ public sealed class CacheBudgetTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Invalidations_stop_adding_history_and_still_take_effect()
+    {
+        await using CacheReplica one = new(node), other = new(node);
+        await other.GetAsync("key", "old");
+        await Poll.UntilAsync(async () =>
+        {
+            await Task.WhenAll(Enumerable.Range(0, 100).Select(key => one.Values.RemoveAsync($"{key}".PadRight(1000)).AsTask()));
+            return !await node.ExistsAsync("hybrid-cache/changed");
+        });
+        Assert.InRange(node.Revision.Value * 1000, Quota / 16, Quota / 2);
+        await one.Values.RemoveAsync("key");
+        await Poll.UntilAsync(async () => await other.GetAsync("key", "new") == "new");
+
+        await Poll.UntilAsync(async () =>
+        {
+            await node.CompactAsync((await node.PutAsync("order", "taken")).Revision);
+            await one.Values.RemoveAsync("key");
+            return (await node.GetAsync("hybrid-cache/changed"))?.Text() == "kkey";
+        });
+    }
+
+    [Fact]
     public async Task Metrics_show_lookups_size_and_a_limit_that_follows_the_quota_of_a_server()
     {
         await using var server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = address });

@@ -22,6 +22,22 @@ public sealed class CacheOutageTests
         Assert.All(calls, call => Assert.True(call.IsCompletedSuccessfully));
     }
 
+    [Fact]
+    public async Task A_program_that_ends_waits_for_its_deferred_invalidations()
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
+        var client = new CuttableClient(node);
+        var job = new CacheReplica(client);
+        await job.Values.SetAsync("key", "old");
+        client.IsCut = true;
+        await job.Values.RemoveAsync("key");
+
+        var ending = job.DisposeAsync();
+        client.IsCut = false;
+        await ending;
+        Assert.False(await node.ExistsAsync("hybrid-cache/e/key"));
+    }
+
     [Theory]
     [InlineData(0, "old")]
     [InlineData(1001, "new")]

@@ -94,6 +94,7 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
 
     public async ValueTask DisposeAsync()
     {
+        await entries.Connection.DrainAsync().ConfigureAwait(false);
         await invalidations.DisposeAsync().ConfigureAwait(false);
         metrics.Dispose();
         local.Dispose();
