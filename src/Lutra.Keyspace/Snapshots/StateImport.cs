@@ -40,7 +40,7 @@ public static class StateImport
             ? new LogPosition(LogIndex.Zero.Next, Term.Zero.Next)
             : entries.Header.Position;
         var revision = 0L;
-        using var tables = TableImport.Begin(files, keyCountMax);
+        using var tables = TableImport.Begin(files, keyCountMax, new TableOptions(), new KeyspaceMergeRule());
         while (entries.Next())
         {
             if (entries.Key.SequenceEqual(TableKeys.Configuration))

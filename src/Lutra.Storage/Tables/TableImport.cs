@@ -4,41 +4,44 @@ using Lutra.Storage.Files;
 namespace Lutra.Storage.Tables;
 
 /// <summary>
-/// Creates the tables of a folder from sorted entries: one table and its manifest. They exist only once <see cref="Finish"/> has returned.
+/// Creates the tables of a folder from sorted entries: one run and its manifest. They exist only once <see cref="Finish"/> has returned.
 /// For tools: it blocks on the disk.
 /// </summary>
 public sealed class TableImport : IDisposable
 {
-    private const int WriteBytes = 1 << 20;
-    private const ulong Number = 1;
+    private const ulong BlobGroup = 1;
 
     private readonly IFiles files;
-    private readonly long keyCountMax;
-    private TableWriter? writer;
-    private IFile? file;
-    private long writtenBytes;
+    private readonly ImportedRun entries;
+    private readonly ImportedRun blobs;
+    private readonly BlobSeparation? separation;
+    private ulong nextNumber = 1;
 
-    private TableImport(IFiles files, long keyCountMax)
+    private TableImport(IFiles files, long keyCountMax, TableOptions options, IMergeRule? rule)
     {
         this.files = files;
-        this.keyCountMax = keyCountMax;
+        entries = new ImportedRun(
+            files, options, () => nextNumber++, keys => new TableWriter(options.BlockBytes, Math.Min(keys, keyCountMax), Format));
+        blobs = new ImportedRun(files, options, () => nextNumber++, _ => TableWriter.ForBlobs(options.BlockBytes));
+        separation = rule is null ? null : new BlobSeparation(BlobGroup, options.InlineValueBytesMax, rule, TableFormat.Version5);
     }
 
-    /// <summary>Takes effect only before the first entry.</summary>
+    /// <summary>Set it before the first entry.</summary>
     public TableFormat Format { get; set; } = TableFormat.Version2;
-
-    private TableWriter Writer => writer ??= new TableWriter(new TableOptions().BlockBytes, keyCountMax, Format);
 
     /// <param name="keyCountMax">At least the number of distinct keys.</param>
     /// <exception cref="DiskException">The folder has tables already, or the disk failed.</exception>
-    public static TableImport Begin(IFiles files, long keyCountMax)
+    public static TableImport Begin(IFiles files, long keyCountMax) => Begin(files, keyCountMax, new TableOptions(), rule: null);
+
+    /// <param name="rule">Says which values may become blobs, from format 5 on; null: none.</param>
+    internal static TableImport Begin(IFiles files, long keyCountMax, TableOptions options, IMergeRule? rule)
     {
         ArgumentNullException.ThrowIfNull(files);
         files.CreateDirectory(ManifestFile.Folder);
         files.SyncDirectory("");
         if (files.Exists(ManifestFile.Path))
             throw new DiskException($"{files.Location}/{ManifestFile.Path}", "create", "the directory already contains tables");
-        return new TableImport(files, keyCountMax) { file = files.Create(ManifestTable.PathOf(Number)) };
+        return new TableImport(files, keyCountMax, options, rule);
     }
 
     /// <summary>Adds the next entry: a greater key, or a lower version of the same key.</summary>
@@ -46,9 +49,10 @@ public sealed class TableImport : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, TableStore.KeyBytesMax);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, TableStore.ValueBytesMax);
-        Writer.Append(key, version, value);
-        if (Writer.Pending.Length >= WriteBytes)
-            Write();
+        if (Format >= TableFormat.Version5 && separation is not null && separation.IsBlob(key, value))
+            AddBlob(key, version, value);
+        else
+            entries.Append(key, version, value);
     }
 
     /// <summary>
@@ -56,20 +60,24 @@ public sealed class TableImport : IDisposable
     /// </summary>
     public void Finish(LogPosition applied)
     {
-        var table = ManifestTable.From(Number, Writer.Finish());
-        Write();
-        file!.Sync();
+        List<ManifestTable> tables = [.. entries.Finish(), .. blobs.Finish()];
         files.SyncDirectory(ManifestFile.Folder);
-        ManifestFile.Create(files, new Manifest(applied, Number + 1, [table]));
+        ManifestFile.Create(files, new Manifest(applied, nextNumber, [.. tables]));
     }
 
-    public void Dispose() => file?.Dispose();
-
-    private void Write()
+    public void Dispose()
     {
-        var bytes = Writer.Pending.Span;
-        file!.Write(bytes, writtenBytes);
-        writtenBytes += bytes.Length;
-        Writer.ClearPending();
+        entries.Dispose();
+        blobs.Dispose();
+    }
+
+    private void AddBlob(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
+    {
+        Span<byte> reference = stackalloc byte[BlobReference.SizeBytes];
+        BlobReference.Write(reference, BlobGroup, value);
+        entries.Append(key, version, reference, isReference: true);
+        Span<byte> blobKey = stackalloc byte[BlobReference.GroupBytes + key.Length];
+        BlobReference.WriteBlobKey(blobKey, BlobGroup, key);
+        blobs.Append(blobKey, version, value);
     }
 }

@@ -155,7 +155,7 @@ internal sealed class TableFixture : IDisposable
 
     public void Dispose() => store?.Dispose();
 
-    private sealed class KeepEverything : IMergeRule, IMergePass
+    public sealed class KeepEverything : IMergeRule, IMergePass
     {
         public IMergePass Begin(bool includesOldest) => this;
 

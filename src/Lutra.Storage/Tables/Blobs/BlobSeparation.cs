@@ -1,7 +1,7 @@
 namespace Lutra.Storage.Tables;
 
 /// <summary>
-/// Divides the entries of a memtable between a blob table and the table that refers to it. Each method is an <see cref="EntryCopy"/>.
+/// Divides the entries of a memtable between a blob table and the table that refers to it. Each has an <see cref="EntryCopy"/>.
 /// </summary>
 /// <param name="valueBytesMax">A longer value becomes a blob if the rule allows it.</param>
 internal sealed class BlobSeparation(ulong group, int valueBytesMax, IMergeRule rule, TableFormat format)
@@ -34,7 +34,7 @@ internal sealed class BlobSeparation(ulong group, int valueBytesMax, IMergeRule 
         return reference.Length;
     }
 
-    private bool IsBlob(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+    public bool IsBlob(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         value.Length > Math.Max(valueBytesMax, BlobReference.HeadBytesOf(format))
         && key.Length <= BlobReference.KeyBytesMax && rule.AllowsBlob(key);
 }

@@ -43,6 +43,8 @@ internal sealed class TableWriter
 
     public long EntryCount { get; private set; }
 
+    public ReadOnlySpan<byte> LastKey => lastKey.AsSpan(0, lastKeyBytes);
+
     public long LengthBytes => output.LengthBytes;
 
     /// <summary>
@@ -54,7 +56,7 @@ internal sealed class TableWriter
     /// <param name="isReference">The value is a <see cref="BlobReference"/>.</param>
     public void Append(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value, bool isReference = false)
     {
-        var last = lastKey.AsSpan(0, lastKeyBytes);
+        var last = LastKey;
         if (EntryCount == 0)
         {
             Span<byte> header = stackalloc byte[TableHeader.SizeBytes];
@@ -91,7 +93,7 @@ internal sealed class TableWriter
         Span<byte> footerBytes = stackalloc byte[TableFooter.SizeBytes];
         footer.Write(footerBytes, LengthBytes);
         output.Append(footerBytes);
-        return new TableSummary(LengthBytes, output.Checksum, smallestKey, lastKey.AsSpan(0, lastKeyBytes).ToArray(), lowest);
+        return new TableSummary(LengthBytes, output.Checksum, smallestKey, LastKey.ToArray(), lowest);
     }
 
     /// <summary>The caller has written the pending bytes.</summary>
