@@ -27,7 +27,11 @@ public sealed record ProposeReplyFrame(ulong Request, IReadOnlyList<ForwardResul
 
 /// <summary>Null: appended. Otherwise the command was certainly not appended.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ForwardResult(LutraError? Error, string? Message);
+public readonly record struct ForwardResult(LutraError? Error, string? Message)
+{
+    /// <summary>Space is about to return, so the write may be retried. A final refusal for space has a message, in every release.</summary>
+    internal static ForwardResult Collecting => new(LutraError.NoSpace, null);
+}
 
 /// <summary>Lease requests for the leader. Answered by <see cref="LeaseReplyFrame"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -11,9 +11,6 @@ namespace Lutra.Node.Maintenance;
 /// </summary>
 internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, GarbageCollection garbage, ReplicaContext context)
 {
-    /// <summary>The refusal after which a write is retried. Members that forward writes recognise it by its text.</summary>
-    public const string Collecting = "The store is out of space, and is freeing what was compacted. Nothing was changed; try again.";
-
     // A full follower still has room in its log for these.
     private const int SmallBytesMax = 4 * 1024;
     private const int SmallWritesMax = 64;
@@ -57,7 +54,7 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, G
     /// The reason to refuse a command, or null. What does not enlarge the store is taken as long as the log has room: it is how space comes
     /// back. A write that a majority cannot store would never be committed, so there only a few small ones may be on their way.
     /// </summary>
-    public string? RefusalOf(ReadOnlyMemory<byte> command)
+    public ForwardResult? RefusalOf(ReadOnlyMemory<byte> command)
     {
         var isMajorityFull = IsMajorityFull;
         if (room.HasRoomFor(command.Length) && !isMajorityFull)
@@ -69,7 +66,7 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, G
             // At once, so that a client which was refused finds the alarm at any member.
             if (UpdateQuota())
                 Announce();
-            return refusal is not null && AwaitsCollection() ? Collecting : refusal;
+            return refusal is null ? null : Refusal(AwaitsCollection(), refusal);
         }
         var mayPass = !isMajorityFull || (command.Length <= SmallBytesMax && raft.Last.Index.Value - raft.Commit.Value < SmallWritesMax);
         if (mayPass && room.HasLogRoomFor(command.Length) && !Growth.Needs(CommandCodec.Decode(command).Command))
@@ -78,14 +75,14 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, G
             return null;
         }
         if (!isMajorityFull)
-            return AwaitsCollection() ? Collecting : room.Refusal;
+            return Refusal(AwaitsCollection(), room.Refusal);
         CoveragePoints.MajorityWithoutRoom.Hit();
 
         // The full members collect their own garbage.
-        return IsShortageRecent && garbage.CompactRevision > 0
-            ? Collecting
-            : $"The disks of {CountFullVoters()} of {raft.Configuration.Voters.Count} members are full. Nothing was changed. "
-                + "Free disk space to resume writes; reads still work.";
+        return Refusal(
+            IsShortageRecent && garbage.CompactRevision > 0,
+            $"The disks of {CountFullVoters()} of {raft.Configuration.Voters.Count} members are full. Nothing was changed. "
+                + "Free disk space to resume writes; reads still work.");
     }
 
     /// <summary>Whether a follower's log has space for entries of this size.</summary>
@@ -136,6 +133,9 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, G
             }
         }
     }
+
+    private static ForwardResult Refusal(bool isCollecting, string reason) =>
+        isCollecting ? ForwardResult.Collecting : new ForwardResult(LutraError.NoSpace, reason);
 
     private void Measure()
     {

@@ -102,7 +102,7 @@ internal sealed class Proposals(
             if (error == LutraError.Unavailable)
                 Defer(write);
             else
-                FailOrAwaitSpace(write, error, refused.Message ?? "The leader refused the command. Nothing was changed.");
+                FailOrAwaitSpace(write, refused);
         }
     }
 
@@ -170,11 +170,18 @@ internal sealed class Proposals(
     private bool MayWaitForSpace(ClientWrite write) =>
         clock.NowMillis < write.DeadlineMillis - options.RequestTimeoutMillis + room.WaitMillisMax;
 
-    private void FailOrAwaitSpace(ClientWrite write, LutraError error, string message)
+    private void FailOrAwaitSpace(ClientWrite write, ForwardResult refusal)
     {
-        if (message != SpaceMonitor.Collecting || !MayWaitForSpace(write))
+        if (refusal != ForwardResult.Collecting)
         {
-            write.Failed(error, message);
+            write.Failed(refusal.Error!.Value, refusal.Message ?? "The leader refused the command. Nothing was changed.");
+            return;
+        }
+
+        if (!MayWaitForSpace(write))
+        {
+            write.Failed(
+                LutraError.NoSpace, "The store is out of space, and is freeing what was compacted. Nothing was changed; try again.");
             return;
         }
 
@@ -215,7 +222,7 @@ internal sealed class Proposals(
         if (room.RefusalOf(write.Command) is { } noRoom)
         {
             CoveragePoints.WriteRefusedForSpace.Hit();
-            FailOrAwaitSpace(write, LutraError.NoSpace, noRoom);
+            FailOrAwaitSpace(write, noRoom);
             return;
         }
 
@@ -252,7 +259,7 @@ internal sealed class Proposals(
         }
 
         if (room.RefusalOf(command) is { } noRoom)
-            return new ForwardResult(LutraError.NoSpace, noRoom);
+            return noRoom;
         CommandCodec.StampTime(command, clock.WallMillis);
         return RefusalOf(Propose(command));
     }

@@ -1,0 +1,35 @@
+using Lutra.Node.Api;
+
+namespace Lutra.Node.Tests.Embedding;
+
+public sealed class SpaceWaitTests : IDisposable
+{
+    private readonly string folder = Directory.CreateTempSubdirectory("lutra-space-").FullName;
+
+    public void Dispose() => Directory.Delete(folder, recursive: true);
+
+    [Fact]
+    public async Task A_range_deletion_passes_a_full_window_while_a_put_waits_for_space()
+    {
+        await using var node = await LutraNode.StartAsync(
+            new LutraNodeOptions { Directory = folder, QuotaBytes = 1 << 20, SegmentSizeBytes = 4 << 20, RequestTimeoutMillis = 120_000 });
+        await node.WaitUntilReadyAsync();
+        var value = Incompressible.Text(700_000);
+        await node.PutAsync("old/1", value);
+        using var reader = node.Host.Keyspace.Hold();
+        await node.CompactAsync((await node.PutAsync("old/1", "small")).Revision);
+        var waiting = node.PutAsync("new", value).AsTask();
+        while (!node.Host.Writes.AwaitsSpace && !waiting.IsCompleted)
+            await Task.Yield();
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        var client = node.Clients.Open("client");
+        using var window = await client.ReserveWriteAsync(node.Clients.Writes.Pool.CapacityBytes, timeout.Token);
+
+        var deletion = new OperationRequest(new DeleteOperation(KeyRange.All), client);
+        var deleted = await OperationRunner.WriteAsync(node.Host, default, deletion, timeout.Token);
+
+        Assert.Equal((1, false), ((int)Assert.IsType<DeleteResult>(deleted).Deleted, waiting.IsCompleted));
+        reader.Dispose();
+        await waiting;
+    }
+}
