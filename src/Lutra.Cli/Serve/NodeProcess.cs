@@ -15,6 +15,11 @@ internal static class NodeProcess
         {
             return (int)await ServeAsync(options, untilInputEnds, cancellationToken);
         }
+        catch (Storage.Files.DamagedFileException damage)
+        {
+            ErrorOutput.Write($"{damage.Message}. If this node has the only copy, 'lutra recover' salvages what is readable.");
+            return (int)ExitCode.Error;
+        }
         catch (Exception fault) when (fault is IOException or ArgumentException or FormatException or LutraException or UnauthorizedAccessException)
         {
             ErrorOutput.Write(fault.Message);

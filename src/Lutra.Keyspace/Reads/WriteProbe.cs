@@ -1,3 +1,5 @@
+using System.Text;
+using Lutra.Keyspace.Commands;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
@@ -9,9 +11,23 @@ namespace Lutra.Keyspace;
 /// </summary>
 internal static class WriteProbe
 {
-    /// <param name="budget">For all ranges together, in units of <see cref="LiveKeyCursor.Budget"/>.</param>
+    // Ranges are probed on the caller's thread, so only this far unless damage is known.
+    private const long Budget = 1024;
+
     /// <exception cref="DamagedFileException">Some of them are damaged.</exception>
-    public static void Read(TableView view, Operation operation, ref long budget)
+    public static void Read(TableView view, Command command, string? idempotencyKey, bool isDamageKnown)
+    {
+        if (idempotencyKey is not null)
+            view.TryGet([TableKeys.Idempotency, .. Encoding.UTF8.GetBytes(idempotencyKey)], ulong.MaxValue, out _, out _);
+        var budget = isDamageKnown ? long.MaxValue : Budget;
+
+        // The applier executes the reads of a transaction only to store their result.
+        if (command is WriteCommand write)
+            Read(view, write.Operation, withReads: isDamageKnown || idempotencyKey is not null, ref budget);
+    }
+
+    /// <param name="budget">For all ranges together, in units of <see cref="LiveKeyCursor.Budget"/>.</param>
+    private static void Read(TableView view, Operation operation, bool withReads, ref long budget)
     {
         switch (operation)
         {
@@ -21,16 +37,16 @@ internal static class WriteProbe
             case DeleteOperation delete:
                 Read(view, delete.Range, delete.ReturnPrevious, ref budget);
                 break;
-            case RangeOperation range:
+            case RangeOperation range when withReads:
                 Read(view, range.Range, !range.KeysOnly && !range.CountOnly, ref budget, range.Revision.Value);
                 break;
             case TransactionOperation transaction:
                 foreach (var compare in transaction.Compares)
                     Read(view, compare.Range, compare.Target == CompareTarget.Value, ref budget);
                 foreach (var inner in transaction.Then)
-                    Read(view, inner, ref budget);
+                    Read(view, inner, withReads, ref budget);
                 foreach (var inner in transaction.Else)
-                    Read(view, inner, ref budget);
+                    Read(view, inner, withReads, ref budget);
                 break;
         }
     }

@@ -18,9 +18,6 @@ internal readonly record struct AdmittedWrite(ulong Number, byte[] Command);
 /// </summary>
 internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOptions options, ulong origin)
 {
-    // Ranges are probed on the caller's thread, so only this far unless damage is known.
-    private const long ProbeBudget = 1024;
-
     private readonly RequestLimit admission = new(options.RequestsMax, options.RequestBytesMax);
     private readonly RequestMetrics measures = loop.Metrics.Writes;
     private readonly int commandBytesMax =
@@ -52,8 +49,8 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
             throw new LutraException(tooLarge.Error, tooLarge.Message);
         if (loop.Replica is not { Keyspace.FeatureLevel: >= KeyspaceLimits.LargeRequestsFeatureLevel })
             CheckForOlderMembers(command, encoded.Length, uncompressedBytes);
-        if (command is WriteCommand write && loop.Replica is { Storage.CanBeRepaired: false } alone)
-            RequireIntact(alone.Tables, write.Operation);
+        if (loop.Replica is { Storage.CanBeRepaired: false } alone)
+            RequireIntact(alone.Tables, command, idempotencyKey);
         measures.Made.Add();
         if (admission.TryEnter(encoded.Length))
             return new AdmittedWrite(number, encoded);
@@ -66,13 +63,12 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
     /// <summary>Called once for each admitted write, when it has ended.</summary>
     public void Leave(int commandBytes) => admission.Leave(commandBytes);
 
-    private static void RequireIntact(TableStore tables, Operation operation)
+    private static void RequireIntact(TableStore tables, Command command, string? idempotencyKey)
     {
         try
         {
             using var view = tables.Pin();
-            var budget = tables.Damage is null ? ProbeBudget : long.MaxValue;
-            WriteProbe.Read(view, operation, ref budget);
+            WriteProbe.Read(view, command, idempotencyKey, isDamageKnown: tables.Damage is not null);
         }
         catch (DamagedFileException damage)
         {

@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Snapshots;
+using Lutra.Keyspace.Tests.Snapshots;
 using Lutra.Storage.Files;
 
 namespace Lutra.Keyspace.Tests;
@@ -58,6 +59,31 @@ public sealed class MetadataTests
 
         Assert.Equal(before, fixture.All());
         Assert.Equal(4, fixture.Range(new RangeOperation(KeyRange.All, KeysOnly: true)).KeyValues.Count(key => key.Lease == Lease));
+    }
+
+    [Fact]
+    public void A_restored_store_lists_and_deletes_keys_without_their_values()
+    {
+        using var original = WithBlobs(KeyspaceLimits.FeatureLevel);
+        using var restored = SnapshotFixture.Restore(SnapshotFixture.Save(original));
+        Assert.Equal(original.All(), restored.All());
+        restored.Log.AddRange(original.Log);
+        DamageBlobs(restored);
+
+        Assert.Equal(3, restored.Range(new RangeOperation(KeyRange.All, KeysOnly: true)).KeyValues.Length);
+        Assert.Equal(3, restored.Result<DeleteResult>(new DeleteOperation(KeyRange.All)).Deleted);
+    }
+
+    [Fact]
+    public void The_probe_of_an_update_skips_the_read_of_its_other_branch_unless_the_result_is_stored()
+    {
+        using var fixture = WithBlobs(KeyspaceLimits.FeatureLevel);
+        DamageBlobs(fixture);
+        var update = new WriteCommand(new TransactionOperation([], [Text.Put("p/a", "new")], [Text.Get("p/a")]));
+        using var view = fixture.Tables.Pin();
+
+        WriteProbe.Read(view, update, idempotencyKey: null, isDamageKnown: false);
+        Assert.Throws<DamagedFileException>(() => WriteProbe.Read(view, update, "once", isDamageKnown: false));
     }
 
     private static KeyspaceFixture WithBlobs(uint level)

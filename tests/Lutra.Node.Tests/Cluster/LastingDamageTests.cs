@@ -58,6 +58,22 @@ public sealed class LastingDamageTests
         Assert.Equal(DamageFixture.ValueOf(3), cluster.Get(node, "k3"));
     }
 
+    [Fact]
+    public void A_single_node_refuses_a_write_whose_idempotency_key_may_be_in_a_damaged_block()
+    {
+        var cluster = Started(3, 1, DamageFixture.Small);
+        var node = cluster.Leader!;
+        for (var request = 0; request < 600; request++)
+            cluster.Put(node, "k", "v", $"request {request:000}");
+        DamageFixture.Flush(cluster);
+        DamageFixture.Damage(node, "tables/", "request 300", isUnreadable: false);
+        DamageFixture.Restart(cluster, node);
+
+        Assert.False(cluster.Put(node, "k", "v", "request 300")!.IsDone);
+
+        cluster.MustPut(node, "k", "new");
+    }
+
     [Theory]
     [InlineData(0, true)]
     [InlineData(30, false)]

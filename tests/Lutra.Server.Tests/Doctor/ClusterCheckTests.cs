@@ -46,6 +46,8 @@ public sealed class ClusterCheckTests
     [InlineData("\"disk_free\":1000000000", "The disk of node 2 is nearly full: 954 MiB of 931 GiB are free.")]
     [InlineData("\"store_bytes\":1073741824,\"history_bytes\":805306368", "Old versions of keys take 768 MiB of the 1 GiB on node 2.")]
     [InlineData("\"hangs\":true", "Node 2 is stalled.")]
+    [InlineData("\"table_damage\":\"1.table\"", "Node 2 has corrupt data, and no other member has a copy.")]
+    [InlineData("\"log_damage\":\"1.log\"", "A part of the log of node 2 is corrupt.")]
     [InlineData("\"certificate_end\":1000000100000", "The certificate of node 2 expires on 2001-09-09.")]
     [InlineData("\"certificate_end\":900000000000", "The certificate of node 2 expired on 1998-07-09.")]
     [InlineData("\"repairing\":true", "Node 2 is replacing its data with a copy from another member.")]

@@ -245,8 +245,20 @@ internal sealed class NodeHost : IDisposable
         await drained.Task.WaitAsync(TimeSpan.FromMilliseconds(drainMillis + 500)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Backup is not null)
             await Backup.FinishAsync().ConfigureAwait(false);
+        if (loop.Replica is { Storage.CanBeRepaired: false } alone)
+            await FlushAsync(alone.Tables, drainMillis).ConfigureAwait(false);
         Dispose();
         stopped.TrySetResult();
+    }
+
+    /// <summary>Replaying a write reads the version that it replaced, so damage to a dead value would prevent the next start.</summary>
+    private static async Task FlushAsync(TableStore tables, long timeoutMillis)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timeoutMillis));
+        var applied = tables.Applied.Index;
+        tables.RequestFlush();
+        while (tables.Durable.Index < applied && tables.WriteFailure is null && !timeout.IsCancellationRequested)
+            await Polling.DelayAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <summary>The node can no longer keep its promises: it stops at once and sends nothing more.</summary>
