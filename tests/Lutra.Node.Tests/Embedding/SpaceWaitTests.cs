@@ -24,11 +24,16 @@ public sealed class SpaceWaitTests : IDisposable
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         var client = node.Clients.Open("client");
         using var window = await client.ReserveWriteAsync(node.Clients.Writes.Pool.CapacityBytes, timeout.Token);
+        while (client.ReserveWriteAsync(256, timeout.Token).AsTask().IsCompletedSuccessfully)
+        {
+            // Fills the part of the window that is kept for small writes.
+        }
 
         var deletion = new OperationRequest(new DeleteOperation(KeyRange.All), client);
         var deleted = await OperationRunner.WriteAsync(node.Host, default, deletion, timeout.Token);
 
         Assert.Equal((1, false), ((int)Assert.IsType<DeleteResult>(deleted).Deleted, waiting.IsCompleted));
+        await timeout.CancelAsync();
         reader.Dispose();
         await waiting;
     }
