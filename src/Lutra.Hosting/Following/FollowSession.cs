@@ -98,7 +98,11 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
     {
         var position = await link.Member.PositionAsync(stop);
         var backlog = position.Revision - context.Revision;
-        if ((ReasonToCopy(position) ?? link.ReasonToSkip(backlog)) is { } reason)
+
+        // Members differ in size, so the growth counts only as far as these revisions can explain it.
+        var growth = source.Notes.SizeBytes is > 0 and var before ? link.Member.Status.DbSizeInUse - before : 0;
+        var bytes = (long)Math.Min(growth, (double)backlog * context.Node.Options.RequestSizeBytesMax);
+        if ((ReasonToCopy(position) ?? link.ReasonToSkip(backlog, bytes)) is { } reason)
             return reason;
         if (backlog <= WatchBatchRevisions || context.State.Phase != FollowPhase.Following)
             return null;
@@ -142,7 +146,7 @@ internal sealed class FollowSession(FollowContext context, SourceCluster source)
 
         async Task UntilMemberLeadsAsync(CancellationToken token)
         {
-            while (!(HasWorked && context.State.Phase == FollowPhase.Following && link.Member.Leads && source.HasFollower))
+            while (!(HasWorked && context.State.Phase == FollowPhase.Following && source.HasBetterThan(link.Member)))
                 await Task.Delay(PollInterval, token);
         }
 

@@ -5,10 +5,14 @@ using Lutra.Node;
 namespace Lutra.Hosting.Following;
 
 /// <summary>What this process knows about following beside the replicated state, for its reports. Thread-safe.</summary>
-internal sealed class FollowStatus
+/// <param name="failureClock">Measures how long failures last; null: the system's.</param>
+internal sealed class FollowStatus(TimeProvider? failureClock = null)
 {
     // While the store is further behind, the lag is overestimated.
     private const int ProbesMax = 4096;
+
+    // The members are tried in turn, so their messages alternate.
+    private const int LoggedMax = 16;
 
     // An election on either side is not reported.
     private static readonly TimeSpan FailureReportedAfter = TimeSpan.FromSeconds(5);
@@ -16,6 +20,7 @@ internal sealed class FollowStatus
     // A failure that does not recur is forgotten, because a copy may run for long before anything else confirms success.
     private static readonly TimeSpan FailureKept = TimeSpan.FromMinutes(2);
 
+    private readonly TimeProvider clock = failureClock ?? TimeProvider.System;
     private readonly Lock gate = new();
     private readonly Queue<(long AskedAt, long Revision)> probes = new();
     private readonly DateTimeOffset started = DateTimeOffset.UtcNow;
@@ -78,6 +83,10 @@ internal sealed class FollowStatus
     /// <inheritdoc cref="ProbeFailed"/>
     public bool SessionFailed(string message) => Locked(() => Fail(ref ofSession, message));
 
+    /// <summary>A failure cannot recur during the pause before the next attempt, so that does not count toward forgetting it.</summary>
+    public void KeepSessionFailure(TimeSpan pause) =>
+        Locked(() => ofSession = ofSession is null ? null : ofSession with { Kept = FailureKept + pause });
+
     public void ClearSessionFailure() => Locked(() => ofSession = null);
 
     /// <param name="step">Null: no copy runs.</param>
@@ -119,17 +128,20 @@ internal sealed class FollowStatus
         }
     }
 
-    private static bool Fail(ref Failure? failure, string message)
+    private bool Fail(ref Failure? failure, string message)
     {
-        var (now, isNews) = (Stopwatch.GetTimestamp(), failure?.Message != message);
-        var continues = failure is not null && Stopwatch.GetElapsedTime(failure.LastAt) < FailureKept;
-        failure = new Failure(message, continues ? failure!.FirstAt : now, now);
+        var (now, logged) = (clock.GetTimestamp(), failure?.Logged ?? []);
+        var isNews = !logged.Contains(message);
+        if (isNews)
+            logged = [.. logged.TakeLast(LoggedMax), message];
+        var continues = failure is not null && clock.GetElapsedTime(failure.LastAt) < failure.Kept;
+        failure = new Failure(message, continues ? failure!.FirstAt : now, now, FailureKept, logged);
         return isNews;
     }
 
-    private static string? Reported(Failure? failure) =>
-        failure is not null && Stopwatch.GetElapsedTime(failure.FirstAt, failure.LastAt) >= FailureReportedAfter
-            && Stopwatch.GetElapsedTime(failure.LastAt) < FailureKept
+    private string? Reported(Failure? failure) =>
+        failure is not null && clock.GetElapsedTime(failure.FirstAt, failure.LastAt) >= FailureReportedAfter
+            && clock.GetElapsedTime(failure.LastAt) < failure.Kept
             ? failure.Message
             : null;
 
@@ -145,5 +157,5 @@ internal sealed class FollowStatus
             return action();
     }
 
-    private sealed record Failure(string Message, long FirstAt, long LastAt);
+    private sealed record Failure(string Message, long FirstAt, long LastAt, TimeSpan Kept, string[] Logged);
 }

@@ -127,6 +127,8 @@ internal sealed class Follower : IFollower, IDisposable
         var state = StateOf(context.Node);
         var isCopy = state is { IsStreaming: true } && state.SourceCluster == position.Cluster;
         status.Probed(askedAt, position.Revision, isCopy ? context.Node.Revision.Value : null);
+        if (isCopy && DateTimeOffset.UtcNow - status.CurrentAt < SlowInterval)
+            source.Notes.SizeBytes = member.Status.DbSizeInUse;
         status.ShowReplaced(state is { HasCopy: true } && state.SourceCluster != position.Cluster);
         if (state is { IsReadOnly: true })
             await SourceSteps.PerformAsync(context, member, SourceGuard.ClearAbandoned(state, position.Alarms), stop);
@@ -159,6 +161,7 @@ internal sealed class Follower : IFollower, IDisposable
                     source.Sessions.Reset();
                 if (session.HasConnected)
                     source.Sessions.Grow();
+                status.KeepSessionFailure(source.Sessions.Delay + source.Downloads.Delay);
 
                 // A source that may be frozen must not wait long.
                 var isUrgent = StateOf(context.Node)?.Phase is FollowPhase.Freezing or FollowPhase.Thawing;

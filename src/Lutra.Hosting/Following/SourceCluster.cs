@@ -21,6 +21,7 @@ internal sealed class SourceCluster(FollowSettings settings, Func<FollowState?> 
     private Task running = Task.CompletedTask;
     private Task<(SourceMember Member, SourcePosition Position)>? queued;
     private volatile SourceMember? preferred;
+    private volatile SourceMember? follower;
 
     /// <summary>The configured endpoints, which may be load balancers.</summary>
     public IReadOnlyList<SourceMember> Members { get; } = [.. settings.Endpoints.Select(endpoint => new SourceMember(endpoint, settings))];
@@ -52,8 +53,8 @@ internal sealed class SourceCluster(FollowSettings settings, Func<FollowState?> 
     /// <summary>Whether the last survey has shown that no member is older than etcd 3.5.</summary>
     public bool HasAuthStatus { get; private set; }
 
-    /// <summary>Whether the last survey has found a member that does not lead.</summary>
-    public bool HasFollower { get; private set; }
+    /// <summary>Whether it leads, and the last survey has found another endpoint that does not. A balancer does both in turn.</summary>
+    public bool HasBetterThan(SourceMember used) => used.Leads && follower is { } other && other != used;
 
     /// <summary>The members that confirm a revision of this cluster, with a new status.</summary>
     public static async Task<SourceMember[]> AnsweringAsync(IEnumerable<SourceMember> members, ulong cluster, CancellationToken stop)
@@ -92,15 +93,19 @@ internal sealed class SourceCluster(FollowSettings settings, Func<FollowState?> 
         Notes.Urls = [.. listed.SelectMany(member => member.ClientURLs).Distinct().Take(OwnAddressesMax)];
         SourceMember[] answering = [first, .. await AnsweringAsync(After(first).Except([first]), position.Cluster, stop)];
 
-        // Members differ by at most one minor version.
+        // Members differ by at most one minor version. A port that serves only gRPC does not tell the cluster's.
         var versions = answering.Select(member => SourceStatus.VersionOf(member.Status.Version)).ToArray();
         HasAuthStatus = versions.All(version => version >= FirstWithAuthStatus)
             && (versions.Any(version => version!.Minor > FirstWithAuthStatus.Minor)
-                || (listed.Count > 0 && listed.All(one => answering.Any(member => member.Status.Header?.MemberId == one.ID)))
-                || await first.ClusterVersionAsync(stop) >= FirstWithAuthStatus);
-        var follower = answering.FirstOrDefault(member => !member.Leads);
-        HasFollower = follower is not null;
+                || AllHaveAuthStatus(answering)
+                || (await first.ClusterVersionAsync(stop) is { } agreed
+                    ? agreed >= FirstWithAuthStatus
+                    : AllHaveAuthStatus([.. answering, .. await AnsweringAsync(Advertised.Except(Members), position.Cluster, stop)])));
+        follower = answering.FirstOrDefault(member => !member.Leads);
         return preferred = follower ?? first;
+
+        bool AllHaveAuthStatus(SourceMember[] asked) => listed.Count > 0 && listed.All(one => asked.Select(member => member.Status)
+            .Any(status => status.Header?.MemberId == one.ID && SourceStatus.VersionOf(status.Version) >= FirstWithAuthStatus));
     }
 
     /// <summary>

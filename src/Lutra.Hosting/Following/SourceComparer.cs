@@ -23,8 +23,8 @@ internal sealed class SourceComparer(SourceLink link, Mirrors mirrors, SourceClu
         for (var (since, wait) = (began, context.Settings.CompareInterval - age.Duration()); ;)
         {
             await Task.Delay(FollowContext.PollInterval, stop);
-            var (state, request) = (context.State, context.State.ComparisonRequest);
-            var isRequested = request > ((state.LastComparison ?? state.LastEqual)?.Request ?? 0);
+            var state = context.State;
+            var (request, isRequested) = (state.ComparisonRequest, state.IsComparisonRequested);
             var isDelayed = request == source.AttemptedRequest && Stopwatch.GetElapsedTime(began) < source.Hashes.Delay;
             if (state.Phase != FollowPhase.Following || isDelayed || !(isRequested || Stopwatch.GetElapsedTime(since) >= wait))
                 continue;

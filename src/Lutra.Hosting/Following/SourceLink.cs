@@ -7,9 +7,11 @@ namespace Lutra.Hosting.Following;
 internal sealed record SourceLink(FollowContext Context, SourceMember Member, ulong Session)
 {
     /// <summary>Why a watch must not fetch this many revisions; null if it may. A takeover does not wait for a snapshot.</summary>
-    public string? ReasonToSkip(long backlog) => backlog > Member.BacklogMax && Context.State.Phase == FollowPhase.Following
-        ? $"This cluster is {backlog} revisions behind, and a snapshot costs the source less than a watch."
-        : null;
+    /// <param name="bytes">Their estimated size; 0 if it is unknown.</param>
+    public string? ReasonToSkip(long backlog, long bytes = 0) =>
+        !Member.AffordsBacklog(backlog, bytes) && Context.State.Phase == FollowPhase.Following
+            ? $"This cluster is {backlog} revisions behind, and a snapshot costs the source less than a watch."
+            : null;
 
     /// <summary>Returns the source's revision, once the member has applied everything that was committed before the call.</summary>
     /// <exception cref="CopyNeededException">Another cluster answers at the member's address.</exception>

@@ -61,12 +61,17 @@ internal sealed class SourceMember : IDisposable
     /// <summary>Whether it may be asked for a hash that no operator has requested. Lutra's hash delays no write.</summary>
     public bool AffordsHash => channel.IsLutra || !Leads || Status.DbSizeInUse is > 0 and <= QuickHashBytesMax;
 
-    /// <inheritdoc cref="SourceStatus.BacklogMax"/>
-    public long BacklogMax => channel.IsLutra ? long.MaxValue : SourceStatus.BacklogMax(Status);
-
     private string Name => Endpoint.Authority;
 
+    private string LoginAdvice => settings.UserFile is null
+        ? $"Correct {settings.Names[OptionTable.FollowUser]} and restart the node."
+        : $"Correct the file of {settings.Names[OptionTable.FollowUserFile]}; no restart is needed.";
+
     private bool IsHashing => Volatile.Read(ref hashes) > 0;
+
+    /// <summary>Whether a watch that lacks this much costs the member less than a snapshot.</summary>
+    public bool AffordsBacklog(long revisions, long bytes) =>
+        channel.IsLutra || (revisions <= SourceStatus.BacklogMax(Status) && bytes <= SourceStatus.BacklogBytesMax(Status));
 
     /// <summary>A linearizable read. Afterwards the member has applied everything that was committed before.</summary>
     public async Task<SourcePosition> PositionAsync(CancellationToken stop)
@@ -214,7 +219,7 @@ internal sealed class SourceMember : IDisposable
             lock (gate)
             {
                 if (Stopwatch.GetElapsedTime(failedLogin.At) < logins.Delay)
-                    throw new LutraException(LutraError.LoginFailed, failedLogin.Message);
+                    throw new LutraException(LutraError.LoginFailed, $"{failedLogin.Message} {LoginAdvice}");
             }
 
             var reply = await WithLoginAsync(channel, call, timeout, stop);

@@ -4,8 +4,8 @@ using Lutra.Storage.Files;
 namespace Lutra.Hosting.Following;
 
 /// <summary>
-/// What a node must know after a restart even if the source does not answer: when its copy was last current, and the members' own
-/// addresses. The file has one line for each. It is only a hint, so a node does without it. Thread-safe.
+/// What a node must know after a restart even if the source does not answer: when its copy was last current, the source's size then, and
+/// the members' own addresses. The file has one line for each. It is only a hint, so a node does without it. Thread-safe.
 /// </summary>
 internal sealed class SourceNotes
 {
@@ -15,11 +15,14 @@ internal sealed class SourceNotes
     /// <summary>The client URLs that the members advertise.</summary>
     public IReadOnlyList<string> Urls { get; set; } = [];
 
+    /// <summary>What the source had in use when the copy was last current; 0 if that is unknown.</summary>
+    public long SizeBytes { get; set; }
+
     public void Load(FollowContext context) => Use(context, path =>
     {
-        if (!File.Exists(path) || File.ReadAllLines(path) is not [var first, .. var urls])
+        if (!File.Exists(path) || File.ReadAllLines(path) is not [var first, var second, .. var urls])
             return;
-        Urls = urls;
+        (Urls, SizeBytes) = (urls, long.TryParse(second, CultureInfo.InvariantCulture, out var size) ? size : 0);
         if (DateTimeOffset.TryParse(first, CultureInfo.InvariantCulture, out var time))
             context.Status.AssumeCurrentAt(time);
     });
@@ -27,7 +30,8 @@ internal sealed class SourceNotes
     public void Save(FollowContext context) => Use(context, path =>
     {
         var time = context.Status.CurrentAt?.ToString("O", CultureInfo.InvariantCulture);
-        FileReplacement.WriteText(path, string.Concat(Urls.Prepend(time).Select(line => $"{line}\n")));
+        string?[] lines = [time, SizeBytes.ToString(CultureInfo.InvariantCulture), .. Urls];
+        FileReplacement.WriteText(path, string.Concat(lines.Select(line => $"{line}\n")));
     });
 
     private void Use(FollowContext context, Action<string> action)

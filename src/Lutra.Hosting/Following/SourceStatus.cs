@@ -27,6 +27,9 @@ internal static partial class SourceStatus
     /// </summary>
     public static long BacklogMax(Pb.StatusResponse status) => Math.Clamp((long)Math.Sqrt(status.DbSize / 8.0), 5_000, 20_000);
 
+    /// <summary>The same in bytes. etcd holds all that a watch lacks in memory, more than once, but streams a snapshot.</summary>
+    public static long BacklogBytesMax(Pb.StatusResponse status) => Math.Max(64 * 1024 * 1024, status.DbSize / 8);
+
     [GeneratedRegex(@"memberID:\s*([0-9]+)")]
     private static partial Regex MemberId();
 }

@@ -64,6 +64,8 @@ internal sealed record FollowState(FollowPhase Phase, string Source, ulong Sourc
     /// <summary>Whether the store has the source's history, up to its own revision, and is applying the rest.</summary>
     public bool IsStreaming => Phase is FollowPhase.Following or FollowPhase.Freezing or FollowPhase.Thawing;
 
+    public bool IsComparisonRequested => ComparisonRequest > ((LastComparison ?? LastEqual)?.Request ?? 0);
+
     /// <summary>The revision of the source up to which all changes are in the tables.</summary>
     public long CompleteAt(long storeRevision) => Staged?.Complete ?? storeRevision;
 

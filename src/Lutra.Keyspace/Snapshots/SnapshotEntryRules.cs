@@ -85,7 +85,7 @@ internal sealed class SnapshotEntryRules(SnapshotHeader header)
         Require(key.SequenceEqual(TableKeys.State), "unknown record type");
         state = StateRecord.Read(value);
         Require(!state.AwaitsJump, "the state belongs to no cluster");
-        Require(state.ClearedAt == 0, "the state is that of a follower");
+        Require(state.ClearedAt == 0, "the state is that of a standby");
         Require(state.Revision >= 1 && state.Revision == header.Revision.Value,
             "the revision of the state record does not match the header");
         Require(state.Floor <= state.Revision && state.TimeMillis >= 0 && state.Leases >= 0, "the state record is invalid");

@@ -226,6 +226,8 @@ public sealed class CallerNode : ILutraClient
         async (host, caller) =>
         {
             await host.UpToDateAsync(cancellationToken).ConfigureAwait(false);
+            if (command is TakeoverCommand { Action: TakeoverAction.Begin })
+                await host.Following.CompareOnceAsync(caller, cancellationToken).ConfigureAwait(false);
             if (command is not null && host.Following.State is not null)
                 await host.Following.ChangeAsync(command, caller, cancellationToken).ConfigureAwait(false);
             return host.Following.Report(isForRoot: true) is { } report && (command is null || host.Following.State is not null)

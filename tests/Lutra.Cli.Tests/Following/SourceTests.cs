@@ -93,6 +93,42 @@ public sealed class SourceTests
         await Task.WhenAll(calls.Select(call => call()));
     }
 
+    [Fact]
+    public void A_failure_is_reported_throughout_the_pause_before_the_next_attempt()
+    {
+        var (clock, pause, report) = (new Clock(), TimeSpan.FromMinutes(15), new Node.FollowReport());
+        var status = new FollowStatus(clock);
+        for (var attempt = 0; attempt < 2; attempt++, clock.Elapsed += pause)
+        {
+            status.SessionFailed("The disk is full.");
+            status.KeepSessionFailure(pause);
+        }
+
+        status.AddTo(report);
+        Assert.Equal("The disk is full.", report.Failure);
+        clock.Elapsed += pause;
+        status.AddTo(report);
+        Assert.Null(report.Failure);
+    }
+
+    [Fact]
+    public void Members_that_fail_in_turn_are_logged_once_each()
+    {
+        var status = new FollowStatus();
+        Assert.Equal("abc", string.Concat("abcabc".Where(member => status.SessionFailed($"{member} is down."))));
+        status.ClearSessionFailure();
+        Assert.True(status.SessionFailed("a is down."));
+    }
+
     private static FollowSettings SettingsOf(string url) =>
         new([new Uri(url)], Tls: null, User: null, TimeSpan.FromHours(1), Node.OptionNames.Serve);
+
+    private sealed class Clock : TimeProvider
+    {
+        public TimeSpan Elapsed { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Elapsed.Ticks;
+    }
 }

@@ -41,7 +41,7 @@
 {{- fail "follow.userSecret, follow.caSecret and follow.certSecret need follow.endpoints." }}
 {{- end }}
 {{- if and $follow.endpoints .Values.auth.enabled }}
-{{- fail "follow.endpoints needs auth.enabled=false: a follower gets its users from the source, and requires a login if that does." }}
+{{- fail "follow.endpoints needs auth.enabled=false: a standby gets its users from the source, and requires a login if that does." }}
 {{- end }}
 {{- $hasUser := and (.Values.podSecurityContext).runAsUser (not (.Capabilities.APIVersions.Has "security.openshift.io/v1")) }}
 {{- if and $backup.setOwner (not (and $backup.existingClaim $hasUser)) }}

@@ -9,6 +9,8 @@ namespace Lutra.Node.Api;
 /// <summary>What changes for the requests of this process while its cluster follows another store.</summary>
 internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOptions options, WriteHandler writes, CorruptionGuard damage)
 {
+    private const long ComparisonWaitMillisMax = 60_000;
+
     /// <summary>Null if the cluster has never followed a source, as far as this node knows.</summary>
     public FollowState? State => loop.Replica?.Keyspace.Following;
 
@@ -18,6 +20,8 @@ internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOpt
     /// <summary>Whether the first copy is incomplete, so that the source's users may be missing.</summary>
     public bool AwaitsCopy => IsReadOnly && State is not { HasCopy: true };
 
+    private bool AwaitsComparison => State is { Phase: FollowPhase.Following, LastComparison: null };
+
     private long Revision => loop.Replica?.Keyspace.Revision.Value ?? 0;
 
     private string Source => State?.Source ?? options.Follower?.Source ?? "";
@@ -26,6 +30,18 @@ internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOpt
     {
         var result = await writes.Write(command, default, caller).WaitAsync(cancellationToken).ConfigureAwait(false);
         return ((FollowResult)result).State;
+    }
+
+    /// <summary>
+    /// A takeover needs a comparison, and a large source may get one only on request. Requests it, and waits for a limited time.
+    /// </summary>
+    public async ValueTask CompareOnceAsync(Caller caller, CancellationToken cancellationToken)
+    {
+        if (AwaitsComparison && State is { IsComparisonRequested: false })
+            await ChangeAsync(new RequestComparisonCommand(), caller, cancellationToken).ConfigureAwait(false);
+        var deadlineMillis = clock.NowMillis + ComparisonWaitMillisMax;
+        while (AwaitsComparison && clock.NowMillis < deadlineMillis && Report(isForRoot: false) is { Configured: true, Failure: null })
+            await Polling.DelayAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -114,7 +114,40 @@ public sealed class SourceCostTests
         await etcd.Client.CompactAsync((await etcd.Client.PutAsync("later", "1")).Revision);
         await lutra.UntilAsync("/doctor", "source_not_compared");
         Assert.Equal(0, await CallsAsync(etcd, "HashKV"));
+
+        // A script need not request the comparison that a takeover requires.
+        Assert.Contains("last_equal", await lutra.RequestAsync(HttpMethod.Post, "/follow/takeover"), StringComparison.Ordinal);
+        await lutra.UntilPhaseAsync("taken_over");
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task A_backlog_of_few_large_revisions_comes_as_a_snapshot()
+    {
+        await using var etcd = await RealEtcd.StartAsync();
+        await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}");
+        await lutra.FollowAsync();
+        await lutra.UntilAsync(async () => Directory.GetFiles(lutra.Folder, "source-notes", SearchOption.AllDirectories) is [var notes]
+            && await File.ReadAllLinesAsync(notes) is [_, not "0", ..]);
+        lutra.KillAll();
+        for (var revision = 0; revision < 80; revision++)
+            await etcd.Client.PutAsync(new PutOperation("large"u8.ToArray(), new byte[1_000_000]));
+        await lutra.FollowAsync();
+        Assert.Equal(2, await CallsAsync(etcd, "Snapshot"));
         await lutra.UntilPrintsAsync("^0 The hashes were equal", "follow", "compare");
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task Roles_are_followed_through_a_port_that_serves_only_grpc()
+    {
+        await using var etcd = await new RealEtcd(ClusterOptions.Etcd(3, ReferenceEtcd.Program)).StartedAsync();
+        Assert.SkipWhen(await etcd.IsBeforeAsync(minor: 5), "etcd 3.4 does not reveal changes of roles.");
+        using var proxy = new SourceProxy(etcd.Addresses[0]);
+        await using var lutra = new LutraStore(1, $"--follow={proxy.Address}");
+        await lutra.FollowAsync();
+        await etcd.Client.Users.ChangeAsync(new AddRole("app"));
+        await lutra.UntilAsync(async () => (await lutra.Client.Users.RolesAsync()).Contains("app"));
     }
 
     [Fact]
@@ -127,7 +160,7 @@ public sealed class SourceCostTests
         await File.WriteAllTextAsync(file, "root:outdated\n");
         await using var lutra = new LutraStore(1, $"--follow={etcd.Endpoints}", $"--follow-user-file={file}") { HasAuth = true };
         var node = lutra.Start(0);
-        await node.UntilAsync(() => node.Output.Contains("authentication failed", StringComparison.Ordinal));
+        await node.UntilAsync(() => Regex.IsMatch(node.Output, "authentication failed.*Correct the file"));
         await File.WriteAllTextAsync(file, $"root:{Store.RootPassword}\n");
         await lutra.UntilEqualAsync(etcd);
     }
