@@ -185,14 +185,16 @@ internal sealed class RaftState
         RecordConfiguration(entry);
     }
 
+    public InvariantBrokenException CommittedEntryContradicted(LogIndex index) => new(
+        $"The leader of term {Term} contradicts entry {index}, but everything up to {Commit} is committed here. "
+        + "A majority has lost data, for example by starting from older copies of its directories. "
+        + "To keep that cluster, replace this member. To keep this node's writes instead, recover from its directory.");
+
     /// <summary>Another leader's log differs from <paramref name="first"/> on.</summary>
     public void TruncateFrom(LogIndex first)
     {
         if (first <= Commit)
-        {
-            throw new InvariantBrokenException(
-                $"The leader of term {Term} contradicts entry {first}, but everything up to {Commit} is committed here. One of the two has lost data.");
-        }
+            throw CommittedEntryContradicted(first);
 
         CoveragePoints.LogTruncated.Hit();
         Log.TruncateFrom(first);

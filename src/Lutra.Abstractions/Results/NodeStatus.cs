@@ -41,7 +41,7 @@ public enum NodeRole
 /// <param name="Members">The number of members.</param>
 /// <param name="Version">The release of the node's program.</param>
 /// <param name="Health">"ok", or a description of the problem.</param>
-/// <param name="Waiting">For the role <see cref="NodeRole.Waiting"/>: the nodes that it waits for and why, one per entry.</param>
+/// <param name="Waiting">What the node waits for, in the role <see cref="NodeRole.Waiting"/> or on an older copy of its data.</param>
 public sealed record NodeStatus(
     string Label, string Node, string? Cluster, string ClusterName, NodeRole Role, ulong Term, string? LeaderLabel, string? LeaderAddress,
     ulong CommitIndex, ulong AppliedIndex, ulong LastIndex, Revision Revision, Revision CompactRevision, int Members, string Version,

@@ -167,10 +167,7 @@ internal sealed class ReplicationReceiver(RaftState state, NodeId? leader)
     {
         var previous = request.Previous.Index;
         if (previous <= state.Commit)
-        {
-            throw new InvariantBrokenException(
-                $"The leader of term {state.Term} contradicts entry {previous}, but everything up to {state.Commit} is committed here.");
-        }
+            throw state.CommittedEntryContradicted(previous);
 
         CoveragePoints.AppendRejectedForGap.HitIf(previous > state.Log.Last.Index);
         CoveragePoints.AppendRejectedForConflict.HitIf(previous <= state.Log.Last.Index);

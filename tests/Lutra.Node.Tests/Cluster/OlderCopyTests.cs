@@ -308,6 +308,67 @@ public sealed class OlderCopyTests
         Assert.True(HasLogged(newest, $"replace node {newest.Label}"));
     }
 
+    [Fact]
+    public void A_newer_copy_that_the_leader_contradicts_stops_and_says_what_to_do()
+    {
+        var (cluster, newest, _) = WithOlderCopy(14);
+        var copies = cluster.Nodes.Where(node => node != newest).ToDictionary(node => node, node => node.Disk.Save());
+        cluster.MustPut(newest, "later", "1");
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(2));
+        newest.Kill();
+        foreach (var (node, copy) in copies)
+            PutBack(node, copy);
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(5));
+        newest.Start();
+        var failure = Record.Exception(() => cluster.Scheduler.RunUntil(() => !newest.IsUp, Long)) ?? newest.Failure;
+        Assert.Contains("replace this member", failure?.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_copy_asks_a_member_that_has_joined_or_moved_since_it_was_made(bool moves)
+    {
+        var cluster = MemberWorld.Cluster(15, voters: 3, standby: 1);
+        SimulatedNode[] followers = [.. cluster.Nodes.Take(3).Where(node => node != cluster.Leader)];
+        var copy = followers[0].Disk.Save();
+        if (moves)
+        {
+            followers[1].Kill();
+            followers[1].MoveTo("n9:2379");
+        }
+
+        (moves ? followers[1] : cluster.Nodes[3]).Start();
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(8));
+        cluster.Becomes(moves ? "1 2 3" : "1 2 3 4");
+        PutBack(followers[0], copy);
+        CatchesUp(cluster, followers[0]);
+    }
+
+    [Fact]
+    public void Voters_that_are_all_older_than_a_learner_say_how_to_continue()
+    {
+        var cluster = MemberWorld.Cluster(16, voters: 3, standby: 1);
+        var learner = cluster.Nodes[3];
+        cluster.MustChange(cluster.Leader!, new AddMember("n4:2379", "4", Promotion: MemberPromotion.Manual));
+        learner.Start();
+        cluster.Becomes("1 2 3 4+");
+        var copies = cluster.Nodes.Take(3).ToDictionary(node => node, node => node.Disk.Save());
+        cluster.MustPut(cluster.Leader!, "later", "1");
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(3));
+        foreach (var (node, copy) in copies)
+        {
+            node.Configure(options => options with { AcceptOlderCopy = true });
+            PutBack(node, copy);
+        }
+
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(12));
+        Assert.Null(cluster.Leader);
+        Assert.All(copies.Keys, node => Assert.True(HasLogged(node, "node 4, a learner, which cannot lead")));
+        learner.Kill();
+        CatchesUp(cluster, cluster.Nodes[0]);
+    }
+
     /// <summary>Three nodes, and a copy of a follower's disk that is older than some of its acknowledgements.</summary>
     private static (SimulatedCluster Cluster, SimulatedNode Follower, SavedDisk Copy) WithOlderCopy(ulong seed)
     {
@@ -344,6 +405,8 @@ public sealed class OlderCopyTests
         Assert.True(HasLogged(node, why));
         Assert.Null(cluster.Leader);
         Assert.Contains("AcceptOlderCopy=true", cluster.Put(node, "through", "1")?.Message, StringComparison.Ordinal);
+        var status = Node.Api.StatusReport.Status(node.Loop!, node.Options);
+        Assert.Contains(status.Waiting, line => line.Contains("AcceptOlderCopy=true", StringComparison.Ordinal));
         third.Start();
         CatchesUp(cluster, node);
 

@@ -26,7 +26,8 @@ internal static class StatusReport
             identity.Label.Text, identity.Node.ToString(), formation.Begun!.Cluster.ToString(), options.ClusterName,
             ReplicaStatus.RoleOf(raft.Role), raft.Term.Value,
             leader?.Label, leader?.ClientAddress, raft.Commit.Value, view.Applied.Index.Value, raft.Last.Index.Value, view.Revision,
-            view.CompactRevision, raft.Configuration.Members.Length, LutraVersion.Text, loop.Repair is { } repair ? RepairText(repair) : HealthOf(replica), [])
+            view.CompactRevision, raft.Configuration.Members.Length, LutraVersion.Text,
+            loop.Repair is { } repair ? RepairText(repair) : HealthOf(replica), formation.Guard.Waiting)
         {
             MembershipNotReady = replica.AutoMembership?.NotReady,
             OutOfSpace = !replica.Maintenance.Space.HasRoom,

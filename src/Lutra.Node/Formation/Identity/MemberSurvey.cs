@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Lutra.Node.Peers;
 using Lutra.Raft;
 
@@ -24,6 +25,20 @@ internal sealed class MemberSurvey(RaftNode raft, Witness witness, long beganMs)
 
     /// <summary>Whether any member was heard, even one whose release does not answer.</summary>
     public bool HasMetMember { get; private set; }
+
+    /// <summary>The members that the answers name. Some may have joined or moved since the copy was made.</summary>
+    public ImmutableArray<PeerTarget> Targets { get; private set; } = [];
+
+    /// <summary>A learner whose log is more up to date than that of every voter, or null.</summary>
+    public string? LearnerAhead
+    {
+        get
+        {
+            var newest = answers.Where(answer => answer.Value.Summary.Last == Best).ToArray();
+            return Question.Last == Best || newest.Any(answer => answer.Value.Summary.Members.IsVoter(answer.Key))
+                ? null : newest[0].Value.Label;
+        }
+    }
 
     /// <summary>A member whose directory cannot be from the same history as this one, or null.</summary>
     public string? Diverged => answers.Values.FirstOrDefault(answer => HasDiverged(answer.Summary)).Label;
@@ -81,6 +96,9 @@ internal sealed class MemberSurvey(RaftNode raft, Witness witness, long beganMs)
         answers[member.Node] = (PrintableText.Of(member.Label), answer, nowMs);
         hasMemberStayed |= Question.Members.MemberOf(member.Node)?.PeerAddress == member.Location;
         highestTerm = answer.Evidence.Select(known => known.Term).Append(answer.Term).Append(highestTerm).Max();
+        var named = answer.Members.Members.Where(each => each.Node is not null).Select(each => new PeerTarget(each.PeerAddress, each.Node));
+        if (named.Except(Targets).ToArray() is { Length: > 0 } added)
+            Targets = Targets.AddRange(added);
         witness.Check(answer.Evidence, member.Cluster);
     }
 

@@ -28,6 +28,7 @@ internal sealed class FormationDriver : IDisposable
     private bool wantsToStop;
     private bool hasLeader;
     private ImmutableArray<Member> dialledReported = [];
+    private ImmutableArray<PeerTarget> dialledSurveyed = [];
     private (FormationStage, LogIndex, ClusterId?, string?, DirectorySummary?) announced;
     private string[] newcomers = [];
     private bool havePeersChanged;
@@ -219,7 +220,7 @@ internal sealed class FormationDriver : IDisposable
     /// </summary>
     private void Retarget(PeerConnections peers)
     {
-        dialledReported = Members.Reported;
+        (dialledReported, dialledSurveyed) = (Members.Reported, Guard.Surveyed);
         var targets = Members.Current.Members.Where(member => member.Node != Identity.Node)
             .SelectMany(member => OwnUrls.AddressesOf(member).Select(address => new PeerTarget(address, member.Node))).ToList();
         // A node that lost its data must hear from the cluster, even from members that it does not list, and also after its former
@@ -238,6 +239,7 @@ internal sealed class FormationDriver : IDisposable
         }
 
         targets.AddRange(newcomers.Select(address => new PeerTarget(address, null)));
+        targets.AddRange(dialledSurveyed);
         peers.SetTargets(targets);
     }
 
@@ -323,7 +325,7 @@ internal sealed class FormationDriver : IDisposable
             peers.SetHello(Hello);
         }
 
-        if (!hasLeader && dialledReported != Members.Reported)
+        if ((!hasLeader && dialledReported != Members.Reported) || dialledSurveyed != Guard.Surveyed)
             Retarget(peers);
         ReportOutcome();
     }

@@ -43,15 +43,21 @@ internal sealed class IdentityGuard
     /// <summary>This node runs on a copy, and accepts neither peers nor requests.</summary>
     public bool IsWithdrawn => witness.Own.Verdict is not null && (witness.Own.IsClone || readmission is not { IsCatchingUp: true });
 
+    /// <summary>Why the node is withdrawn and what to do; empty if it is not.</summary>
+    public ImmutableArray<string> Waiting =>
+        IsWithdrawn ? [witness.Own.Verdict!, readmission?.Obstacle ?? "This node does not serve requests."] : [];
+
     /// <summary>The response to requests while the node is withdrawn.</summary>
-    public string NotReady =>
-        $"{witness.Own.Verdict} {readmission?.Obstacle ?? "This node does not serve requests."} Nothing was changed.";
+    public string NotReady => $"{string.Join(' ', Waiting)} Nothing was changed.";
 
     /// <inheritdoc cref="Witness.Start"/>
     public NodeStart Start => witness.Start;
 
     /// <inheritdoc cref="MemberSurvey.Question"/>
     public DirectorySummary? Question => readmission?.Survey?.Question;
+
+    /// <inheritdoc cref="MemberSurvey.Targets"/>
+    public ImmutableArray<PeerTarget> Surveyed => readmission?.Survey?.Targets ?? [];
 
     /// <summary>Empty for a withdrawn node, whose knowledge may come from a history that the cluster never had.</summary>
     public IReadOnlyList<MemberEvidence> Evidence => IsWithdrawn ? [] : witness.Evidence;
@@ -65,7 +71,8 @@ internal sealed class IdentityGuard
     private bool CanCatchUp => !witness.Own.IsClone && raft is not null && !MemberSurvey.IsOnlyVoter(raft.Configuration, raft.Id);
 
     private string StopMessage => $"{witness.Own.Verdict} {(witness.Own.IsClone ? "" : SelfCheck.ReplaceAdvice(options.Label) + " ")}"
-        + (members.Cluster is null ? "" : $"If only copies remain, {AcceptOption} starts this one without the later writes.");
+        + (members.Cluster is null ? "" : $"If only copies remain, {AcceptOption} starts this one without the later writes.")
+        + (raft is null || witness.Own.IsClone ? "" : " Stop the other members before that, and replace them afterwards.");
 
     // A clone is reported by the peer that has found it, so it turns the others away silently.
     private PeerRefusal? Withdrawal =>
@@ -173,7 +180,8 @@ internal sealed class IdentityGuard
     private PeerRefusal Dispute(Hello accuser) => new(
         RefusalCause.Other,
         $"Node {accuser.Label} knows a state of node {options.Label} that the serving cluster does not have: one of them was started "
-        + $"from a copy. To keep the serving cluster, replace node {accuser.Label}. To keep its writes instead, use 'lutra recover'.")
+        + $"from a copy. To keep the serving cluster, stop and replace node {accuser.Label} before another member restarts. "
+        + "To keep its writes instead, use 'lutra recover'.")
     { ShowsEvidence = true };
 
     private void Warn(string line) => context.Log(NodeEventLevel.Warning, line);

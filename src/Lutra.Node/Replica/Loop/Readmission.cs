@@ -13,6 +13,7 @@ internal sealed class Readmission(NodeContext context, LutraNodeOptions options,
     private const int PatienceElectionTimeouts = 5;
 
     private VoteFloor? floor;
+    private string? learnerAhead;
     private long hadLeaderMillis;
     private bool acceptsLoss;
 
@@ -42,7 +43,18 @@ internal sealed class Readmission(NodeContext context, LutraNodeOptions options,
         else if (raft.Leader is not null)
             hadLeaderMillis = nowMillis;
         else if (nowMillis - hadLeaderMillis > PatienceMillis)
-            floor = null; // The log that set the floor may have been rolled back too.
+            AskAgain();
+    }
+
+    // The log that set the floor may have been rolled back too.
+    private void AskAgain()
+    {
+        floor = null;
+        if (learnerAhead is null)
+            return;
+        Report($"This node waits, because the newest log is that of node {learnerAhead}, a learner, which cannot lead. Stop that node. "
+            + "To keep its writes, run 'lutra recover' on its directory. "
+            + $"To lose them, start the other nodes once with {options.Names[OptionTable.AcceptOlderCopy]}, and replace it.");
     }
 
     private void Wait(MemberSurvey survey, long nowMillis)
@@ -75,6 +87,7 @@ internal sealed class Readmission(NodeContext context, LutraNodeOptions options,
     private void CatchUp(MemberSurvey survey, long nowMillis)
     {
         (floor, hadLeaderMillis, Survey, Obstacle) = (survey.Floor, nowMillis, null, null);
+        learnerAhead = survey.LearnerAhead;
         witness.SkipMissingStarts();
         // This also ends the term of a leader that still counts on what the node had acknowledged.
         raft.AdvanceTerm(floor.Term);

@@ -34,6 +34,9 @@ internal static class LeaderCheck
 
     private static string Advice(ClusterView cluster)
     {
+        // An older copy refuses all peers, so it cannot tell whether a majority is up.
+        if (cluster.Own.Waiting.Length > 0)
+            return string.Join(' ', cluster.Own.Waiting);
         var majority = $"A majority ({cluster.Majority} of {cluster.Voters.Count})";
         string[] empty = [.. cluster.Voters.Where(HasNoData).Select(member => member.Name)];
 
