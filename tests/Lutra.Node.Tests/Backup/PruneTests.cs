@@ -17,7 +17,8 @@ public sealed class PruneTests
         backup.Count(1, writes);
         Assert.Empty(backup.Verify().Problems);
 
-        new Expiry(SurveyOf(backup.Destination), TimeSpan.FromSeconds(5), idleWriter: null).Delete(_ => { });
+        // Only the newest base copy stays, so that the lost points are still within the retention six seconds later.
+        new Expiry(SurveyOf(backup.Destination), TimeSpan.Zero, idleWriter: null).Delete(_ => { });
         Assert.StartsWith("The retention promises every point since", Assert.Single(backup.Verify().Problems), StringComparison.Ordinal);
         backup.Count(1, 6);
         Assert.Single(backup.Verify().Problems);

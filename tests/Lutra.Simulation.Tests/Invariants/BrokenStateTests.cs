@@ -146,6 +146,7 @@ public sealed class BrokenStateTests
         foreach (var node in cluster.Nodes)
         {
             node.Kill();
+            node.Disk.Mount(cluster.Scheduler.StartProcess("forget")).Delete("log/committed");
             node.Start();
         }
 
