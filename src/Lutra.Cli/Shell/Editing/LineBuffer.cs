@@ -24,7 +24,12 @@ internal sealed class LineBuffer
     {
         if (text.Length + added.Length > LengthMax)
             return;
-        text.Insert(Cursor, added);
+
+        // Inserting takes time in proportion to the length, which adds up in a large paste.
+        if (Cursor == text.Length)
+            text.Append(added);
+        else
+            text.Insert(Cursor, added);
         Cursor += added.Length;
     }
 
