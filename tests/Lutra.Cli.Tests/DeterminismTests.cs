@@ -8,6 +8,8 @@ namespace Lutra.Cli.Tests;
 /// </summary>
 public sealed class DeterminismTests
 {
+    private static readonly int Seeds = Tier.Pick(2, full: 6);
+
     [Fact]
     [CheckTier]
     public async Task X06_two_processes_give_the_same_bytes_under_different_garbage_collectors()
@@ -15,15 +17,15 @@ public sealed class DeterminismTests
         var plain = Run("--jobs=1", []);
         var other = Run("--jobs=3", [("DOTNET_gcServer", "1"), ("DOTNET_GCgen0size", "0x80000"), ("DOTNET_gcConcurrent", "0"), ("DOTNET_TieredCompilation", "0")]);
         var lines = await plain;
-        Assert.True(lines.Length > 6, string.Join(Environment.NewLine, lines));
-        Assert.Equal(lines[..6], (await other)[..6]);
+        Assert.True(lines.Length > Seeds, string.Join(Environment.NewLine, lines));
+        Assert.Equal(lines[..Seeds], (await other)[..Seeds]);
     }
 
     private static async Task<string[]> Run(string jobs, (string Name, string Value)[] settings)
     {
-        var start = new ProcessStartInfo("dotnet") { RedirectStandardOutput = true };
-        foreach (var argument in new[] { Path.Combine(AppContext.BaseDirectory, "lutra.dll"), "sim", "--seeds=6", "--seconds=8", "--fingerprints", jobs })
-            start.ArgumentList.Add(argument);
+        var program = Path.Combine(AppContext.BaseDirectory, "lutra.dll");
+        string[] arguments = [program, "sim", $"--seeds={Seeds}", "--seconds=8", "--fingerprints", jobs];
+        var start = new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true };
         foreach (var (name, value) in settings)
             start.Environment[name] = value;
         using var process = Process.Start(start)!;

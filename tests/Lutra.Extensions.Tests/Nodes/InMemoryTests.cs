@@ -8,7 +8,7 @@ namespace Lutra.Extensions.Tests.Nodes;
 public sealed class InMemoryTests(RunningStore running)
 {
     [Fact]
-    public Task Nodes_in_parallel_share_nothing() => Task.WhenAll(Enumerable.Range(0, Tier.Pick(8, 8, 100)).Select(async number =>
+    public Task Nodes_in_parallel_share_nothing() => Task.WhenAll(Enumerable.Range(0, Tier.Pick(8, full: 100)).Select(async number =>
     {
         await using var node = await LutraNode.StartInMemoryAsync();
         await node.PutAsync($"keys/{number}", "otter");

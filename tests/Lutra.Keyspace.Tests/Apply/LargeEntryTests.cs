@@ -55,7 +55,7 @@ public sealed class LargeEntryTests
         var before = reference.Hash();
         Run(reference, kind);
         var crashIn = 1;
-        for (var hasCrashed = true; hasCrashed; crashIn += Tier.Pick(7, 1, 1))
+        for (var hasCrashed = true; hasCrashed; crashIn += Tier.Pick(7, full: 1))
         {
             using var store = Filled(options);
             store.Flush();

@@ -12,7 +12,7 @@ public sealed class DiscardTests
     [Fact]
     public void Power_cuts_replays_and_transfers_around_a_discard_end_in_the_new_history()
     {
-        foreach (var seed in Search.Rounds(Tier.Pick(30, 100, 2000)))
+        foreach (var seed in Search.Rounds(Tier.Pick(30, full: 2000)))
         {
             var random = new Random(seed);
             using var follower = new Follower();

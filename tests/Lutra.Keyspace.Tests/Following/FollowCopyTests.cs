@@ -11,7 +11,7 @@ public sealed class FollowCopyTests
     [Fact]
     public void Interrupted_copies_gaps_and_restarts_end_in_equal_hashes()
     {
-        foreach (var seed in Search.Rounds(Tier.Pick(10, 40, 1000)))
+        foreach (var seed in Search.Rounds(Tier.Pick(10, full: 1000)))
         {
             var random = new Random(seed);
             using var source = new KeyspaceFixture();

@@ -13,7 +13,7 @@ public sealed class StagedChangesTests
     public void Snapshots_and_a_forced_takeover_have_nothing_of_an_interrupted_copy()
     {
         var interrupted = 0;
-        foreach (var seed in Search.Rounds(Tier.Pick(40, 100, 2000)))
+        foreach (var seed in Search.Rounds(Tier.Pick(40, full: 2000)))
         {
             var random = new Random(seed);
             using var source = new KeyspaceFixture();

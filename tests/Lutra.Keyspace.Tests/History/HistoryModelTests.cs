@@ -12,7 +12,7 @@ public sealed class HistoryModelTests
     private readonly List<Change> changes = [];
     private readonly List<SortedDictionary<string, string>> states = [new(StringComparer.Ordinal), new(StringComparer.Ordinal)];
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Pick(12, 200, 2000))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Pick(12, full: 2000))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -10,7 +10,7 @@ public sealed class AutoMembershipTests
     [InlineData(true)]
     public void Scaling_with_a_simultaneous_rolling_restart_keeps_the_quorum(bool killsSurplus)
     {
-        foreach (var seed in Search.Rounds(Tier.Pick(1, 5, 100)))
+        foreach (var seed in Search.Rounds(Tier.Pick(1, full: 100)))
         {
             var set = new StatefulSet((ulong)seed, 3) { RequiresQuorum = true };
             foreach (var replicas in (int[])[5, 3, 5])
@@ -149,7 +149,7 @@ public sealed class AutoMembershipTests
     [InlineData(7, new[] { 1, 2, 3 })]
     public void Empty_pods_that_list_only_each_other_rejoin_after_their_members_are_removed(int replicas, int[] lost)
     {
-        foreach (var seed in Search.Rounds(Tier.Pick(1, 3, 30)))
+        foreach (var seed in Search.Rounds(Tier.Pick(1, full: 30)))
         {
             var set = new StatefulSet((ulong)seed, 3);
             set.Scale(replicas);
@@ -188,7 +188,7 @@ public sealed class AutoMembershipTests
     public void Random_changes_under_faults_end_in_one_healthy_cluster()
     {
         string[] faults = [KillFault.Title, PowerCutFault.Title, PartitionFault.Title, PauseFault.Title, BrokenConnectionsFault.Title, HandOverFault.Title, SlowDiskFault.Title, CrashPointFault.Title];
-        foreach (var seed in Search.Rounds(Tier.Pick(1, 10, 300)))
+        foreach (var seed in Search.Rounds(Tier.Pick(1, full: 300)))
         {
             var random = new Random(seed);
             var set = new StatefulSet((ulong)seed, 3);

@@ -7,7 +7,7 @@ public sealed class WatchThreadsTests : IDisposable
 {
     private const int Writers = 4;
 
-    private static readonly int WritesEach = Tier.Pick(500, 2000, 2000);
+    private static readonly int WritesEach = Tier.Pick(500, full: 2000);
 
     private readonly string folder = Directory.CreateTempSubdirectory("lutra-watch-").FullName;
 

@@ -9,7 +9,7 @@ public sealed class RandomTests
     public void Any_world_is_safe_and_recovers()
     {
         var only = Number("LUTRA_RAFT_SEED");
-        var count = only is null ? Number("LUTRA_RAFT_SEEDS") ?? Tier.Pick(100, 300, 3000) : 1;
+        var count = only is null ? Number("LUTRA_RAFT_SEEDS") ?? Tier.Pick(100, full: 3000) : 1;
         var committed = 0;
         for (var seed = only ?? 0; seed < (only ?? 0) + count; seed++)
         {

@@ -88,7 +88,7 @@ public sealed class RestSweepTests : IDisposable
         var operations = ApiDocument.Own.Operations.Where(one => one.Path is not "/watch" && !one.Path.StartsWith("/raft/", StringComparison.Ordinal))
             .SelectMany(one => RequestCorruption.All(new Askable(one.Path, one.Verb, one.Operation)).Where(request => request.Body.Length < 100_000 && request.Target.Length < 10_000)).ToArray();
         string[] verbs = ["GET", "PUT", "POST", "DELETE", "HEAD", "PATCH"];
-        for (var round = 0; round < Tier.Pick(500, 1500, 1500); round++)
+        for (var round = 0; round < Tier.Pick(500, full: 1500); round++)
         {
             var (one, other, third) = (Pick(operations), Pick(operations), Pick(operations));
             if (one.Target.StartsWith("/watch", StringComparison.Ordinal))

@@ -18,7 +18,7 @@ public sealed class ConnectionModelTests : IAsyncLifetime
     private RawHttp2 connection = null!;
     private ModelClient client = null!;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Pick(3, 6, 200))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Pick(3, full: 200))];
 
     private ClientAccounts Accounts => node.Clients;
 

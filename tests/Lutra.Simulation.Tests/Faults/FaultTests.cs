@@ -5,7 +5,8 @@ namespace Lutra.Simulation.Tests.Faults;
 
 public sealed class FaultTests
 {
-    public static TheoryData<string> Faults => [.. RandomScenario.FaultNames];
+    // In the gate, the seeds of the native simulator draw from all faults.
+    public static TheoryData<string> Faults => [.. RandomScenario.FaultNames.Where((_, at) => at % Tier.Pick(4, full: 1) == 0)];
 
     [Theory]
     [MemberData(nameof(Faults))]

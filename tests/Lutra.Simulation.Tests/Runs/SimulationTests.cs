@@ -5,7 +5,7 @@ namespace Lutra.Simulation.Tests.Runs;
 /// <summary>Whole nodes on one thread with every fault.</summary>
 public sealed class SimulationTests
 {
-    public static TheoryData<ulong> Seeds => [.. Enumerable.Range(1, Tier.Pick(4, 10, 30)).Select(seed => (ulong)seed)];
+    public static TheoryData<ulong> Seeds => [.. Enumerable.Range(1, Tier.Pick(4, full: 30)).Select(seed => (ulong)seed)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -57,7 +57,7 @@ public sealed class MemtableTests
                 state.AssertShownBy(view, random);
                 view.Dispose();
             }
-        }).Check(Seeded.Cases(Tier.Pick(15, 40, 400)));
+        }).Check(Seeded.Cases(Tier.Pick(15, full: 400)));
 
     [Fact]
     public void Key_cursors_skip_old_versions_and_puts_that_the_view_does_not_see()

@@ -65,7 +65,7 @@ public sealed class TableModelTests
             Assert.True(options != TableFixture.Small || fixture.TablePaths.Count <= options.TablesMax);
             Assert.Empty(fixture.Failures);
             Assert.Null(fixture.Crash);
-        }).Check(Seeded.Cases(Tier.Pick(15, 40, 400)));
+        }).Check(Seeded.Cases(Tier.Pick(15, full: 400)));
 
     [Theory]
     [InlineData(false)]
@@ -96,7 +96,7 @@ public sealed class TableModelTests
                 Assert.Equal(expected, found);
             }
             Assert.True(rule.Dropped > 0);
-        }).Check(Seeded.Cases(Tier.Pick(15, 40, 400)));
+        }).Check(Seeded.Cases(Tier.Pick(15, full: 400)));
 
     [Fact]
     public void Every_reference_has_its_blob_through_sweeps_interrupted_merges_and_power_cuts() =>
@@ -131,7 +131,7 @@ public sealed class TableModelTests
             fixture.Settle();
             Assert.Empty(fixture.Failures);
             Assert.Null(fixture.Crash);
-        }).Check(Seeded.Cases(Tier.Pick(10, 30, 400)));
+        }).Check(Seeded.Cases(Tier.Pick(10, full: 400)));
 
     private static TableOptions OptionsOf(bool withBlobs, Random random) =>
         withBlobs ? TableFixture.WithBlobs : random.Next(2) == 0 ? TableFixture.Small : TableFixture.SmallTables;
