@@ -72,13 +72,13 @@ internal static class FailingRequests
 
     public static async Task AlarmAsync()
     {
-        Tools.Require("etcdctl");
         await using var cluster = await DoctorCluster.StartAsync(1);
         using var raise = new StringContent("""{"action":"ACTIVATE","memberID":"1","alarm":"CORRUPT"}""");
         using var response = await cluster.Http().PostAsync(new Uri(cluster.Url(1), "/v3/maintenance/alarm"), raise);
         response.EnsureSuccessStatusCode();
 
-        await cluster.RunAsPrintedAsync((await cluster.FindsAsync("The alarm CORRUPT is active")).Command);
+        // On a terminal, the command asks for confirmation.
+        await cluster.RunAsPrintedAsync((await cluster.FindsAsync("The alarm CORRUPT is active")).Command + " --yes");
         await cluster.HealthyAsync();
     }
 

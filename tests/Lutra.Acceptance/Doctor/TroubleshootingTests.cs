@@ -28,7 +28,7 @@ public sealed class TroubleshootingTests
         ["writing or syncing a file failed"] = FailingNodes.FailedSyncAsync,
         ["the disk hangs"] = FailingNodes.HangingDiskAsync,
         ["another process uses the directory"] = FailingNodes.SecondProcessAsync,
-        ["a file other than a table is corrupt"] = FailingNodes.CorruptFileAsync,
+        ["the identity, the vote, or a log entry"] = FailingNodes.CorruptFileAsync,
         ["it is behind"] = FailingNodes.BehindAsync,
         ["a table is corrupt"] = FailingNodes.CorruptTableAsync,
         ["the data disk hangs"] = FailingNodes.HangingDataDiskAsync,

@@ -84,7 +84,7 @@ public sealed class SyncErrorTests
         {
             await work.ProgressAsync(10);
             cluster.Kill(0);
-            cluster.Start(
+            cluster.StartUnder(
                 0, "strace", "-f", "-qq", "-o", "/dev/null", "-e", "trace=fsync,fdatasync", "-e", $"inject=fsync,fdatasync:error=EIO:when={1 + (point % NthMax)}");
             var started = Stopwatch.GetTimestamp();
             while (!cluster.Process(0).HasExited && Stopwatch.GetElapsedTime(started) < LinkedCluster.Patience)

@@ -48,6 +48,9 @@ internal sealed class LinkedCluster : RealCluster
 
     public override string FolderOf(int node) => Options.FolderOf?.Invoke(node) ?? Path.Combine(Folder, $"{node + 1}");
 
+    /// <param name="wrapper">A program with options that runs the node, such as strace.</param>
+    public void StartUnder(int node, params string[] wrapper) => StartCommand(node, [.. wrapper, .. CommandOf(node)]);
+
     /// <summary>
     /// Waits until the node answers a linearizable read or ends. False if it ended, which requires the right exit code and no stack trace.
     /// </summary>

@@ -273,7 +273,7 @@ public sealed class OlderCopyTests
     [InlineData(1500)]
     public void Machines_that_are_reverted_faster_than_they_catch_up_serve_again(int pauseMillis)
     {
-        foreach (var seed in Search.Rounds(Tier.Pick(2, 10, 100)))
+        foreach (var seed in Search.Rounds(Tier.Pick(2, full: 100)))
         {
             var (cluster, follower, _) = WithOlderCopy((ulong)seed);
             var images = cluster.Nodes.ToDictionary(node => node, node => node.Disk.Save());
