@@ -58,16 +58,29 @@ public sealed class SourceCostTests
         await lutra.FollowAsync();
         await etcd.UntilAsync(async () =>
         {
-            var status = await etcd.CallAsync("Maintenance/Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser);
-            for (var member = 1; member < 3 && status.Leader != status.Header.MemberId; member++)
-            {
-                var move = new Pb.MoveLeaderRequest { TargetID = status.Header.MemberId };
-                await ((Task)etcd.CallAsync("Maintenance/MoveLeader", move, Pb.MoveLeaderResponse.Parser, member))
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            }
-
+            await TryLeadAsync(etcd, member: 0);
             return await CallsAsync(etcd, "Watch", 1) + await CallsAsync(etcd, "Watch", 2) > 0;
         });
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task The_watch_continues_when_the_only_endpoint_begins_to_lead()
+    {
+        await using var etcd = await new RealEtcd(ClusterOptions.Etcd(3, ReferenceEtcd.Program)).StartedAsync();
+        await etcd.UntilAsync(() => TryLeadAsync(etcd, member: 1));
+        await using var lutra = new LutraStore(1, $"--follow={etcd.Url(0)}");
+        var node = lutra.Start(0);
+        await lutra.UntilAsync("/follow", "last_equal");
+        var (watches, failures) = (await CallsAsync(etcd, "Watch"), Failures());
+        await etcd.UntilAsync(() => TryLeadAsync(etcd, member: 0));
+        var polls = await CallsAsync(etcd, "LeaseLeases");
+        await etcd.UntilAsync(async () => await CallsAsync(etcd, "LeaseLeases") >= polls + 4);
+
+        // The election may fail a read, which also ends the watch.
+        Assert.True(await CallsAsync(etcd, "Watch") == watches || Failures() > failures);
+
+        int Failures() => node.Output.AsSpan().Count("Following the source failed");
     }
 
     [Fact]
@@ -163,6 +176,22 @@ public sealed class SourceCostTests
         await node.UntilAsync(() => Regex.IsMatch(node.Output, "authentication failed.*Correct the file"));
         await File.WriteAllTextAsync(file, $"root:{Store.RootPassword}\n");
         await lutra.UntilEqualAsync(etcd);
+    }
+
+    /// <summary>Whether the member leads. If not, the others are asked to transfer the leadership to it.</summary>
+    private static async Task<bool> TryLeadAsync(RealEtcd etcd, int member)
+    {
+        var status = await etcd.CallAsync("Maintenance/Status", new Pb.StatusRequest(), Pb.StatusResponse.Parser, member);
+        if (status.Leader == status.Header.MemberId)
+            return true;
+        var move = new Pb.MoveLeaderRequest { TargetID = status.Header.MemberId };
+        foreach (var other in etcd.All.Except([member]))
+        {
+            await ((Task)etcd.CallAsync("Maintenance/MoveLeader", move, Pb.MoveLeaderResponse.Parser, other))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+
+        return false;
     }
 
     private static double ValueOf(string metrics, string name) =>
