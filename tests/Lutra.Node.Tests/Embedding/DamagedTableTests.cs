@@ -1,3 +1,4 @@
+using System.Net.NetworkInformation;
 using System.Text;
 
 namespace Lutra.Node.Tests.Embedding;
@@ -67,6 +68,37 @@ public sealed class DamagedTableTests : IDisposable
         await using var node = await StartAsync(segmentBytes: 4 * 1024 * 1024);
         var keys = node.WatchAsync(new WatchOperation(KeyRange.All, new Revision(1))).SelectMany(batch => batch.Events).Select(change => change.Current.KeyText());
         Assert.Equal(Enumerable.Range(0, Keys).Select(key => $"key {key:000}"), await keys.Take(Keys).ToArrayAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_single_node_flushes_when_it_stops_unless_the_drain_has_used_up_the_time(bool drains)
+    {
+        await FillAsync(segmentBytes: 128 * 1024, untilLogIsCut: true);
+        var port = LoopbackPorts.Next();
+        await using var node = await LutraNode.StartAsync(new LutraNodeOptions
+        {
+            Directory = folder,
+            Address = "localhost:2379",
+            ListenForPeers = true,
+            PeerListenAddress = $"127.0.0.1:{port}",
+            SegmentSizeBytes = 4 << 20,
+            RequestTimeoutMillis = 120_000,
+        });
+        await node.WaitUntilReadyAsync();
+        await node.PutAsync("last", "1");
+        var loop = await node.Host.Ask(static (loop, _) => loop, TestContext.Current.CancellationToken);
+        var tables = loop.Replica!.Tables;
+        var applied = tables.Applied.Index;
+
+        // The port closes after the drain and the flush.
+        bool IsClosed() => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().All(listener => listener.Port != port);
+        if (!drains)
+            loop.Post(() => SpinWait.SpinUntil(IsClosed, TimeSpan.FromMinutes(1)));
+        await node.StopAsync(drains ? 60_000 : 300);
+
+        Assert.Equal(drains, tables.Durable.Index >= applied);
     }
 
     /// <param name="untilLogIsCut">Waits until the log no longer begins with the first entry, so that the tables cannot be built anew from it.</param>

@@ -242,22 +242,22 @@ internal sealed class NodeHost : IDisposable
 
         var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         loop.Post(() => loop.Drain(drainMillis, () => drained.TrySetResult()));
-        await drained.Task.WaitAsync(TimeSpan.FromMilliseconds(drainMillis + 500)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMilliseconds(drainMillis + 500));
+        await drained.Task.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Backup is not null)
             await Backup.FinishAsync().ConfigureAwait(false);
-        if (loop.Replica is { Storage.CanBeRepaired: false } alone)
-            await FlushAsync(alone.Tables, drainMillis).ConfigureAwait(false);
+        if (!deadline.IsCancellationRequested && loop.Replica is { Storage.CanBeRepaired: false } alone)
+            await FlushAsync(alone.Tables, deadline.Token).ConfigureAwait(false);
         Dispose();
         stopped.TrySetResult();
     }
 
     /// <summary>Replaying a write reads the version that it replaced, so damage to a dead value would prevent the next start.</summary>
-    private static async Task FlushAsync(TableStore tables, long timeoutMillis)
+    private static async Task FlushAsync(TableStore tables, CancellationToken deadline)
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timeoutMillis));
         var applied = tables.Applied.Index;
         tables.RequestFlush();
-        while (tables.Durable.Index < applied && tables.WriteFailure is null && !timeout.IsCancellationRequested)
+        while (tables.Durable.Index < applied && tables.WriteFailure is null && !deadline.IsCancellationRequested)
             await Polling.DelayAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
