@@ -194,6 +194,9 @@ public sealed class LutraClient : ILutraClient, IDisposable
         return options.AddIdempotencyKeys ? (given with { IdempotencyKey = NewKey() }, CallSafety.WriteWithKey) : (given, CallSafety.WriteOnce);
     }
 
+    /// <summary>Whether the server in use is etcd, judging by its last response.</summary>
+    internal bool UsesEtcd => endpoints[health.Preferred] is GrpcEndpoint { HasAnsweredAsEtcd: true };
+
     internal ValueTask<Alarm[]> AlarmAsync(AlarmAction action, Alarm alarm, CancellationToken cancellationToken) => calls.RunAsync(
         CallSafety.Read,
         (endpoint, stop) => endpoint is GrpcEndpoint grpc

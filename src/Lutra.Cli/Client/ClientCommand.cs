@@ -63,6 +63,9 @@ internal abstract class ClientCommand : Command
 
     protected bool HasEndpoints(ParseResult parsed) => parsed.GetValue(endpoints) is { Length: > 0 };
 
+    /// <summary>Whether to advise <c>undo</c>, which etcd lacks. It is known after the first response.</summary>
+    protected static bool CanUndo(ILutraClient client) => client is not LutraClient { UsesEtcd: true };
+
     protected static string[] Split(string list) => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Creates a client. Endpoints without a scheme use https if any TLS option was given.</summary>

@@ -41,7 +41,7 @@ internal sealed class DelCommand : ClientCommand
             ResultWriter.Json(new JsonObject { ["deleted"] = done.Deleted, ["revision"] = done.Revision.Value });
         else
             Console.Out.WriteLine(done.Deleted);
-        if (single is null && done.Deleted > 0 && writer.IsTable)
+        if (single is null && done.Deleted > 0 && writer.IsTable && CanUndo(client))
             ErrorOutput.Hint($"To get the keys back: lutra undo {done.Revision}");
         if (done.Deleted == 0 && single is [.., '/' or '*'])
             ErrorOutput.Hint($"To delete all keys with a prefix: lutra del --prefix '{ResultWriter.Text(single.TrimEnd('*'))}'");

@@ -46,7 +46,7 @@ internal sealed class ApplyCommand : ClientCommand
         // Standard output has only JSON, if that was asked for.
         var text = writer.IsJson ? Console.Error : Console.Out;
         ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, isWhole: options.IsDryRun(parsed));
-        foreach (var note in NotesOf(plan, document))
+        foreach (var note in NotesOf(plan, document, CanUndo(client)))
             ErrorOutput.Note(note);
 
         var writes = plan.Changes.Count > 0 && !options.IsDryRun(parsed);
@@ -58,8 +58,9 @@ internal sealed class ApplyCommand : ClientCommand
             return ExitCode.CompareFailed;
         }
 
+        var advice = CanUndo(client) ? $" To take it back: lutra undo {after.Revision}" : "";
         if (writes)
-            await text.WriteLineAsync($"Applied as revision {after.Revision}. To take it back: lutra undo {after.Revision}");
+            await text.WriteLineAsync($"Applied as revision {after.Revision}.{advice}");
         if (writer.IsJson)
             ResultWriter.Json(JsonOf(plan, after.Revision, writes));
         return ExitCode.Ok;
@@ -86,7 +87,7 @@ internal sealed class ApplyCommand : ClientCommand
         change.Before is { } before ? ResultWriter.Text(before.Value.Span) : null,
         change.After is { } after ? ResultWriter.Text(after.Value.Span) : null);
 
-    private static IEnumerable<string> NotesOf(SettingsPlan plan, SettingsDocument document)
+    private static IEnumerable<string> NotesOf(SettingsPlan plan, SettingsDocument document, bool canUndo)
     {
         KeyValue[] puts = [.. plan.Changes.Select(each => each.After).OfType<KeyValue>()];
         if (Describe(puts.Where(each => each.KeyText().Contains(SettingNames.EscapedSlash, StringComparison.Ordinal))) is { } escaped)
@@ -99,7 +100,7 @@ internal sealed class ApplyCommand : ClientCommand
             yield return $"not in the file, but kept because of a lease: {leased}.";
         if (Describe(plan.Expiring) is { } expiring)
             yield return $"in the file, but will still expire with a lease: {expiring}.";
-        if (!plan.Changes.All(new RevertPage().TryAdd))
+        if (canUndo && !plan.Changes.All(new RevertPage().TryAdd))
             yield return "these values are so large that an undo would take several revisions.";
 
         static string? Describe(IEnumerable<KeyValue> keys) => keys.ToArray() switch

@@ -40,6 +40,8 @@ internal sealed class EtcdConnection(GrpcChannel channel, string name)
         return Parse(reply, read, isWrite: true);
     }
 
+    public bool HasAnsweredAsEtcd => channel.IsLutra == false;
+
     /// <summary>
     /// Whether the server is Lutra rather than etcd. Every response header says so; if there was none yet, this sends a health check.
     /// </summary>

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Tests.BadInput;
+using Lutra.Cli.Tests.Bench;
 
 namespace Lutra.Cli.Tests.Editing;
 
@@ -40,6 +41,23 @@ public sealed class EverydayCommandTests : IAsyncLifetime
         Assert.Equal("No changes; 3 unchanged.", await RunAsync(0, "apply FILE --prefix shop"));
         Assert.Equal((before.Next, 1), (Node.Revision, (await Node.GetAsync("shop/Same"))!.Version));
         Assert.Equal("Mail:\n  Host: new\n  Tls: \"no\"\nSame: old", await RunAsync(0, "get --prefix shop --format yaml"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Undo_is_advised_unless_the_server_is_etcd(bool isEtcd)
+    {
+        // The proxy drops the header by which a client recognizes Lutra.
+        await using var proxy = await FaultyStore.StartAsync(served.Address);
+        await File.WriteAllTextAsync(file, "a: 1");
+        foreach (var command in (string[][])[["apply", file], ["del", "-o", "table"]])
+        {
+            var run = await CommandRun.OfAsync(
+                [.. command, "--prefix", "shop/", "--yes", "--timeout", "1m", "-s", isEtcd ? proxy.Address : served.Address]);
+            Assert.True(run.Exit == 0, run.Errors);
+            Assert.Equal(!isEtcd, (run.Output + run.Errors).Contains("lutra undo", StringComparison.Ordinal));
+        }
     }
 
     [Fact]
