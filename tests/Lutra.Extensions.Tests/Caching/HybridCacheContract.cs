@@ -74,6 +74,28 @@ public abstract class HybridCacheContract : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Concurrent_misses_share_a_computation_even_if_they_write_nothing()
+    {
+        var options = new HybridCacheEntryOptions
+        {
+            Flags = HybridCacheEntryFlags.DisableLocalCacheWrite | HybridCacheEntryFlags.DisableDistributedCacheWrite,
+        };
+        TaskCompletionSource started = new(), release = new();
+        var first = cache.GetOrCreateAsync("a", ComputeAsync, options).AsTask();
+        await started.Task;
+        var second = cache.GetOrCreateAsync("a", ComputeAsync, options).AsTask();
+        release.SetResult();
+        Assert.Equal((1, 1, 2), (await first, await second, await GetAsync("a")));
+
+        async ValueTask<int> ComputeAsync(CancellationToken token)
+        {
+            started.TrySetResult();
+            await release.Task.WaitAsync(token);
+            return Interlocked.Increment(ref computed);
+        }
+    }
+
+    [Fact]
     public async Task The_computation_is_cancelled_with_its_last_caller()
     {
         using var caller = new CancellationTokenSource();
