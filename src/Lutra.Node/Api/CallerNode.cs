@@ -51,6 +51,8 @@ public sealed class CallerNode : ILutraClient
     /// <summary>The account that its calls are charged to.</summary>
     internal ClientAccount Client => path.Client;
 
+    internal Credential Credential => path.Credential;
+
     /// <inheritdoc cref="UserHandler.IsRestricted"/>
     internal bool IsRestricted => path.Node.Running?.Users.IsRestricted(Caller) ?? false;
 

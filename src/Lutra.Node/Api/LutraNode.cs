@@ -385,8 +385,9 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
 
     private NodeHost? Running => Lifecycle.Running;
 
-    private CallerNode CreateCaller(in Caller caller, Func<Caller>? reauthenticate, bool waitsForStart = false) =>
-        new(new RequestPath(Lifecycle, Clients.Embedded, caller, reauthenticate, waitsForStart));
+    internal CallerNode CreateCaller(
+        in Caller caller, Func<Caller>? reauthenticate, Credential credential = default, bool waitsForStart = false) =>
+        new(new RequestPath(Lifecycle, Clients.Embedded, caller, reauthenticate, waitsForStart) { Credential = credential });
 
     private async Task SettleLeasesAsync()
     {

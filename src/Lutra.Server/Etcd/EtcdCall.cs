@@ -5,15 +5,17 @@ using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
+using Lutra.Server.Transport.Tls;
 
 namespace Lutra.Server.Etcd;
 
 /// <summary>One call, with what its handler needs.</summary>
 /// <param name="metadata">Returns a metadata value by its lower-case name, or null.</param>
 /// <param name="cancellation">Cancelled by the client, its deadline or disconnection, and by <see cref="LeaderTimeout"/>.</param>
-/// <param name="certificate">The user in the caller's certificate, or null.</param>
+/// <param name="certificate">Null without TLS.</param>
 internal sealed class EtcdCall(
-    EtcdApi api, LutraNode node, ClientAccount client, Func<string, string?> metadata, string? certificate, MessageWriter reply, CancellationToken cancellation)
+    EtcdApi api, LutraNode node, ClientAccount client, Func<string, string?> metadata, CallerCertificate? certificate,
+    MessageWriter reply, CancellationToken cancellation)
 {
     private static readonly string IdempotencyKeyMetadata = LutraHeaders.IdempotencyKey.ToLowerInvariant();
 

@@ -2,17 +2,19 @@ using Lutra.Node.Admission;
 using Lutra.Protocol;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Logging;
+using Lutra.Server.Transport.Tls;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Server.Etcd;
 
 /// <summary>Runs a method independently of its transport: checks access, applies the deadline and maps refusals to etcd's errors.</summary>
 /// <param name="metadata">Returns a metadata value by its lower-case name, or null.</param>
-/// <param name="certificate">The user in the client's verified certificate, or null.</param>
+/// <param name="certificate">Null without TLS.</param>
 /// <param name="deadline">Null: none.</param>
 /// <param name="aborted">Cancelled when the client disconnects.</param>
 internal sealed class EtcdInvocation(
-    EtcdApi api, ClientAccount client, Func<string, string?> metadata, string? certificate, MessageWriter reply, CancellationTokenSource? deadline, CancellationToken aborted)
+    EtcdApi api, ClientAccount client, Func<string, string?> metadata, CallerCertificate? certificate,
+    MessageWriter reply, CancellationTokenSource? deadline, CancellationToken aborted)
 {
     /// <param name="requests">Holds the message already if the method takes only one.</param>
     public async Task RunAsync(EtcdMethod method, MessageReader requests)

@@ -22,7 +22,7 @@ internal sealed class Http2Server(GrpcServer grpc, AspNetServer others, Connecti
         return new Http2Connection(transport, transport.Features.GetRequiredFeature<ClientAccount>(), limits, Create, time).RunAsync();
 
         Http2Stream Create(Http2Connection connection, RequestHead head) => !isRefused && GrpcServer.IsCall(head)
-            ? new GrpcStream(grpc, connection, head, certificate?.User)
+            ? new GrpcStream(grpc, connection, head, certificate)
             : new AspNetStream(others, connection, head);
     }
 }

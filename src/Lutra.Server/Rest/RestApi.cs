@@ -115,7 +115,7 @@ internal sealed class RestApi
 
     private async Task AuthenticateAsync(HttpContext http, RestRoute route, PathValues values, ReadOnlyMemory<char> query, LutraNode local)
     {
-        var credentials = RequestCredentials.OfHeader(http.Request.Headers.Authorization, http.Features.Get<CallerCertificate>()?.User);
+        var credentials = RequestCredentials.OfHeader(http.Request.Headers.Authorization, http.Features.Get<CallerCertificate>());
         var caller = await Authenticator.AuthenticateAsync(local, Accounts.Of(http), credentials, showsData: !route.IsNodeStatus, http.RequestAborted);
         if (route.Access == RequiredAccess.Root)
             caller.CheckRoot();

@@ -14,7 +14,7 @@ internal static class ConsoleCaller
     {
         try
         {
-            var certificate = call.Http.Features.Get<CallerCertificate>()?.User;
+            var certificate = call.Http.Features.Get<CallerCertificate>();
             var credentials = RequestCredentials.OfHeader(call.Http.Request.Headers.Authorization, certificate);
             var found = await call.Api.Authenticator.AuthenticateAsync(node, call.Client, credentials, showsData: false, call.Aborted);
             return node.Auth.CheckUser(found.Caller) is null ? found.Caller : null;

@@ -31,11 +31,14 @@ internal sealed class RequestPath(NodeLifecycle node, ClientAccount client, Call
 
     public Caller Caller => caller;
 
+    public Credential Credential { get; init; }
+
     /// <summary>The same caller on another connection.</summary>
-    public RequestPath On(ClientAccount connection) => new(node, connection, caller, reauthenticate, waitsForStart);
+    public RequestPath On(ClientAccount connection) => new(node, connection, caller, reauthenticate, waitsForStart) { Credential = Credential };
 
     /// <summary>The path for users and history, for which every caller inside the process waits for the start.</summary>
-    public RequestPath WaitingIfInside() => new(node, client, caller, reauthenticate, waitsForStart: caller.Kind == CallerKind.Inside);
+    public RequestPath WaitingIfInside() =>
+        new(node, client, caller, reauthenticate, waitsForStart: caller.Kind == CallerKind.Inside) { Credential = Credential };
 
     /// <summary>Runs a request. With a static handler, this allocates nothing once the node has started.</summary>
     public ValueTask<TResult> RunAsync<TRequest, TResult>(

@@ -1,4 +1,5 @@
 using Lutra.Keyspace.Auth;
+using Lutra.Node;
 using Lutra.Node.Admission;
 using Lutra.Server.Auth;
 
@@ -55,11 +56,11 @@ internal sealed class Authenticator : IDisposable
         if (!node.Auth.IsEnabled)
             return new(node.As(Caller.Nobody));
         if (credentials.Token is { } token)
-            return jwt is not null ? new(node.As(FromSignedToken(token))) : FromSimpleTokenAsync(node, token, stop);
+            return jwt is not null ? new(FromSignedToken(node, token)) : FromSimpleTokenAsync(node, token, stop);
         if (credentials.Name is not null)
             return FromPasswordAsync(node, client, credentials.Name, credentials.Password!, stop);
-        if (options.CertificatesNameUsers && credentials.Certificate is { Length: > 0 } named)
-            return new(node.As(Now(), Now));
+        if (options.CertificatesNameUsers && credentials.Certificate?.User is { Length: > 0 } named)
+            return new(node.CreateCaller(Now(), Now, new(CredentialKind.Certificate)));
         return new(node.As(Caller.Nobody));
 
         Caller Now() => node.Host.Users.CallerOf(named, node.Auth);
@@ -84,15 +85,20 @@ internal sealed class Authenticator : IDisposable
     private bool IsBootstrapping(LutraNode node) => options.Bootstrap is { IsCompleted: false }
         || (node.Options.Follower is { HasCredentials: true } && node.Lifecycle.Running is not { Following.AwaitsCopy: false });
 
-    private Caller FromSignedToken(string token) => jwt!.Read(token) is { } read ? Caller.User(read.User, read.AuthRevision) : throw InvalidToken();
+    private CallerNode FromSignedToken(LutraNode node, string token) => jwt!.Read(token) is { } read
+        ? node.CreateCaller(Caller.User(read.User, read.AuthRevision), null, new(CredentialKind.Token))
+        : throw InvalidToken();
 
     private static ValueTask<CallerNode> FromSimpleTokenAsync(LutraNode node, string token, CancellationToken stop)
     {
         // Read the state before the token: if users change in between, the caller only counts as outdated and is checked again.
         var auth = node.Auth;
-        return node.UserOfToken(token) is { } user ? new(node.As(node.Host.Users.CallerOf(user, auth), Reauthenticate)) : SlowAsync();
+        return node.UserOfToken(token) is { } user ? new(As(node.Host.Users.CallerOf(user, auth))) : SlowAsync();
 
-        async ValueTask<CallerNode> SlowAsync() => await node.UserOfTokenAsync(token, stop) is not null ? node.As(Reauthenticate(), Reauthenticate) : throw InvalidToken();
+        async ValueTask<CallerNode> SlowAsync() =>
+            await node.UserOfTokenAsync(token, stop) is not null ? As(Reauthenticate()) : throw InvalidToken();
+
+        CallerNode As(Caller caller) => node.CreateCaller(caller, Reauthenticate, new(CredentialKind.Token));
 
         Caller Reauthenticate()
         {
@@ -104,7 +110,7 @@ internal sealed class Authenticator : IDisposable
     private async ValueTask<CallerNode> FromPasswordAsync(LutraNode node, ClientAccount client, string name, string password, CancellationToken stop)
     {
         var caller = await CheckAsync();
-        return node.As(caller, Reauthenticate);
+        return node.CreateCaller(caller, Reauthenticate, new(CredentialKind.Password));
 
         async ValueTask<Caller> CheckAsync()
         {

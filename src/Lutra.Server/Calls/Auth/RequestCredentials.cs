@@ -1,16 +1,16 @@
 using System.Text;
+using Lutra.Server.Transport.Tls;
 
 namespace Lutra.Server.Calls.Auth;
 
 /// <summary>The credentials of one request; null for those it does not have.</summary>
-/// <param name="Certificate">The user in a verified client certificate.</param>
-internal readonly record struct RequestCredentials(string? Token, string? Name, string? Password, string? Certificate)
+internal readonly record struct RequestCredentials(string? Token, string? Name, string? Password, CallerCertificate? Certificate)
 {
     private const int BasicLengthMax = 8 * 1024;
     private const string BearerScheme = "Bearer ", BasicScheme = "Basic ";
 
     /// <summary>Parses an Authorization header. Throws <see cref="LutraException"/> (login failed) if it is malformed.</summary>
-    public static RequestCredentials OfHeader(string? header, string? certificate)
+    public static RequestCredentials OfHeader(string? header, CallerCertificate? certificate)
     {
         if (string.IsNullOrEmpty(header))
             return new RequestCredentials(null, null, null, certificate);

@@ -50,7 +50,7 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
             deadline = DeadlineOf(call, method);
             if (method is SingleRequestMethod)
                 await requests.ReadOnlyMessageAsync(deadline?.Token ?? call.Aborted);
-            await new EtcdInvocation(api, client, call.Head.Find, call.User, reply, deadline, call.Aborted).RunAsync(method, requests);
+            await new EtcdInvocation(api, client, call.Head.Find, call.Certificate, reply, deadline, call.Aborted).RunAsync(method, requests);
             reply.End(GrpcTrailers.Of(GrpcStatusCode.Ok, "", null));
         }
         catch (Exception failure)

@@ -1,12 +1,14 @@
 using Lutra.Server.Transport.Http2;
+using Lutra.Server.Transport.Tls;
 
 namespace Lutra.Server.Etcd.Grpc;
 
 /// <summary>The HTTP/2 stream of one call.</summary>
-/// <param name="user">The user in the client's certificate, or null.</param>
-internal sealed class GrpcStream(GrpcServer server, Http2Connection connection, RequestHead head, string? user) : Http2Stream(connection, head)
+/// <param name="certificate">Null without TLS.</param>
+internal sealed class GrpcStream(GrpcServer server, Http2Connection connection, RequestHead head, CallerCertificate? certificate)
+    : Http2Stream(connection, head)
 {
-    public string? User => user;
+    public CallerCertificate? Certificate => certificate;
 
     public string Path => Head.Path;
 

@@ -13,6 +13,9 @@ internal sealed class CallerCertificate(PeerProof peer)
     /// <summary>The common name of a trusted client; null if there is none.</summary>
     public string? User { get; set; }
 
+    /// <summary>The SPIFFE ID of a trusted client; null if there is none.</summary>
+    public string? SpiffeId { get; set; }
+
     /// <summary>Whether the caller is a trusted peer.</summary>
     public PeerProof Peer { get; set; } = peer;
 }

@@ -78,6 +78,7 @@ internal sealed class ServerTls
     {
         standing.ClientFault = current.FaultOfClient(shown, between) ?? FaultOfHosts(shown);
         standing.User = standing.ClientFault is null ? CommonName.Of(shown) : null;
+        standing.SpiffeId = standing.ClientFault is null ? SpiffeId.Of(shown) : null;
         if (peers is not null)
             standing.Peer = peers.Judge(shown, between);
         if (standing is { ClientFault: null } or { Peer.Fault: null })
