@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Following;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
@@ -22,12 +23,12 @@ internal sealed class AuthApplier(TableStore tables)
     /// <summary>Sets the state that was loaded from the tables.</summary>
     public void Begin(AuthState state) => State = state;
 
-    public Outcome Apply(AuthCommand command, Revision revision, ulong entryIndex)
+    public Outcome Apply(AuthCommand command, in CommandEnvelope envelope, Revision revision, ulong entryIndex)
     {
         index = entryIndex;
         var before = State;
         if (command is GrantTokenCommand grant)
-            return GrantToken(grant, revision);
+            return GrantToken(grant, envelope, revision);
         var refusal = command switch
         {
             EnableAuthCommand => Enable(),
@@ -234,7 +235,7 @@ internal sealed class AuthApplier(TableStore tables)
         return null;
     }
 
-    private Outcome GrantToken(GrantTokenCommand command, Revision revision)
+    private Outcome GrantToken(GrantTokenCommand command, in CommandEnvelope envelope, Revision revision)
     {
         if (!State.IsEnabled)
             return Outcome.Refused(LutraError.AuthNotEnabled, "Authentication is not enabled, so no login is needed.");
@@ -246,7 +247,7 @@ internal sealed class AuthApplier(TableStore tables)
         if (!State.Users.ContainsKey(command.User))
             return new Outcome(null, NoUser(command.User));
         var token = string.Create(CultureInfo.InvariantCulture, $"{command.RandomPart}.{index}");
-        Events.Add(new TokenIssued(command.User, token));
+        Events.Add(new TokenIssued(command.User, token) { Login = envelope });
         return new Outcome(new GrantTokenResult(revision, token), null);
     }
 

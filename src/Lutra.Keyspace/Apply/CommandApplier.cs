@@ -165,7 +165,7 @@ internal sealed class CommandApplier
             case CheckpointLeasesCommand checkpoint:
                 return leases.Checkpoint(checkpoint, state, index, position.Term.Value);
             case AuthCommand auth:
-                return Auth.Apply(auth, new Revision(state.Revision), index);
+                return Auth.Apply(auth, decoded.Envelope, new Revision(state.Revision), index);
             case AlarmCommand alarm:
                 return Alarms.Apply(alarm, new Revision(state.Revision), index);
             case FollowCommand follow:

@@ -1,9 +1,15 @@
+using Lutra.Keyspace.Commands;
+
 namespace Lutra.Keyspace.Auth;
 
-/// <summary>A change that concerns tokens. Tokens are not part of the stored state, so a restarted node knows none.</summary>
+/// <summary>A change that concerns tokens. Tokens are not part of the stored state.</summary>
 public abstract record AuthEvent;
 
-public sealed record TokenIssued(string User, string Token) : AuthEvent;
+public sealed record TokenIssued(string User, string Token) : AuthEvent
+{
+    /// <summary>When and through which process the user logged in.</summary>
+    internal CommandEnvelope Login { get; init; }
+}
 
 /// <summary>The user was deleted or has a new password, so its tokens are invalid.</summary>
 public sealed record UserTokensRevoked(string User) : AuthEvent;

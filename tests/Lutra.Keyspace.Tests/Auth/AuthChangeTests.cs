@@ -182,7 +182,7 @@ public sealed class AuthChangeTests : IDisposable
         fixture.Change(new GrantTokenCommand("u", "abcdefghijklmnop", Auth.Revision), new SetPasswordCommand("u", Hash), new DeleteUserCommand("u"), new DisableAuthCommand());
         Assert.Equal(
             [new TokenIssued("u", $"abcdefghijklmnop.{fixture.Log.Count - 3}"), new UserTokensRevoked("u"), new UserTokensRevoked("u"), new AllTokensRevoked()],
-            fixture.Store.TakeAuthEvents());
+            fixture.Store.TakeAuthEvents().Select(one => one is TokenIssued issued ? issued with { Login = default } : one));
         Assert.Empty(fixture.Store.TakeAuthEvents());
     }
 

@@ -8,7 +8,19 @@ public sealed class SimpleTokensTests
     private long now;
     private readonly SimpleTokens tokens;
 
-    public SimpleTokensTests() => tokens = new SimpleTokens(() => now, ttlMillis: 1000);
+    public SimpleTokensTests() => tokens = new SimpleTokens(() => now, ttlMillis: 1000, startWallMillis: 0, origin: 7);
+
+    [Theory]
+    [InlineData(49_000, 8, false)]
+    [InlineData(49_100, 8, false)]
+    [InlineData(49_101, 8, true)]
+    [InlineData(0, 7, true)]
+    public void A_login_before_the_start_has_aged_but_an_own_one_is_new_whatever_the_leaders_clock(long time, ulong origin, bool isValid)
+    {
+        var restarted = new SimpleTokens(() => 100, ttlMillis: 1000, startWallMillis: 50_000, origin: 7);
+        restarted.Applied([new TokenIssued("u", "t") { Login = new(new(origin, 1), time) }]);
+        Assert.Equal(isValid, restarted.Use("t") is not null);
+    }
 
     [Fact]
     public void A_token_lasts_until_nobody_has_used_it_for_its_time()

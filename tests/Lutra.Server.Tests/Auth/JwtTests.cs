@@ -37,9 +37,9 @@ public sealed class JwtTests
         var (own, shown) = Keys(method);
         using var jwt = new Jwt(new JwtOptions(method, null, own, TimeSpan.FromMinutes(5)), time);
         var token = jwt.Sign("ädmin", 300);
-        Assert.Equal(("ädmin", 300ul), jwt.Read(token));
+        Assert.Equal(("ädmin", 300ul), UserOf(jwt.Read(token)));
         using var reader = new Jwt(new JwtOptions(method, shown, shown is null ? own : (ReadOnlyMemory<byte>?)null, TimeSpan.FromMinutes(5)), time);
-        Assert.Equal(("ädmin", 300ul), reader.Read(token));
+        Assert.Equal(("ädmin", 300ul), UserOf(reader.Read(token)));
         Assert.Equal(shown is null, reader.CanSign);
         time.Pass(TimeSpan.FromMinutes(6));
         Assert.Null(jwt.Read(token));
@@ -100,7 +100,7 @@ public sealed class JwtTests
         using var jwt = new Jwt(options, new ManualTime());
         using var key = new JwtKey(options);
         var signed = $"{Part("""{"alg":"HS256"}""")}.{Part("""{"username":"u","revision":1,"nbf":1}""")}";
-        Assert.Equal(("u", 1UL), jwt.Read($"{signed}.{Base64Url.EncodeToString(key.Sign(Encoding.ASCII.GetBytes(signed)))}"));
+        Assert.Equal(("u", 1UL), UserOf(jwt.Read($"{signed}.{Base64Url.EncodeToString(key.Sign(Encoding.ASCII.GetBytes(signed)))}")));
     }
 
     [Theory]
@@ -139,8 +139,8 @@ public sealed class JwtTests
         {
             for (var at = 0; at < tokens.Length; at++)
             {
-                Assert.Equal(($"user{at}", (ulong)at), jwt.Read(tokens[at]));
-                Assert.Equal(($"user{at}", (ulong)at), jwt.Read(tokens[at]));
+                Assert.Equal(($"user{at}", (ulong)at), UserOf(jwt.Read(tokens[at])));
+                Assert.Equal(($"user{at}", (ulong)at), UserOf(jwt.Read(tokens[at])));
             }
         }
 
@@ -199,6 +199,8 @@ public sealed class JwtTests
         using var curve = ECDsa.Create(method switch { "ES256" => ECCurve.NamedCurves.nistP256, "ES384" => ECCurve.NamedCurves.nistP384, _ => ECCurve.NamedCurves.nistP521 });
         return (Bytes(curve.ExportPkcs8PrivateKeyPem()), Bytes(curve.ExportSubjectPublicKeyInfoPem()));
     }
+
+    private static (string, ulong)? UserOf(TokenClaims? claims) => claims is null ? null : (claims.User, claims.AuthRevision);
 
     private static string Rsa(Func<RSA, string> export)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using Lutra.Client;
 using Lutra.Server.Auth;
 using Lutra.Server.Rest;
@@ -95,7 +96,7 @@ public sealed class LoginTests : IAsyncLifetime
     [Theory]
     [InlineData(LutraTransport.Grpc)]
     [InlineData(LutraTransport.Rest)]
-    public async Task Signed_tokens_are_renewed_after_every_change_of_users(LutraTransport transport)
+    public async Task Signed_tokens_outlast_changes_of_others_and_end_with_their_password(LutraTransport transport)
     {
         var key = new byte[32];
         key[0] = 7;
@@ -104,7 +105,12 @@ public sealed class LoginTests : IAsyncLifetime
         await node.Users.ChangeAsync(new EnableAuth());
         await using var alice = Connect(server, transport, "alice", "pw");
         await alice.PutAsync("a", "1");
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{server.Address}") };
+        http.DefaultRequestHeaders.Authorization = new("Bearer", await alice.Users.LoginAsync("alice", "pw"));
         await node.Users.ChangeAsync(new AddUser("somebody else", "x"));
+        Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/key/a")).StatusCode);
+        await node.Users.ChangeAsync(new SetPassword("alice", "pw"));
+        Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync("/key/a")).StatusCode);
         await alice.PutAsync("a", "2");
         Assert.Equal(LutraError.LoginFailed, await ErrorAsync(() => Connect(server, transport, "alice", "wrong").PutAsync("a", "3").AsTask()));
     }

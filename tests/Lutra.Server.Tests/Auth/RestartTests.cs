@@ -101,6 +101,31 @@ public sealed class RestartTests : IDisposable
         Assert.Contains("secret", await client.Http.GetStringAsync("/snapshot?consistency=local"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Replaying_the_log_keeps_a_valid_token_and_revives_no_expired_one()
+    {
+        var options = new LutraNodeOptions { Directory = folder, BcryptCost = 4, RequestTimeoutMillis = 120_000 };
+        string token;
+        await using (var node = await LutraNode.StartAsync(options))
+        {
+            foreach (var change in new AuthChange[] { new AddUser("root", "password"), new GrantRole("root", "root"), new EnableAuth() })
+                await node.Users.ChangeAsync(change);
+            token = await node.Users.LoginAsync("root", "password");
+        }
+
+        var twoSecondsOld = Task.Delay(TimeSpan.FromSeconds(2));
+        Assert.Equal("root", await UserAfterRestartAsync(ttlSeconds: 3600));
+        await twoSecondsOld;
+        Assert.Null(await UserAfterRestartAsync(ttlSeconds: 2));
+
+        async Task<string?> UserAfterRestartAsync(int ttlSeconds)
+        {
+            await using var node = await LutraNode.StartAsync(options with { TokenTtlSeconds = ttlSeconds });
+            await node.WaitUntilReadyAsync();
+            return await node.UserOfTokenAsync(token);
+        }
+    }
+
     // A node answers nobody before it has opened its folder.
     private static async Task OpenedAsync(ServedNode node)
     {

@@ -6,7 +6,9 @@ namespace Lutra.Node.Apply;
 /// The tokens that were granted through the log, in memory only. A token expires if it is not used at this node for its time to live.
 /// Thread-safe.
 /// </summary>
-internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis)
+/// <param name="startWallMillis">The Unix time at which <paramref name="nowMillis"/> was 0.</param>
+/// <param name="origin">Identifies the proposals of this process.</param>
+internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long startWallMillis, ulong origin)
 {
     /// <summary>When this many exist, the least recently used ones are dropped.</summary>
     public const int TokensMax = 100_000;
@@ -53,7 +55,7 @@ internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis)
                 {
                     case TokenIssued granted:
                         MakeRoom();
-                        held[granted.Token] = new Held(granted.User, nowMillis() + ttlMillis);
+                        held[granted.Token] = new Held(granted.User, IssuedAtMillis(granted) + ttlMillis);
                         break;
                     case UserTokensRevoked ended:
                         RemoveWhere(one => one.User == ended.User);
@@ -65,6 +67,11 @@ internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis)
             }
         }
     }
+
+    // A restarted node applies old logins, which must not begin a new life. Only they are dated by the leader's clock, which may be wrong.
+    private long IssuedAtMillis(TokenIssued token) => token.Login.Proposal.Origin != origin && token.Login.TimeMillis < startWallMillis
+        ? token.Login.TimeMillis - startWallMillis
+        : nowMillis();
 
     // Removes a tenth at once, so that a full table is not searched for every new token.
     private void MakeRoom()

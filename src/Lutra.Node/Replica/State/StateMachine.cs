@@ -39,7 +39,8 @@ internal sealed class StateMachine
         delay = new ApplyDelay(options.RequestTimeoutMillis);
         Watchdog = new ApplyWatchdog(raft, lags, tables, options, context.Node.Tell);
 
-        Tokens = new SimpleTokens(() => clock.NowMillis, options.TokenTtlSeconds * 1000L);
+        Tokens = new SimpleTokens(
+            () => clock.NowMillis, options.TokenTtlSeconds * 1000L, clock.WallMillis - clock.NowMillis, context.Identity.Origin);
         Watches = new WatchHub(keyspace, scheduler, options.WatchesMax, tuning.Watches);
         applier = new Applier(keyspace, storage.Tables, Pending, context.Identity.Origin, context.Metrics, new ApplierEvents(
             scheduler.Ready,

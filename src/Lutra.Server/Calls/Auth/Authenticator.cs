@@ -76,7 +76,8 @@ internal sealed class Authenticator : IDisposable
             throw new LutraException(LutraError.AuthNotEnabled, "Authentication is not enabled, so no login is needed.");
         if (!jwt.CanSign)
             throw new LutraException(LutraError.LoginFailed, "This node cannot issue tokens: it has no private key.");
-        return jwt.Sign(name, (await node.Host.Users.CheckPasswordAsync(name, password, client, stop)).Revision);
+        var auth = await node.Host.Users.CheckPasswordAsync(name, password, client, stop);
+        return jwt.Sign(name, auth.Revision, PasswordStamp.Of(auth.Users[name]));
     }
 
     public void Dispose() => jwt?.Dispose();
@@ -85,9 +86,15 @@ internal sealed class Authenticator : IDisposable
     private bool IsBootstrapping(LutraNode node) => options.Bootstrap is { IsCompleted: false }
         || (node.Options.Follower is { HasCredentials: true } && node.Lifecycle.Running is not { Following.AwaitsCopy: false });
 
-    private CallerNode FromSignedToken(LutraNode node, string token) => jwt!.Read(token) is { } read
-        ? node.CreateCaller(Caller.User(read.User, read.AuthRevision), null, new(CredentialKind.Token))
-        : throw InvalidToken();
+    private CallerNode FromSignedToken(LutraNode node, string token)
+    {
+        var (claims, auth) = (jwt!.Read(token) ?? throw InvalidToken(), node.Auth);
+
+        // Otherwise the token is outdated, or this node is, and the revision tells which.
+        var isCurrent = claims.AuthRevision == auth.Revision || auth.HasPassword(claims.User, claims.PasswordStamp);
+        var caller = isCurrent ? node.Host.Users.CallerOf(claims.User, auth) : Caller.User(claims.User, claims.AuthRevision);
+        return node.CreateCaller(caller, null, new(CredentialKind.Token, claims.Expires));
+    }
 
     private static ValueTask<CallerNode> FromSimpleTokenAsync(LutraNode node, string token, CancellationToken stop)
     {

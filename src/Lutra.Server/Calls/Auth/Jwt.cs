@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Lutra.Server.Auth;
@@ -15,11 +16,12 @@ internal sealed class Jwt(JwtOptions options, TimeProvider time) : IDisposable
     private const int TokenLengthMax = 8 * 1024;
 
     private readonly JwtKey key = new(options);
-    private readonly VerifiedTokenCache verified = new();
+    private readonly VerifiedTokenCache<TokenClaims> verified = new();
 
     public bool CanSign => key.CanSign;
 
-    public string Sign(string user, ulong authRevision)
+    /// <param name="passwordStamp">Lets the token outlast changes of other users and of roles. etcd ignores it.</param>
+    public string Sign(string user, ulong authRevision, ulong passwordStamp = 0)
     {
         var head = $$"""{"alg":"{{key.Method}}","typ":"JWT"}""";
         var claims = new MemoryStream();
@@ -28,6 +30,7 @@ internal sealed class Jwt(JwtOptions options, TimeProvider time) : IDisposable
             writer.WriteStartObject();
             writer.WriteNumber("exp", (time.GetUtcNow() + options.Ttl).ToUnixTimeSeconds());
             writer.WriteNumber("revision", authRevision);
+            writer.WriteString("stamp", passwordStamp.ToString(CultureInfo.InvariantCulture));
             writer.WriteString("username", user);
             writer.WriteEndObject();
         }
@@ -37,7 +40,7 @@ internal sealed class Jwt(JwtOptions options, TimeProvider time) : IDisposable
     }
 
     /// <returns>Null for an invalid or expired token.</returns>
-    public (string User, ulong AuthRevision)? Read(string token)
+    public TokenClaims? Read(string token)
     {
         var claims = verified.Find(token);
         if (claims is null)
@@ -49,7 +52,7 @@ internal sealed class Jwt(JwtOptions options, TimeProvider time) : IDisposable
         }
 
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        return now >= claims.StartsAtSeconds * 1000 && now < claims.EndsAtSeconds * 1000 ? (claims.User, claims.AuthRevision) : null;
+        return now >= claims.StartsAtSeconds * 1000 && now < claims.EndsAtSeconds * 1000 ? claims : null;
     }
 
     public void Dispose() => key.Dispose();
@@ -94,7 +97,8 @@ internal sealed class Jwt(JwtOptions options, TimeProvider time) : IDisposable
             || !root.TryGetProperty("revision", out var revision) || revision.ValueKind != JsonValueKind.Number || !revision.TryGetUInt64(out var authRevision)
             || TimeOf(root, "nbf", double.MinValue) is not { } start || TimeOf(root, "exp", double.MaxValue) is not { } end)
             return null;
-        return new TokenClaims(name, authRevision, start, end);
+        var stamp = root.TryGetProperty("stamp", out var text) && ulong.TryParse(text.ToString(), out var number) ? number : 0;
+        return new TokenClaims(name, authRevision, stamp, start, end);
     }
 
     /// <returns>Null if the claim is not a number.</returns>
@@ -104,4 +108,11 @@ internal sealed class Jwt(JwtOptions options, TimeProvider time) : IDisposable
             return otherwise;
         return time.ValueKind == JsonValueKind.Number && time.TryGetDouble(out var seconds) ? seconds : null;
     }
+}
+
+/// <param name="StartsAtSeconds">Unix time.</param>
+/// <param name="EndsAtSeconds">Unix time.</param>
+internal sealed record TokenClaims(string User, ulong AuthRevision, ulong PasswordStamp, double StartsAtSeconds, double EndsAtSeconds)
+{
+    public DateTimeOffset? Expires => EndsAtSeconds < uint.MaxValue ? DateTimeOffset.UnixEpoch.AddSeconds(EndsAtSeconds) : null;
 }
