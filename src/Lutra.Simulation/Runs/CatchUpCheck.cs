@@ -32,7 +32,14 @@ internal static class CatchUpCheck
         foreach (var node in context.Cluster.Nodes)
             context.Network.Slow(node.Host, follower.Host, Within, TimeSpan.Zero, bandwidth);
         context.Supervisor.Start(follower);
-        var hasCaughtUp = until(() => follower.Loop?.Replica?.Keyspace.Applied.Index >= leader.Loop?.Replica?.Raft.Commit, Within);
+        // A follower that keeps pace may always lack the newest entries, so it gets a second to reach a commit index.
+        var hasCaughtUp = false;
+        for (var second = 0; second < Within.TotalSeconds && !hasCaughtUp; second++)
+        {
+            var commit = leader.Loop?.Replica?.Raft.Commit;
+            hasCaughtUp = until(() => follower.Loop?.Replica?.Keyspace.Applied.Index >= commit, TimeSpan.FromSeconds(1));
+        }
+
         context.Network.ClearSlowness();
         return hasCaughtUp ? null : $"node {follower.Label} has not caught up at {bandwidth} KB/s within {Within} of continuing writes";
     }
