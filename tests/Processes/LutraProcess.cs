@@ -87,7 +87,8 @@ internal sealed partial class LutraProcess : IDisposable
     /// <summary>Sends lines to <c>lutra shell</c> through a pipe and returns its output.</summary>
     public static async Task<string> ShellAsync(string servers, string lines)
     {
-        using var shell = Start("shell", servers);
+        // One pipe for both streams keeps replies and errors in order.
+        using var shell = Under(["sh", "-c", "exec \"$@\" 2>&1", "sh"], "shell", servers);
         await shell.WriteAsync(lines + "\n");
         shell.EndInput();
         await shell.ExitedAsync(TimeSpan.FromSeconds(180));
