@@ -48,8 +48,8 @@ public sealed class Net8Tests
         Assert.True(web.ExitCode == 0, web.Output);
     }
 
-    private static Task<string> BuildAsync(string project) =>
-        LutraProcess.SucceedAsync("dotnet", "build", Path.Combine(Repository.Root(), project), "-p:Net8=true", "-nodeReuse:false");
+    private static Task<string> BuildAsync(string project) => LutraProcess.SucceedAsync(
+        "dotnet", "build", Path.Combine(Repository.Root(), project), "-p:Net8=true", "-p:RunAnalyzers=false", "-nodeReuse:false");
 
     private static string RequireRuntime()
     {
