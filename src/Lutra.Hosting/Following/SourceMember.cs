@@ -65,7 +65,7 @@ internal sealed class SourceMember : IDisposable
 
     private string LoginAdvice => settings.UserFile is null
         ? $"Correct {settings.Names[OptionTable.FollowUser]} and restart the node."
-        : $"Correct the file of {settings.Names[OptionTable.FollowUserFile]}; no restart is needed.";
+        : $"Correct the file {settings.UserFile}; no restart is needed.";
 
     private bool IsHashing => Volatile.Read(ref hashes) > 0;
 
