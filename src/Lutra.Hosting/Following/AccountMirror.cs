@@ -49,8 +49,8 @@ internal sealed class AccountMirror(SourceLink link, SourceCluster source) : IDi
         foreach (var name in ours.Keys.Union(theirs.Keys, StringComparer.Ordinal))
         {
             var account = theirs.GetValueOrDefault(name);
-            var record = Encode(account);
-            if (record.AsSpan().SequenceEqual(Encode(ours.GetValueOrDefault(name))))
+            var record = AuthRecords.Encode(account, write);
+            if (record.AsSpan().SequenceEqual(AuthRecords.Encode(ours.GetValueOrDefault(name), write)))
                 continue;
             portion.Add((name, account));
             portionBytes += AuthRecords.ToBytes(name).Length + record.Length;
@@ -62,14 +62,6 @@ internal sealed class AccountMirror(SourceLink link, SourceCluster source) : IDi
 
         if (portion.Count > 0)
             yield return [.. portion];
-
-        byte[] Encode(T? account)
-        {
-            var bytes = new ByteWriter();
-            if (account is not null)
-                write(bytes, account);
-            return bytes.Detach();
-        }
     }
 
     private async Task SyncAsync(bool readsBlindly, CancellationToken stop)

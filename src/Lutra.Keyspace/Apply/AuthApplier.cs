@@ -42,6 +42,7 @@ internal sealed class AuthApplier(TableStore tables)
             DeleteRoleCommand delete => DeleteRole(delete.Name),
             GrantPermissionCommand grantPermission => GrantPermission(grantPermission),
             RevokePermissionCommand revoke => RevokePermission(revoke),
+            ReplaceAccountsCommand replace => Replace(replace),
             _ => throw new InvalidOperationException($"Unexpected value: {command.GetType().Name}."),
         };
         if (refusal is not null)
@@ -56,36 +57,36 @@ internal sealed class AuthApplier(TableStore tables)
     public void Replace(AccountsCommand command, ulong entryIndex)
     {
         index = entryIndex;
-        foreach (var (name, role) in command.Roles)
-        {
-            if (role is not null)
-            {
-                Put(role);
-                continue;
-            }
+        Write(command.Users, command.Roles);
+        if (State.IsEnabled && !command.IsEnabled)
+            Events.Add(new AllTokensRevoked());
+        State = new AuthState(
+            command.IsEnabled, command.AuthRevision, AccountReplacement.Replace(State.Users, command.Users),
+            AccountReplacement.Replace(State.Roles, command.Roles), State.Issuers);
+        WriteSum();
+    }
 
-            tables.Put(AuthRecords.KeyOf(TableKeys.Roles, name), index, AuthRecords.GoneRecord);
-            State = State.With(State.Roles.Remove(name));
-        }
+    private Refusal? Replace(ReplaceAccountsCommand command)
+    {
+        if (AccountReplacement.Check(State, command, out var after) is { } refusal)
+            return refusal;
+        Write(command.Users, command.Roles);
+        foreach (var (name, issuer) in command.Issuers)
+            Write(TableKeys.Issuers, name, issuer, IssuerRecord.Write);
+        State = after;
+        return null;
+    }
 
-        foreach (var (name, user) in command.Users)
+    private void Write(ImmutableArray<(string, UserAccount?)> users, ImmutableArray<(string, RoleAccount?)> roles)
+    {
+        foreach (var (name, role) in roles)
+            Write(TableKeys.Roles, name, role, AuthRecords.Write);
+        foreach (var (name, user) in users)
         {
             if (State.Users.GetValueOrDefault(name)?.PasswordHash != user?.PasswordHash)
                 Events.Add(new UserTokensRevoked(name));
-            if (user is not null)
-            {
-                Put(user);
-                continue;
-            }
-
-            tables.Put(AuthRecords.KeyOf(TableKeys.Users, name), index, AuthRecords.GoneRecord);
-            State = State.With(State.Users.Remove(name));
+            Write(TableKeys.Users, name, user, AuthRecords.Write);
         }
-
-        if (State.IsEnabled && !command.IsEnabled)
-            Events.Add(new AllTokensRevoked());
-        State = new AuthState(command.IsEnabled, command.AuthRevision, State.Users, State.Roles);
-        WriteSum();
     }
 
     private void WriteSum()
@@ -104,7 +105,7 @@ internal sealed class AuthApplier(TableStore tables)
             return new Refusal(LutraError.RootUserMissing, "User root does not exist. Add it and grant it the role root.");
         if (!root.IsRoot)
             return new Refusal(LutraError.RootRoleMissing, "User root does not have the role root. Grant it first.");
-        State = new AuthState(true, State.Revision, State.Users, State.Roles);
+        State = new AuthState(true, State.Revision, State.Users, State.Roles, State.Issuers);
         return null;
     }
 
@@ -112,7 +113,7 @@ internal sealed class AuthApplier(TableStore tables)
     {
         if (!State.IsEnabled)
             return null;
-        State = new AuthState(false, State.Revision + 1, State.Users, State.Roles);
+        State = new AuthState(false, State.Revision + 1, State.Users, State.Roles, State.Issuers);
         Events.Add(new AllTokensRevoked());
         return null;
     }
@@ -123,6 +124,8 @@ internal sealed class AuthApplier(TableStore tables)
             return new Refusal(LutraError.UserExists, $"User {command.Name} already exists.");
         if (State.Users.Count >= KeyspaceLimits.UsersMax)
             return new Refusal(LutraError.Overloaded, $"Too many users: {State.Users.Count} exist, and the limit is {KeyspaceLimits.UsersMax}.");
+        if (State.CheckLocalName(command.Name) is { } reserved)
+            return reserved;
         Put(new UserAccount(command.Name, command.PasswordHash, command.NoPassword, []));
         return null;
     }
@@ -201,11 +204,19 @@ internal sealed class AuthApplier(TableStore tables)
                 continue;
             var without = user with { Roles = user.Roles.Remove(name) };
             users[user.Name] = without;
-            Write(without);
+            Write(TableKeys.Users, user.Name, without, AuthRecords.Write);
+        }
+
+        var issuers = State.Issuers;
+        foreach (var issuer in issuers.Values.Where(issuer => issuer.Bindings.Any(binding => binding.Roles.Contains(name))))
+        {
+            var without = issuer with { Bindings = [.. issuer.Bindings.Select(each => each with { Roles = each.Roles.Remove(name) })] };
+            issuers = issuers.SetItem(issuer.Name, without);
+            Write(TableKeys.Issuers, issuer.Name, without, IssuerRecord.Write);
         }
 
         tables.Put(AuthRecords.KeyOf(TableKeys.Roles, name), index, AuthRecords.GoneRecord);
-        State = new AuthState(State.IsEnabled, State.Revision + 1, users.ToImmutable(), State.Roles.Remove(name));
+        State = new AuthState(State.IsEnabled, State.Revision + 1, users.ToImmutable(), State.Roles.Remove(name), issuers);
         return null;
     }
 
@@ -253,22 +264,17 @@ internal sealed class AuthApplier(TableStore tables)
 
     private void Put(UserAccount user)
     {
-        Write(user);
+        Write(TableKeys.Users, user.Name, user, AuthRecords.Write);
         State = State.With(State.Users.SetItem(user.Name, user));
     }
 
-    private void Write(UserAccount user)
-    {
-        value.Clear();
-        AuthRecords.Write(value, user);
-        tables.Put(AuthRecords.KeyOf(TableKeys.Users, user.Name), index, value.Written);
-    }
+    private void Write<T>(byte space, string name, T? account, Action<ByteWriter, T> write)
+        where T : class =>
+        tables.Put(AuthRecords.KeyOf(space, name), index, AuthRecords.Encode(account, write));
 
     private void Put(RoleAccount role)
     {
-        value.Clear();
-        AuthRecords.Write(value, role);
-        tables.Put(AuthRecords.KeyOf(TableKeys.Roles, role.Name), index, value.Written);
+        Write(TableKeys.Roles, role.Name, role, AuthRecords.Write);
         State = State.With(State.Roles.SetItem(role.Name, role));
     }
 

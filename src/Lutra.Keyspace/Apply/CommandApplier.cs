@@ -80,7 +80,7 @@ internal sealed class CommandApplier
             return new Outcome(null, refusal);
         }
 
-        // Checked before a stored result is returned: the caller may be another one, or may have lost its permission.
+        // Checked before a stored result is returned: the caller may have lost its permission.
         if (AuthCheck.Check(Auth.State, pin, envelope.Caller, command.Command) is { } denied)
             return new Outcome(null, denied);
 
@@ -108,8 +108,8 @@ internal sealed class CommandApplier
         };
         if (outcome is not { } done)
             return null;
-        if (command.Envelope.IdempotencyKey is { } key)
-            idempotency.Put(key, IdempotencyTable.HashOf(command), done, ref state, position.Index.Value);
+        if (command.Envelope.IdempotencyKey is not null)
+            idempotency.Put(command.Envelope, IdempotencyTable.HashOf(command), done, ref state, position.Index.Value);
         stamps.Applied(command, revisionBefore, state);
         return outcome;
     }
@@ -118,7 +118,7 @@ internal sealed class CommandApplier
     {
         var key = command.Envelope.IdempotencyKey!;
         var hash = IdempotencyTable.HashOf(command);
-        if (idempotency.Find(key, state) is { } known)
+        if (idempotency.Find(command.Envelope, hash, state) is { } known)
         {
             CoveragePoints.IdempotencyKeyKnown.HitIf(known.RequestHash == hash);
             CoveragePoints.IdempotencyKeyReused.HitIf(known.RequestHash != hash);
@@ -130,7 +130,7 @@ internal sealed class CommandApplier
 
         var outcome = Execute(command, ref state, position, buildResult: true, isKept: true);
         if (outcome is { } done)
-            idempotency.Put(key, hash, done, ref state, position.Index.Value);
+            idempotency.Put(command.Envelope, hash, done, ref state, position.Index.Value);
         return outcome;
     }
 

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using System.Text;
 using Lutra.Keyspace.Commands;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
@@ -14,26 +13,28 @@ namespace Lutra.Keyspace;
 /// </summary>
 internal sealed class IdempotencyTable(TableStore tables)
 {
-    private readonly ByteWriter key = new();
     private readonly ByteWriter value = new();
     private readonly ByteWriter outcomeBytes = new();
 
-    public IdempotencyRecord? Find(string idempotencyKey, in StateRecord state)
+    public IdempotencyRecord? Find(in CommandEnvelope envelope, UInt128 requestHash, in StateRecord state)
     {
-        if (!tables.TryGet(TableKey(idempotencyKey), ulong.MaxValue, out _, out var bytes))
-            return null;
-        var record = IdempotencyRecord.Read(bytes);
-        return record.IsForgotten(state) ? null : record;
+        var user = UserOf(envelope, state);
+        if (Find(envelope.IdempotencyKey!, user, state) is { } own)
+            return own;
+
+        // The first attempt of this very request may be from before keys had users, or before authentication was enabled.
+        var earlier = user is null ? null : Find(envelope.IdempotencyKey!, user: null, state);
+        return earlier?.RequestHash == requestHash ? earlier : null;
     }
 
-    public void Put(string idempotencyKey, UInt128 requestHash, in Outcome outcome, ref StateRecord state, ulong index)
+    public void Put(in CommandEnvelope envelope, UInt128 requestHash, in Outcome outcome, ref StateRecord state, ulong index)
     {
         state = state with { IdempotencyNumber = state.IdempotencyNumber + 1 };
         outcomeBytes.Clear();
         OutcomeCodec.Write(outcomeBytes, outcome);
         value.Clear();
         IdempotencyRecord.Write(value, state.IdempotencyNumber, state.TimeMillis, requestHash, outcomeBytes.Written);
-        tables.Put(TableKey(idempotencyKey), index, value.Written);
+        tables.Put(IdempotencyRecord.KeyOf(envelope.IdempotencyKey!, UserOf(envelope, state)), index, value.Written);
     }
 
     /// <summary>A hash of the command's kind and body. Equal requests have equal bytes, no matter who proposes them and when.</summary>
@@ -47,12 +48,14 @@ internal sealed class IdempotencyTable(TableStore tables)
         return BinaryPrimitives.ReadUInt128LittleEndian(digest);
     }
 
-    private ReadOnlySpan<byte> TableKey(string idempotencyKey)
+    private static string? UserOf(in CommandEnvelope envelope, in StateRecord state) =>
+        state.FeatureLevel >= KeyspaceLimits.UserIdempotencyFeatureLevel ? envelope.Caller.Name : null;
+
+    private IdempotencyRecord? Find(string idempotencyKey, string? user, in StateRecord state)
     {
-        Span<byte> text = stackalloc byte[WriteOptions.IdempotencyKeyBytesMax];
-        key.Clear();
-        key.Byte(TableKeys.Idempotency);
-        key.Raw(text[..Encoding.UTF8.GetBytes(idempotencyKey, text)]);
-        return key.Written;
+        if (!tables.TryGet(IdempotencyRecord.KeyOf(idempotencyKey, user), ulong.MaxValue, out _, out var bytes))
+            return null;
+        var record = IdempotencyRecord.Read(bytes);
+        return record.IsForgotten(state) ? null : record;
     }
 }

@@ -4,21 +4,24 @@ using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Auth;
 
-/// <summary>Users, roles, and whether authentication is enabled. Immutable.</summary>
+/// <summary>Users, roles, issuers, and whether authentication is enabled. Immutable.</summary>
 public sealed class AuthState
 {
     /// <summary>The role that allows everything, and the user that must have it.</summary>
     public const string Root = AccountRules.Root;
 
-    public static readonly AuthState Initial = new(
-        false, 1, ImmutableSortedDictionary.Create<string, UserAccount>(NameOrder.Instance), ImmutableSortedDictionary.Create<string, RoleAccount>(NameOrder.Instance));
+    private const int CachedIdentitiesMax = 10_000;
 
-    // The combined permissions of each user's roles, computed on first use.
-    private readonly ConcurrentDictionary<string, (KeyPermissions Read, KeyPermissions Write)> rights = new(StringComparer.Ordinal);
+    public static readonly AuthState Initial = new(false, 1, None<UserAccount>(), None<RoleAccount>(), None<Issuer>());
+
+    // Both are computed on first use.
+    private readonly ConcurrentDictionary<string, Rights> userRights = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<ExternalIdentity, Rights> externalRights = new();
 
     internal AuthState(
-        bool isEnabled, ulong revision, ImmutableSortedDictionary<string, UserAccount> users, ImmutableSortedDictionary<string, RoleAccount> roles) =>
-        (IsEnabled, Revision, Users, Roles) = (isEnabled, revision, users, roles);
+        bool isEnabled, ulong revision, ImmutableSortedDictionary<string, UserAccount> users,
+        ImmutableSortedDictionary<string, RoleAccount> roles, ImmutableSortedDictionary<string, Issuer> issuers) =>
+        (IsEnabled, Revision, Users, Roles, Issuers) = (isEnabled, revision, users, roles, issuers);
 
     /// <summary>Whether authentication is enabled.</summary>
     public bool IsEnabled { get; }
@@ -32,6 +35,8 @@ public sealed class AuthState
     /// <summary>By name, sorted by <see cref="NameOrder"/>.</summary>
     public ImmutableSortedDictionary<string, RoleAccount> Roles { get; }
 
+    internal ImmutableSortedDictionary<string, Issuer> Issuers { get; }
+
     /// <summary>
     /// Creates a state from another cluster's users and roles, and sorts them. Throws <see cref="FormatException"/> if they are invalid.
     /// </summary>
@@ -41,21 +46,12 @@ public sealed class AuthState
             isEnabled,
             Math.Max(revision, 1),
             users.ToImmutableSortedDictionary(user => user.Name, user => user with { Roles = [.. user.Roles.Distinct().Order(NameOrder.Instance)] }, NameOrder.Instance),
-            roles.ToImmutableSortedDictionary(role => role.Name, Ordered, NameOrder.Instance));
-        foreach (var user in state.Users.Values)
-        {
-            if (!AuthRules.IsName(user.Name) || (user.PasswordHash.Length > 0 && !AuthRules.IsHash(user.PasswordHash))
-                || user.Roles.Length > KeyspaceLimits.RolesOfUserMax || !user.Roles.All(AuthRules.IsName))
-                throw new FormatException($"user {user.Name} is invalid");
-        }
-
-        foreach (var role in state.Roles.Values)
-        {
-            if (!AuthRules.IsName(role.Name) || role.Permissions.Length > KeyspaceLimits.PermissionsOfRoleMax
-                || role.Permissions.Any(permission => AuthRules.CheckPermission(permission) is not null))
-                throw new FormatException($"role {role.Name} is invalid");
-        }
-
+            roles.ToImmutableSortedDictionary(role => role.Name, Ordered, NameOrder.Instance),
+            None<Issuer>());
+        if (state.Users.Values.FirstOrDefault(user => AccountRules.Check(user) is not null) is { } invalidUser)
+            throw new FormatException($"user {invalidUser.Name} is invalid");
+        if (state.Roles.Values.FirstOrDefault(role => AccountRules.Check(role) is not null) is { } invalidRole)
+            throw new FormatException($"role {invalidRole.Name} is invalid");
         return state.Users.Count <= KeyspaceLimits.UsersMax && state.Roles.Count <= KeyspaceLimits.RolesMax
             ? state
             : throw new FormatException($"there are {state.Users.Count} users and {state.Roles.Count} roles; the limits are {KeyspaceLimits.UsersMax} and {KeyspaceLimits.RolesMax}");
@@ -68,6 +64,10 @@ public sealed class AuthState
             return null;
         if (caller.Kind == CallerKind.Nobody)
             return new Refusal(LutraError.UserRequired, "Authentication is enabled, but the request has no credentials.");
+
+        // A public issuer gives tokens to anyone, so a valid token alone does not even allow leases.
+        if (caller.Kind == CallerKind.External)
+            return RolesOf(caller).IsEmpty ? Denied($"No binding gives a role to {caller.Name}.") : null;
         if (HasPassword(caller.Name!, caller.AuthRevision))
             return null;
         if (caller.AuthRevision < Revision || PasswordStamp.Is(caller.AuthRevision))
@@ -81,11 +81,11 @@ public sealed class AuthState
 
     /// <summary>Null if <paramref name="caller"/> may read every key of the range.</summary>
     public Refusal? CheckRead(in Caller caller, KeyRange range) =>
-        CheckUser(caller) ?? (MayAll(caller) || RightsOf(caller.Name!).Read.Cover(range) ? null : Denied("This user may not read these keys."));
+        CheckUser(caller) ?? (MayAll(caller) || RightsOf(caller).Read.Cover(range) ? null : Denied("This user may not read these keys."));
 
     /// <summary>Null if <paramref name="caller"/> may write every key of the range.</summary>
     public Refusal? CheckWrite(in Caller caller, KeyRange range) =>
-        CheckUser(caller) ?? (MayAll(caller) || RightsOf(caller.Name!).Write.Cover(range) ? null : Denied("This user may not write these keys."));
+        CheckUser(caller) ?? (MayAll(caller) || RightsOf(caller).Write.Cover(range) ? null : Denied("This user may not write these keys."));
 
     /// <summary>Null if <paramref name="caller"/> is the user <paramref name="name"/> or root.</summary>
     public Refusal? CheckLookAtUser(in Caller caller, string name) =>
@@ -93,7 +93,7 @@ public sealed class AuthState
 
     /// <summary>Null if <paramref name="caller"/> has the role <paramref name="name"/> or is root.</summary>
     public Refusal? CheckLookAtRole(in Caller caller, string name) =>
-        caller is { Kind: CallerKind.User } && Users.TryGetValue(caller.Name!, out var user) && user.Has(name) ? CheckUser(caller) : CheckRoot(caller);
+        RolesOf(caller).Contains(name) ? CheckUser(caller) : CheckRoot(caller);
 
     /// <summary>
     /// Null if <paramref name="caller"/> may write every key of a lease. It looks at one key for each permitted range, however many
@@ -104,7 +104,7 @@ public sealed class AuthState
         var refusal = CheckUser(caller);
         if (refusal is not null || MayAll(caller))
             return refusal;
-        var permitted = RightsOf(caller.Name!).Write;
+        var permitted = RightsOf(caller).Write;
         for (ReadOnlyMemory<byte> from = default; LeaseReader.KeysOf(view, lease, from).FirstOrDefault() is { } key;)
         {
             if (!permitted.TryFindEnd(key, out from))
@@ -120,27 +120,54 @@ public sealed class AuthState
     internal bool HasPassword(string name, ulong stamp) => PasswordStamp.Is(stamp) && Users.TryGetValue(name, out var user) && PasswordStamp.Of(user) == stamp;
 
     /// <summary>Whether an authenticated caller needs no permissions.</summary>
-    internal bool MayAll(in Caller caller) => !IsEnabled || caller.Kind == CallerKind.Inside || Users[caller.Name!].IsRoot;
+    internal bool MayAll(in Caller caller) => !IsEnabled || caller.Kind == CallerKind.Inside || RightsOf(caller).IsRoot;
 
-    internal AuthState With(ImmutableSortedDictionary<string, UserAccount> users) => new(IsEnabled, Revision + 1, users, Roles);
-
-    internal AuthState With(ImmutableSortedDictionary<string, RoleAccount> roles) => new(IsEnabled, Revision + 1, Users, roles);
-
-    private (KeyPermissions Read, KeyPermissions Write) RightsOf(string user) => rights.GetOrAdd(user, static (name, state) => state.MergeRights(name), this);
-
-    private (KeyPermissions Read, KeyPermissions Write) MergeRights(string user)
+    /// <summary>Sorted by <see cref="NameOrder"/>; empty for an unknown caller.</summary>
+    internal ImmutableArray<string> RolesOf(in Caller caller) => caller switch
     {
-        var permissions = new List<Permission>();
-        foreach (var name in Users[user].Roles)
-        {
-            if (Roles.TryGetValue(name, out var role))
-                permissions.AddRange(role.Permissions);
-        }
+        { Identity: not null } => RightsOf(caller).Roles,
+        { Kind: CallerKind.User } when Users.TryGetValue(caller.Name!, out var user) => user.Roles,
+        _ => [],
+    };
 
-        return (
+    /// <summary>The caller as the log stores it: a token may list hundreds of groups that no binding names.</summary>
+    internal Caller WithBoundGroups(in Caller caller) => caller.Identity is { Groups.IsEmpty: false } identity
+        ? caller with { Identity = identity with { Groups = RightsOf(caller).BoundGroups } }
+        : caller;
+
+    /// <summary>Null unless history and logs would show a user of this name like an external identity.</summary>
+    internal Refusal? CheckLocalName(string name) => name.Split(':', 2) is [var issuer, _] && Issuers.ContainsKey(issuer)
+        ? AccountRules.Invalid($"There cannot be both a user {name} and an issuer {issuer}, whose identities have such names.")
+        : null;
+
+    internal AuthState With(ImmutableSortedDictionary<string, UserAccount> users) => new(IsEnabled, Revision + 1, users, Roles, Issuers);
+
+    internal AuthState With(ImmutableSortedDictionary<string, RoleAccount> roles) => new(IsEnabled, Revision + 1, Users, roles, Issuers);
+
+    private Rights RightsOf(in Caller caller) => caller.Identity is { } identity
+        ? externalRights.GetOrAdd(identity, static (one, state) => state.MatchBindings(one), this)
+        : userRights.GetOrAdd(caller.Name!, static (name, state) => state.MergeRights(state.Users[name].Roles, []), this);
+
+    private Rights MatchBindings(ExternalIdentity identity)
+    {
+        if (externalRights.Count >= CachedIdentitiesMax)
+            externalRights.Clear();
+        var matched = Issuers.GetValueOrDefault(identity.Issuer)?.Bindings.Where(binding => binding.Matches(identity)).ToList() ?? [];
+        return MergeRights(
+            [.. matched.SelectMany(binding => binding.Roles).Distinct().Order(NameOrder.Instance)],
+            [.. identity.Groups.Intersect(matched.Where(binding => binding.Kind == BindingKind.Group).Select(binding => binding.Value))]);
+    }
+
+    private Rights MergeRights(ImmutableArray<string> roles, ImmutableArray<string> boundGroups)
+    {
+        var permissions = roles.SelectMany(name => Roles.GetValueOrDefault(name)?.Permissions ?? []).ToList();
+        return new Rights(
+            roles, roles.Contains(Root), boundGroups,
             KeyPermissions.Of(permissions.Where(one => one.Kind != PermissionKind.Write).Select(one => one.Range)),
             KeyPermissions.Of(permissions.Where(one => one.Kind != PermissionKind.Read).Select(one => one.Range)));
     }
+
+    private static ImmutableSortedDictionary<string, T> None<T>() => ImmutableSortedDictionary.Create<string, T>(NameOrder.Instance);
 
     private static RoleAccount Ordered(RoleAccount role) => role with
     {
@@ -148,4 +175,7 @@ public sealed class AuthState
     };
 
     private static Refusal Denied(string message) => new(LutraError.Denied, message);
+
+    private sealed record Rights(
+        ImmutableArray<string> Roles, bool IsRoot, ImmutableArray<string> BoundGroups, KeyPermissions Read, KeyPermissions Write);
 }

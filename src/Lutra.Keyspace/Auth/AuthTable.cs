@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Tables;
 
@@ -11,48 +12,31 @@ internal static class AuthTable
         if (!tables.TryGet(TableKeys.Auth, ulong.MaxValue, out _, out var sum))
             return AuthState.Initial;
         var (isEnabled, revision) = AuthRecords.ReadSum(sum);
-        var users = AuthState.Initial.Users.ToBuilder();
-        foreach (var (name, value) in Newest(tables, TableKeys.Users))
-        {
-            if (AuthRecords.ReadUser(name, value) is { } user)
-                users.Add(name, user);
-        }
-
-        var roles = AuthState.Initial.Roles.ToBuilder();
-        foreach (var (name, value) in Newest(tables, TableKeys.Roles))
-        {
-            if (AuthRecords.ReadRole(name, value) is { } role)
-                roles.Add(name, role);
-        }
-
-        return new AuthState(isEnabled, revision, users.ToImmutable(), roles.ToImmutable());
+        return new AuthState(
+            isEnabled, revision, Load(tables, TableKeys.Users, AuthRecords.ReadUser), Load(tables, TableKeys.Roles, AuthRecords.ReadRole),
+            Load(tables, TableKeys.Issuers, IssuerRecord.Read));
     }
 
     /// <summary>The table entries of a state, sorted by table key, for building new tables; none if the state never changed.</summary>
     public static IEnumerable<(byte[] Key, byte[] Value)> EntriesOf(AuthState state)
     {
-        if (state is { IsEnabled: false, Revision: 1, Users.Count: 0, Roles.Count: 0 })
+        if (state is { IsEnabled: false, Revision: 1, Users.Count: 0, Roles.Count: 0, Issuers.Count: 0 })
             yield break;
         var value = new ByteWriter();
         AuthRecords.WriteSum(value, state.IsEnabled, state.Revision);
         yield return (TableKeys.Auth.ToArray(), value.Written.ToArray());
         foreach (var (name, user) in state.Users)
-        {
-            value.Clear();
-            AuthRecords.Write(value, user);
-            yield return (AuthRecords.KeyOf(TableKeys.Users, name), value.Written.ToArray());
-        }
-
+            yield return (AuthRecords.KeyOf(TableKeys.Users, name), AuthRecords.Encode(user, AuthRecords.Write));
         foreach (var (name, role) in state.Roles)
-        {
-            value.Clear();
-            AuthRecords.Write(value, role);
-            yield return (AuthRecords.KeyOf(TableKeys.Roles, name), value.Written.ToArray());
-        }
+            yield return (AuthRecords.KeyOf(TableKeys.Roles, name), AuthRecords.Encode(role, AuthRecords.Write));
+        foreach (var (name, issuer) in state.Issuers)
+            yield return (AuthRecords.KeyOf(TableKeys.Issuers, name), AuthRecords.Encode(issuer, IssuerRecord.Write));
     }
 
-    private static IEnumerable<(string Name, ReadOnlyMemory<byte> Value)> Newest(TableView tables, byte space)
+    private static ImmutableSortedDictionary<string, T> Load<T>(TableView tables, byte space, Func<string, ReadOnlyMemory<byte>, T?> read)
+        where T : class
     {
+        var accounts = ImmutableSortedDictionary.CreateBuilder<string, T>(NameOrder.Instance);
         using var cursor = tables.OpenCursor();
         byte[] last = [];
         for (var found = cursor.Seek([space], ulong.MaxValue); found && cursor.Key[0] == space; found = cursor.Next())
@@ -61,7 +45,11 @@ internal static class AuthTable
             if (cursor.Key.SequenceEqual(last))
                 continue;
             last = cursor.Key.ToArray();
-            yield return (AuthRecords.NameOf(last), cursor.Value.ToArray());
+            var name = AuthRecords.NameOf(last);
+            if (read(name, cursor.Value) is { } account)
+                accounts.Add(name, account);
         }
+
+        return accounts.ToImmutable();
     }
 }

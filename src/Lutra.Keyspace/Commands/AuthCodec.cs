@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using Lutra.Storage.Bytes;
 
@@ -23,6 +24,7 @@ internal static class AuthCodec
         GrantPermission = 10,
         RevokePermission = 11,
         GrantToken = 12,
+        ReplaceAccounts = 13,
     }
 
     public static void Write(ByteWriter target, AuthCommand command)
@@ -74,6 +76,13 @@ internal static class AuthCodec
                 target.Bytes(Encoding.ASCII.GetBytes(grant.RandomPart));
                 target.Varint(grant.AuthRevision);
                 break;
+            case ReplaceAccountsCommand replace:
+                target.Byte((byte)Change.ReplaceAccounts);
+                target.Varint(replace.AuthRevision);
+                WriteAccounts(target, replace.Users, AuthRecords.Write);
+                WriteAccounts(target, replace.Roles, AuthRecords.Write);
+                WriteAccounts(target, replace.Issuers, IssuerRecord.Write);
+                break;
             default:
                 throw new ArgumentException($"No encoding for {command.GetType().Name}.", nameof(command));
         }
@@ -88,6 +97,11 @@ internal static class AuthCodec
                 return new EnableAuthCommand();
             case Change.Disable:
                 return new DisableAuthCommand();
+            case Change.ReplaceAccounts:
+                return new ReplaceAccountsCommand(
+                    source.Varint(), ReadAccounts(ref source, int.MaxValue, AuthRecords.ReadUser),
+                    ReadAccounts(ref source, int.MaxValue, AuthRecords.ReadRole),
+                    ReadAccounts(ref source, int.MaxValue, IssuerRecord.Read));
         }
 
         if (change is < Change.AddUser or > Change.GrantToken)
@@ -118,6 +132,30 @@ internal static class AuthCodec
             default:
                 return new GrantTokenCommand(name, Ascii(ref source), source.Varint());
         }
+    }
+
+    public static void WriteAccounts<T>(ByteWriter target, ImmutableArray<(string Name, T? Account)> accounts, Action<ByteWriter, T> write)
+        where T : class
+    {
+        target.Varint((ulong)accounts.Length);
+        foreach (var (name, account) in accounts)
+        {
+            target.Bytes(AuthRecords.ToBytes(name));
+            target.Bytes(AuthRecords.Encode(account, write));
+        }
+    }
+
+    public static ImmutableArray<(string, T?)> ReadAccounts<T>(ref ByteReader source, int max, Func<string, ReadOnlyMemory<byte>, T?> read)
+        where T : class
+    {
+        var accounts = ImmutableArray.CreateBuilder<(string, T?)>(source.Count(itemBytesMin: 4, max));
+        while (accounts.Count < accounts.Capacity)
+        {
+            var name = AuthRecords.ReadName(ref source);
+            accounts.Add((name, read(name, source.Bytes())));
+        }
+
+        return accounts.MoveToImmutable();
     }
 
     private static void Begin(ByteWriter target, Change change, string name)

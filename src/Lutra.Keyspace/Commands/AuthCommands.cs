@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Lutra.Keyspace.Commands;
 
 namespace Lutra.Keyspace.Auth;
@@ -28,6 +29,13 @@ public sealed record DeleteRoleCommand(string Name) : AuthCommand;
 public sealed record GrantPermissionCommand(string Role, Permission Permission) : AuthCommand;
 
 public sealed record RevokePermissionCommand(string Role, KeyRange Range) : AuthCommand;
+
+/// <summary>Stores or deletes (null) all these accounts, or none. Refused unless the auth revision is still the given one.</summary>
+internal sealed record ReplaceAccountsCommand(
+    ulong AuthRevision,
+    ImmutableArray<(string Name, UserAccount? Account)> Users,
+    ImmutableArray<(string Name, RoleAccount? Account)> Roles,
+    ImmutableArray<(string Name, Issuer? Account)> Issuers) : AuthCommand;
 
 /// <summary>
 /// Issues a token, made of <paramref name="RandomPart"/> and the entry's index, after a node has verified the password. It is refused if

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using static Lutra.Keyspace.Auth.AccountRules;
 
 namespace Lutra.Keyspace.Auth;
@@ -26,6 +27,8 @@ public static class AuthRules
             ?? (grant.RandomPart.Length is >= 8 and <= 64 && grant.RandomPart.All(char.IsAsciiLetterOrDigit)
                 ? null
                 : Invalid("A token must consist of 8 to 64 letters and digits.")),
+        ReplaceAccountsCommand replace => CheckAll(replace.Users, AccountRules.Check) ?? CheckAll(replace.Roles, AccountRules.Check)
+            ?? CheckAll(replace.Issuers, IssuerRules.Check),
         _ => null,
     };
 
@@ -40,4 +43,10 @@ public static class AuthRules
 
     /// <summary>The order of a role's ranges: by key, then by the end as etcd writes it.</summary>
     public static int Compare(KeyRange left, KeyRange right) => AccountRules.Compare(left, right);
+
+    private static Refusal? CheckAll<T>(ImmutableArray<(string Name, T? Account)> changes, Func<T, Refusal?> check)
+        where T : class =>
+        changes.DistinctBy(change => change.Name).Count() < changes.Length
+            ? Invalid("A user, role or issuer is given twice.")
+            : changes.Select(change => change.Account).OfType<T>().Select(check).FirstOrDefault(refusal => refusal is not null);
 }

@@ -25,11 +25,15 @@ public static class CommandCodec
     /// <param name="uncompressedBytes">The length without compression, to which the limits apply.</param>
     internal static byte[] Encode(in CommandEnvelope envelope, Command command, uint clusterLevel, out int uncompressedBytes)
     {
-        var parts = EnvelopeParts.None;
+        var parts = envelope.Caller.Kind switch
+        {
+            CallerKind.Inside => EnvelopeParts.Inside,
+            CallerKind.User => EnvelopeParts.User,
+            CallerKind.External when envelope.Caller.Identity is not null => EnvelopeParts.External,
+            _ => EnvelopeParts.None,
+        };
         if (envelope.IdempotencyKey is not null)
             parts |= EnvelopeParts.IdempotencyKey;
-        if (envelope.Caller.Kind != CallerKind.Nobody)
-            parts |= envelope.Caller.Kind == CallerKind.User ? EnvelopeParts.User : EnvelopeParts.Inside;
 
         var level = FeatureLevelOf(parts, command);
         var target = new ByteWriter(EstimateSizeBytes(envelope, command), isPooled: true);
@@ -40,6 +44,13 @@ public static class CommandCodec
         {
             target.Bytes(AuthRecords.ToBytes(envelope.Caller.Name!));
             target.Varint(envelope.Caller.AuthRevision);
+        }
+        else if (parts.HasFlag(EnvelopeParts.External))
+        {
+            var (issuer, subject, groups) = envelope.Caller.Identity!;
+            target.Text(issuer);
+            target.Text(subject);
+            AuthRecords.WriteNames(target, groups);
         }
 
         var values = new CommandValues(clusterLevel);
@@ -94,6 +105,12 @@ public static class CommandCodec
         {
             var name = AuthRecords.ReadText(source.Bytes().Span);
             caller = AuthRules.IsName(name) ? Caller.User(name, source.Varint()) : throw new FormatException("the caller's user name is empty or too long");
+        }
+        else if (header.Parts.HasFlag(EnvelopeParts.External))
+        {
+            var (issuer, subject) = (AuthRecords.ReadName(ref source), AuthRecords.ReadName(ref source));
+            caller = Caller.External(issuer, subject, AuthRecords.ReadNames(ref source, KeyspaceLimits.BindingsOfIssuerMax))
+                ?? throw new FormatException("the caller's name is too long");
         }
 
         var body = payload[^source.Remaining..];
@@ -190,16 +207,17 @@ public static class CommandCodec
     };
 
     private static ushort FeatureLevelOf(EnvelopeParts parts, Command command) =>
-        command is GrantLeaseCommand { IsBound: true } ? (ushort)KeyspaceLimits.BoundLeasesFeatureLevel
+        command is ReplaceAccountsCommand || parts.HasFlag(EnvelopeParts.External) ? (ushort)KeyspaceLimits.IssuersFeatureLevel
+        : command is GrantLeaseCommand { IsBound: true } ? (ushort)KeyspaceLimits.BoundLeasesFeatureLevel
         : command is FollowCommand ? (ushort)KeyspaceLimits.FollowingFeatureLevel
         : command is AlarmCommand ? (ushort)KeyspaceLimits.AlarmFeatureLevel
-        : command is AuthCommand || (parts & (EnvelopeParts.Inside | EnvelopeParts.User)) != 0 ? (ushort)KeyspaceLimits.AuthFeatureLevel
+        : command is AuthCommand || (parts & EnvelopeParts.Callers) != 0 ? (ushort)KeyspaceLimits.AuthFeatureLevel
         : (ushort)1;
 
     // Exact for a plain put, so that a large value that does not compress is copied only once. Other buffers may grow.
     private static int EstimateSizeBytes(in CommandEnvelope envelope, Command command) => command switch
     {
-        WriteCommand { Operation: PutOperation put } when envelope is { IdempotencyKey: null, Caller.Kind: not CallerKind.User } =>
+        WriteCommand { Operation: PutOperation put } when envelope is { IdempotencyKey: null, Caller.Name: null } =>
             CommandHeader.SizeBytes + OperationCodec.PutSizeBytes(put),
         WriteCommand { Operation: PutOperation put } => 256 + put.Key.Length + put.Value.Length,
         WriteCommand { Operation: TransactionOperation { Then: [PutOperation put] } } => 256 + (3 * put.Key.Length) + put.Value.Length,

@@ -33,7 +33,11 @@ internal enum EnvelopeParts : byte
     /// <summary>The caller is a user.</summary>
     User = 8,
 
-    All = 15,
+    /// <summary>The caller is an external identity.</summary>
+    External = 16,
+
+    Callers = Inside | User | External,
+    All = 31,
 }
 
 /// <summary>
@@ -78,7 +82,7 @@ internal readonly record struct CommandHeader(
         var time = (long)source.UInt64();
         var proposal = new ProposalId(source.UInt64(), source.UInt64());
         var parts = source.Byte();
-        if (parts > (byte)EnvelopeParts.All || (parts & (byte)(EnvelopeParts.Inside | EnvelopeParts.User)) == (byte)(EnvelopeParts.Inside | EnvelopeParts.User))
+        if (parts > (byte)EnvelopeParts.All || byte.PopCount((byte)(parts & (byte)EnvelopeParts.Callers)) > 1)
             throw new FormatException($"envelope parts {parts} are unknown");
         return new CommandHeader((CommandKind)kind, level, time, proposal, (EnvelopeParts)parts);
     }

@@ -105,8 +105,8 @@ internal static class FollowCodec
         Kind.Changes => new ChangesCommand(source.Varint(), source.VarintSigned(), source.VarintSigned(), Changes(ref source, ref values)),
         Kind.Leases => new LeasesCommand(source.Varint(), Leases(ref source)),
         Kind.Accounts => new AccountsCommand(
-            source.Varint(), source.Flag(), source.Varint(), Accounts(ref source, AuthRecords.ReadUser),
-            Accounts(ref source, AuthRecords.ReadRole)),
+            source.Varint(), source.Flag(), source.Varint(), AuthCodec.ReadAccounts(ref source, FollowRules.ItemsMax, AuthRecords.ReadUser),
+            AuthCodec.ReadAccounts(ref source, FollowRules.ItemsMax, AuthRecords.ReadRole)),
         Kind.SourceCompacted => new SourceCompactedCommand(source.Varint(), source.VarintSigned()),
         Kind.BeginCopy => new BeginCopyCommand(source.Varint(), source.UInt64(), Text(ref source)),
         Kind.EndCopy => new EndCopyCommand(source.Varint(), source.VarintSigned(), source.VarintSigned(), source.VarintSigned()),
@@ -212,35 +212,7 @@ internal static class FollowCodec
     {
         target.Flag(command.IsEnabled);
         target.Varint(command.AuthRevision);
-        WriteAccounts(target, command.Users, AuthRecords.Write);
-        WriteAccounts(target, command.Roles, AuthRecords.Write);
-    }
-
-    private static void WriteAccounts<T>(ByteWriter target, ImmutableArray<(string Name, T? Account)> accounts, Action<ByteWriter, T> write)
-        where T : class
-    {
-        var record = new ByteWriter();
-        target.Varint((ulong)accounts.Length);
-        foreach (var (name, account) in accounts)
-        {
-            record.Clear();
-            if (account is not null)
-                write(record, account);
-            target.Bytes(AuthRecords.ToBytes(name));
-            target.Bytes(account is null ? AuthRecords.GoneRecord : record.Written);
-        }
-    }
-
-    private static ImmutableArray<(string, T?)> Accounts<T>(ref ByteReader source, Func<string, ReadOnlyMemory<byte>, T?> read)
-        where T : class
-    {
-        var accounts = ImmutableArray.CreateBuilder<(string, T?)>(source.Count(itemBytesMin: 4, FollowRules.ItemsMax));
-        while (accounts.Count < accounts.Capacity)
-        {
-            var name = AuthRecords.ReadText(source.Bytes().Span);
-            accounts.Add(AuthRules.IsName(name) ? (name, read(name, source.Bytes())) : throw new FormatException("a name is invalid"));
-        }
-
-        return accounts.MoveToImmutable();
+        AuthCodec.WriteAccounts(target, command.Users, AuthRecords.Write);
+        AuthCodec.WriteAccounts(target, command.Roles, AuthRecords.Write);
     }
 }

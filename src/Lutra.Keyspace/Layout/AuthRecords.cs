@@ -11,7 +11,7 @@ namespace Lutra.Keyspace.Auth;
 /// </summary>
 internal static class AuthRecords
 {
-    private const byte There = 1, Gone = 2;
+    public const byte There = 1, Gone = 2;
 
     // Two bytes, and a byte string of one byte.
     private const int PermissionBytesMin = 4, NameBytesMin = 2;
@@ -55,9 +55,7 @@ internal static class AuthRecords
         target.Byte(There);
         target.Byte(user.NoPassword ? (byte)1 : (byte)0);
         target.Bytes(Encoding.ASCII.GetBytes(user.PasswordHash));
-        target.Varint((ulong)user.Roles.Length);
-        foreach (var role in user.Roles)
-            target.Bytes(StrictUtf8.GetBytes(role));
+        WriteNames(target, user.Roles);
     }
 
     /// <summary>Null if the user was deleted.</summary>
@@ -71,18 +69,40 @@ internal static class AuthRecords
         Expect(noPassword <= 1, "a user record has unknown flags");
         var hash = Encoding.ASCII.GetString(source.Bytes().Span);
         Expect(AccountRules.IsHash(hash) || hash.Length == 0, "a user record has an invalid bcrypt hash");
-        var roles = ImmutableArray.CreateBuilder<string>(source.Count(NameBytesMin));
-        Expect(roles.Capacity <= KeyspaceLimits.RolesOfUserMax, "a user has too many roles");
-        for (var left = roles.Capacity; left > 0; left--)
-        {
-            var role = ReadText(source.Bytes().Span);
-            Expect(AccountRules.IsName(role), "a user's role has no name");
-            Expect(roles.Count == 0 || NameOrder.Instance.Compare(roles[^1], role) < 0, "a user's roles are not in order");
-            roles.Add(role);
-        }
-
+        var roles = ReadNames(ref source, KeyspaceLimits.RolesOfUserMax);
+        for (var at = 1; at < roles.Length; at++)
+            Expect(NameOrder.Instance.Compare(roles[at - 1], roles[at]) < 0, "a user's roles are not in order");
         source.ExpectEnd();
-        return new UserAccount(name, hash, noPassword == 1, roles.MoveToImmutable());
+        return new UserAccount(name, hash, noPassword == 1, roles);
+    }
+
+    public static void WriteNames(ByteWriter target, ImmutableArray<string> names)
+    {
+        target.Varint((ulong)names.Length);
+        foreach (var name in names)
+            target.Bytes(StrictUtf8.GetBytes(name));
+    }
+
+    public static ImmutableArray<string> ReadNames(ref ByteReader source, int countMax)
+    {
+        var names = ImmutableArray.CreateBuilder<string>(source.Count(NameBytesMin, countMax));
+        while (names.Count < names.Capacity)
+            names.Add(ReadName(ref source));
+        return names.MoveToImmutable();
+    }
+
+    public static string ReadName(ref ByteReader source) =>
+        ReadText(source.Bytes().Span) is var name && AccountRules.IsName(name) ? name : throw new FormatException("a name is invalid");
+
+    /// <summary>The record of a user, role or issuer, or of its deletion.</summary>
+    public static byte[] Encode<T>(T? account, Action<ByteWriter, T> write)
+        where T : class
+    {
+        if (account is null)
+            return [Gone];
+        var record = new ByteWriter();
+        write(record, account);
+        return record.Detach();
     }
 
     public static void Write(ByteWriter target, RoleAccount role)

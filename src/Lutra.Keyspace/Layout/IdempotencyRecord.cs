@@ -1,3 +1,4 @@
+using System.Text;
 using Lutra.Storage.Bytes;
 
 namespace Lutra.Keyspace;
@@ -16,6 +17,11 @@ internal readonly record struct IdempotencyRecord(ulong Number, long TimeMillis,
     public bool IsForgotten(in StateRecord state) =>
         state.IdempotencyNumber >= Number + KeyspaceLimits.IdempotencyKeysMax
         || state.TimeMillis - TimeMillis >= KeyspaceLimits.IdempotencyMillis;
+
+    /// <summary>The table key. The byte that precedes the user does not occur in UTF-8.</summary>
+    public static byte[] KeyOf(string idempotencyKey, string? user) => user is null
+        ? [TableKeys.Idempotency, .. Encoding.UTF8.GetBytes(idempotencyKey)]
+        : [TableKeys.Idempotency, .. Encoding.UTF8.GetBytes(idempotencyKey), 0xFF, .. Encoding.UTF8.GetBytes(user)];
 
     public static void Write(ByteWriter target, ulong number, long timeMillis, UInt128 requestHash, ReadOnlySpan<byte> outcome)
     {

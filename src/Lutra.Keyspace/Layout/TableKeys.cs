@@ -29,6 +29,9 @@ internal static class TableKeys
     /// <summary>Roles by name in UTF-8. Version: log index.</summary>
     public const byte Roles = 0x07;
 
+    /// <summary>Issuers with their bindings, by name. Version: log index.</summary>
+    public const byte Issuers = 0x08;
+
     /// <summary>The clients' keys. Version: revision.</summary>
     public const byte User = 0x10;
 

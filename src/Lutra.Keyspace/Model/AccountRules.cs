@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using System.Text.RegularExpressions;
 
@@ -18,6 +19,26 @@ internal static partial class AccountRules
 
     /// <summary>Whether the text is a bcrypt hash: <c>$2a$10$</c>, 22 letters of salt, 31 of hash.</summary>
     public static bool IsHash(string text) => Hash.IsMatch(text);
+
+    public static bool AreRoles(ImmutableArray<string> roles) => roles.Length <= KeyspaceLimits.RolesOfUserMax && roles.All(IsName);
+
+    public static Refusal? Check(UserAccount user)
+    {
+        if (user.PasswordHash.Length > 0 && !IsHash(user.PasswordHash))
+            return Invalid($"The password hash of user {user.Name} is not a valid bcrypt hash.");
+        return AreRoles(user.Roles)
+            ? CheckName("user", user.Name)
+            : Invalid($"User {user.Name} can have at most {KeyspaceLimits.RolesOfUserMax} roles, each with a valid name.");
+    }
+
+    public static Refusal? Check(RoleAccount role)
+    {
+        if (role.Permissions.Select(CheckPermission).FirstOrDefault(refusal => refusal is not null) is { } invalid)
+            return Invalid($"Role {role.Name}: {invalid.Message}");
+        return role.Permissions.Length <= KeyspaceLimits.PermissionsOfRoleMax
+            ? CheckName("role", role.Name)
+            : Invalid($"Role {role.Name} can have at most {KeyspaceLimits.PermissionsOfRoleMax} permissions.");
+    }
 
     /// <summary>Like etcd: a range begins with a nonempty key and ends after it.</summary>
     public static Refusal? CheckPermission(Permission permission)

@@ -47,6 +47,12 @@ public static class KeyspaceLimits
     /// <summary>From this level on, the reference to a blob has the metadata of its key.</summary>
     internal const uint BlobHeadsFeatureLevel = 6;
 
+    /// <summary>From this level on there are issuers, external callers, and commands that replace many accounts.</summary>
+    internal const uint IssuersFeatureLevel = 6;
+
+    /// <summary>From this level on each user has its own idempotency keys.</summary>
+    internal const uint UserIdempotencyFeatureLevel = 6;
+
     /// <summary>The limit for keys and for the ends of ranges.</summary>
     public const int KeyBytesMax = LutraLimits.KeySizeBytesMax;
 
@@ -111,6 +117,10 @@ public static class KeyspaceLimits
     public const int RolesOfUserMax = 1_000;
 
     public const int PermissionsOfRoleMax = 1_000;
+
+    internal const int IssuersMax = 100;
+
+    internal const int BindingsOfIssuerMax = 10_000;
 
     /// <summary>Enough for every kind of alarm on many more members than a cluster has.</summary>
     public const int AlarmsMax = 1_000;

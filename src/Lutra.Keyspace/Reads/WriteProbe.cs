@@ -1,4 +1,3 @@
-using System.Text;
 using Lutra.Keyspace.Commands;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
@@ -15,10 +14,15 @@ internal static class WriteProbe
     private const long Budget = 1024;
 
     /// <exception cref="DamagedFileException">Some of them are damaged.</exception>
-    public static void Read(TableView view, Command command, string? idempotencyKey, bool isDamageKnown)
+    public static void Read(TableView view, Command command, string? idempotencyKey, bool isDamageKnown, string? user = null)
     {
         if (idempotencyKey is not null)
-            view.TryGet([TableKeys.Idempotency, .. Encoding.UTF8.GetBytes(idempotencyKey)], ulong.MaxValue, out _, out _);
+        {
+            view.TryGet(IdempotencyRecord.KeyOf(idempotencyKey, user: null), ulong.MaxValue, out _, out _);
+            if (user is not null)
+                view.TryGet(IdempotencyRecord.KeyOf(idempotencyKey, user), ulong.MaxValue, out _, out _);
+        }
+
         var budget = isDamageKnown ? long.MaxValue : Budget;
 
         // The applier executes the reads of a transaction only to store their result.

@@ -15,6 +15,7 @@ internal sealed class SnapshotEntryRules(SnapshotHeader header)
     private bool hasState;
     private int users;
     private int roles;
+    private int issuers;
 
     public long LogTimeMillis => state.TimeMillis;
 
@@ -51,6 +52,10 @@ internal sealed class SnapshotEntryRules(SnapshotHeader header)
             case TableKeys.Roles:
                 Require(AuthRecords.ReadRole(AuthRecords.NameOf(key), value) is not null, "the snapshot contains a deleted role");
                 Require(++roles <= KeyspaceLimits.RolesMax, "it has too many roles");
+                break;
+            case TableKeys.Issuers:
+                Require(IssuerRecord.Read(AuthRecords.NameOf(key), value) is not null, "the snapshot contains a deleted issuer");
+                Require(++issuers <= KeyspaceLimits.IssuersMax, "it has too many issuers");
                 break;
             case TableKeys.User:
                 CheckUser(key, version, value);

@@ -50,7 +50,7 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
         if (loop.Replica is not { Keyspace.FeatureLevel: >= KeyspaceLimits.LargeRequestsFeatureLevel })
             CheckForOlderMembers(command, encoded.Length, uncompressedBytes);
         if (loop.Replica is { Storage.CanBeRepaired: false } alone)
-            RequireIntact(alone.Tables, command, idempotencyKey);
+            RequireIntact(alone.Tables, command, envelope);
         measures.Made.Add();
         if (admission.TryEnter(encoded.Length))
             return new AdmittedWrite(number, encoded);
@@ -63,12 +63,12 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
     /// <summary>Called once for each admitted write, when it has ended.</summary>
     public void Leave(int commandBytes) => admission.Leave(commandBytes);
 
-    private static void RequireIntact(TableStore tables, Command command, string? idempotencyKey)
+    private static void RequireIntact(TableStore tables, Command command, in CommandEnvelope envelope)
     {
         try
         {
             using var view = tables.Pin();
-            WriteProbe.Read(view, command, idempotencyKey, isDamageKnown: tables.Damage is not null);
+            WriteProbe.Read(view, command, envelope.IdempotencyKey, isDamageKnown: tables.Damage is not null, envelope.Caller.Name);
         }
         catch (DamagedFileException damage)
         {
@@ -107,10 +107,15 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
             throw new LutraException(
                 LutraError.Unavailable, "Following needs release 0.4.0 or later on all members, and not all have confirmed that.");
         }
+        if (command is ReplaceAccountsCommand && loop.Replica is not { Keyspace.FeatureLevel: >= KeyspaceLimits.IssuersFeatureLevel })
+        {
+            throw new LutraException(
+                LutraError.Unavailable, "Applying accounts needs release 0.5.0 or later on all members, and not all have confirmed that.");
+        }
         if (command is AlarmCommand && loop.Replica is { Keyspace.FeatureLevel: < KeyspaceLimits.AlarmFeatureLevel })
             throw new LutraException(LutraError.Unavailable, "Not all members have confirmed support for alarms yet. Nothing was changed; try again.");
         if (loop.Replica is not { Keyspace.FeatureLevel: < KeyspaceLimits.AuthFeatureLevel })
-            return caller;
+            return loop.Replica?.Keyspace.Auth.WithBoundGroups(caller) ?? caller;
         return command is AuthCommand
             ? throw new LutraException(LutraError.Unavailable, "Not all members have confirmed support for authentication yet. Nothing was changed; try again.")
             : Caller.Nobody;

@@ -27,6 +27,12 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
         return (AuthChangeResult)await writes.Write(command, default, caller).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
+    public async ValueTask ReplaceAsync(ReplaceAccountsCommand command, Caller caller, CancellationToken cancellationToken)
+    {
+        await writes.WaitForFeatureLevelAsync(KeyspaceLimits.IssuersFeatureLevel, cancellationToken).ConfigureAwait(false);
+        await writes.Write(command, default, caller).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>
     /// Checks a password and returns the newest state in which it was valid. Throws <see cref="LutraException"/>: login failed. An unknown
     /// user takes as long.
