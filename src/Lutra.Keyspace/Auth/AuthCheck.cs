@@ -8,9 +8,10 @@ namespace Lutra.Keyspace.Auth;
 /// Decides whether a caller may execute a command, on the state just before it, so that an earlier revocation applies on every node. Both
 /// branches of a transaction must be permitted, because the choice of the branch would reveal what the caller may not read.
 /// </summary>
-internal sealed class AuthCheck(AuthState auth, Func<TableView> pin, Caller caller)
+/// <param name="pin">Null to leave out the keys of leases, and so read no table.</param>
+internal sealed class AuthCheck(AuthState auth, Func<TableView>? pin, Caller caller)
 {
-    public static Refusal? Check(AuthState auth, Func<TableView> pin, in Caller caller, Command command)
+    public static Refusal? Check(AuthState auth, Func<TableView>? pin, in Caller caller, Command command)
     {
         if (!auth.IsEnabled || caller.Kind == CallerKind.Inside)
             return null;
@@ -72,7 +73,7 @@ internal sealed class AuthCheck(AuthState auth, Func<TableView> pin, Caller call
     // Attaching a key to a lease or ending the lease affects all its keys, so the caller needs permission for all of them.
     private Refusal? CheckKeysOf(long lease)
     {
-        using var view = pin();
-        return auth.CheckLeaseKeys(caller, view, lease);
+        using var view = pin?.Invoke();
+        return view is null ? null : auth.CheckLeaseKeys(caller, view, lease);
     }
 }

@@ -33,9 +33,11 @@ internal sealed class ReadAdmission(NodeLoop loop, LutraNodeOptions options)
     /// <exception cref="LutraException">The caller may not read this.</exception>
     public static ReadState Begin(KeyspaceStore keyspace, Operation read, in Caller caller)
     {
+        var auth = keyspace.Auth;
         Refusal.ThrowIf(keyspace.CheckRead(caller, read));
         var state = keyspace.BeginRead();
-        Refusal.ThrowIf(keyspace.Auth.CheckUser(caller));
+        if (keyspace.Auth != auth)
+            Refusal.ThrowIf(keyspace.CheckRead(caller, read));
         return state;
     }
 }

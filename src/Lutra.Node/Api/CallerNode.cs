@@ -128,7 +128,7 @@ public sealed class CallerNode : ILutraClient
         return await LeaseListing.CollectAsync(list, static (lease, _) => lease, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Read permission is checked when the watch starts.</summary>
+    /// <summary>Throws once the caller has lost its read permission, before any later change.</summary>
     public async IAsyncEnumerable<WatchBatch> WatchAsync(
         WatchOperation watch, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -259,14 +259,14 @@ public sealed class CallerNode : ILutraClient
     /// <inheritdoc cref="WatchHandler.WatchAsync"/>
     internal IAsyncEnumerable<StrongBox<SharedBatch?>> WatchAsync(WatchOperation watch, Action? abort, CancellationToken cancellationToken)
     {
-        CheckWatch(watch.Range);
-        return path.Node.Host.Watches.WatchAsync(watch, Client, abort, cancellationToken);
+        var access = path.AuthorizeStream(watch.Range);
+        return path.Node.Host.Watches.WatchAsync(watch, Client, access, abort, cancellationToken);
     }
 
     internal WatchReader OpenWatchReader(WatchOperation watch, Action signal)
     {
-        CheckWatch(watch.Range);
-        return path.Node.Host.Watches.Open(watch, Client, signal);
+        var access = path.AuthorizeStream(watch.Range);
+        return path.Node.Host.Watches.Open(watch, Client, access, signal);
     }
 
     /// <summary>Like <see cref="HashOfRevisions"/>, in slices that take turns with other clients.</summary>

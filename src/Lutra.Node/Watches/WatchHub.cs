@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Lutra.Keyspace;
+using Lutra.Keyspace.Auth;
 using Lutra.Storage.Scheduling;
 
 namespace Lutra.Node.Watches;
@@ -27,6 +28,7 @@ internal sealed class WatchHub : IStage
     private readonly CatchUpScans behind;
     private long dispatched;
     private ulong clearedAt;
+    private AuthState? auth;
     private volatile bool isPaused;
 
     private readonly Lock gate = new();
@@ -138,6 +140,12 @@ internal sealed class WatchHub : IStage
         if (live.Count == 0 && behind.IsEmpty && notified.IsEmpty)
             return false;
         using var view = Pin();
+
+        // The tables are published before the permissions against which readers check their events. Another step follows.
+        if (view.Applied.Index > keyspace.Applied.Index)
+            return false;
+        if (keyspace.Auth is { IsEnabled: true } current && current != auth)
+            WakeReaders(current);
         if (view.State.ClearedAt != clearedAt)
             BeginHistory(view.State.ClearedAt);
         var end = new ChangePosition(view.Revision.Value + 1);
@@ -184,6 +192,17 @@ internal sealed class WatchHub : IStage
             isPaused = false;
             scheduler.Ready(this);
         });
+    }
+
+    /// <summary>Users or roles have changed, so idle readers must check their permission again.</summary>
+    private void WakeReaders(AuthState current)
+    {
+        auth = current;
+        lock (gate)
+        {
+            foreach (var watcher in open)
+                watcher.Wake();
+        }
     }
 
     /// <summary>A follower has discarded its copy. All watches are suspended, and end when they try to resume.</summary>

@@ -157,6 +157,8 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
             throw new LutraException(LutraError.Stopped, "The node is stopping. Resume the watch on another node.");
     }
 
+    public void Wake() => signal();
+
     public void Close()
     {
         Clear();

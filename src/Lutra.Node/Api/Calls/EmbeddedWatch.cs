@@ -20,7 +20,7 @@ internal static class EmbeddedWatch
         {
             if (node.Running is { } host)
             {
-                var batches = host.Watches.WatchAsync(watch with { From = from }, client, abort: null, cancellationToken)
+                var batches = host.Watches.WatchAsync(watch with { From = from }, client, access: null, abort: null, cancellationToken)
                     .GetAsyncEnumerator(cancellationToken);
                 await using (batches.ConfigureAwait(false))
                 {

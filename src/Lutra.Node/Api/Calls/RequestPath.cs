@@ -55,14 +55,19 @@ internal sealed class RequestPath(NodeLifecycle node, ClientAccount client, Call
         RequestKind kind, Func<NodeHost, Caller, ValueTask<TResult>> handler, CancellationToken cancellationToken) =>
         RunAsync(kind, handler, static (host, current, run, _) => run(host, current), cancellationToken);
 
-    /// <summary>Runs a request whose result is a stream.</summary>
+    /// <summary>Runs a request of root whose result is a stream.</summary>
     public IAsyncEnumerable<TItem> StreamAsync<TItem>(
         RequestKind kind, Func<NodeHost, CancellationToken, IAsyncEnumerable<TItem>> handler, CancellationToken cancellationToken)
     {
-        Authorize(kind.Access, caller);
-        return waitsForStart
+        var access = AuthorizeStream(range: null);
+        var items = waitsForStart
             ? node.Startup.StreamAsync(kind.Stage, token => handler(node.Host, token), cancellationToken)
             : handler(node.Host, cancellationToken);
+        return access is null ? items : items.Select(item =>
+        {
+            access.Check();
+            return item;
+        });
     }
 
     /// <summary>Returns once this node has applied everything that was committed at the time of the call.</summary>
@@ -79,6 +84,14 @@ internal sealed class RequestPath(NodeLifecycle node, ClientAccount client, Call
 
     /// <summary>Throws unless the caller may read the range.</summary>
     public void AuthorizeRead(KeyRange range) => Refusal.ThrowIf(node.Auth.CheckRead(caller, range));
+
+    /// <summary>Throws unless the caller may read the range, or without one is root. Returns null if its access cannot end.</summary>
+    public StreamAccess? AuthorizeStream(KeyRange? range)
+    {
+        var auth = node.Auth;
+        Refusal.ThrowIf(range is { } keys ? auth.CheckRead(caller, keys) : auth.CheckRoot(caller));
+        return caller.Kind == CallerKind.Inside ? null : new(node.Host.Users, auth, caller, Credential, range, client.Accounts.Time);
+    }
 
     private async ValueTask<TResult> WaitAndRetryAsync<TRequest, TResult>(
         RequestKind kind, TRequest request, Handler<TRequest, TResult> handler, CancellationToken cancellationToken)

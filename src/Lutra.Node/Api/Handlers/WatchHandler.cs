@@ -16,7 +16,8 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
     /// <param name="abort">See <see cref="WatchReader.Abort"/>.</param>
     /// <returns>Boxes that are emptied at the next step, because a waiting enumerator keeps its last element alive.</returns>
     public async IAsyncEnumerable<StrongBox<SharedBatch?>> WatchAsync(
-        WatchOperation watch, ClientAccount client, Action? abort, [EnumeratorCancellation] CancellationToken cancellationToken)
+        WatchOperation watch, ClientAccount client, StreamAccess? access, Action? abort,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         Check(watch);
 
@@ -24,7 +25,7 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
         if (watch.From.Value == 0)
             await reads.UpToDate().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
         using var wait = new WatchSignal(watch.ProgressEvery);
-        using var reader = Open(watch, client, wait.Call);
+        using var reader = Open(watch, client, access, wait.Call);
         reader.Abort = abort;
         if (watch.ProgressRequests is { } requests)
             requests.Send = wait.RequestProgress;
@@ -55,13 +56,14 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
         }
     }
 
-    public WatchReader Open(WatchOperation watch, ClientAccount client, Action signal)
+    public WatchReader Open(WatchOperation watch, ClientAccount client, StreamAccess? access, Action signal)
     {
         Check(watch);
+        access?.Check();
         var watcher = damage.Read((Hub, watch, signal, client), static asked => asked.Hub.Open(asked.watch, asked.watch.From, asked.signal, asked.client));
         var sizeBytes = WatchBytes + watch.Range.From.Length + (watch.Range.End?.Length ?? 0);
         if (client.TryCharge(sizeBytes))
-            return new WatchReader(watcher, damage, client, sizeBytes);
+            return new WatchReader(watcher, damage, client, sizeBytes, access);
         watcher.Close();
         throw ClientAccount.Overloaded();
     }

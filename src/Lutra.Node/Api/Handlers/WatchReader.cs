@@ -9,8 +9,11 @@ namespace Lutra.Node.Api;
 /// </summary>
 /// <param name="client">Null to read without waiting.</param>
 /// <param name="chargedBytes">What the client was charged for the open watch.</param>
-internal sealed class WatchReader(Watcher watcher, CorruptionGuard damage, ClientAccount? client = null, long chargedBytes = 0) : IDisposable
+/// <param name="access">Null if the caller needs no permission.</param>
+internal sealed class WatchReader(
+    Watcher watcher, CorruptionGuard damage, ClientAccount? client = null, long chargedBytes = 0, StreamAccess? access = null) : IDisposable
 {
+    private readonly ITimer? expiry = access?.WakeAtExpiry(watcher.Wake);
     private Reservation? memory;
     private SharedBatch? lastRead;
     private int isDisposed;
@@ -29,13 +32,19 @@ internal sealed class WatchReader(Watcher watcher, CorruptionGuard damage, Clien
     public long RevisionSize { get; private set; }
 
     /// <inheritdoc cref="Watcher.TryTake"/>
-    public WatchBatch? TryTake() => damage.Read(watcher, static each => each.TryTake());
+    public WatchBatch? TryTake()
+    {
+        var batch = damage.Read(watcher, static each => each.TryTake());
+        access?.Check();
+        return batch;
+    }
 
     /// <summary>Like <see cref="TryTake"/>, and never null after a partial batch. The batch is valid and accounted for until the next call.</summary>
     public ValueTask<SharedBatch?> TakeAsync(CancellationToken cancellationToken)
     {
         ReleaseMemory();
         var (batch, unread) = damage.Read(watcher, static each => (each.TakeQueued(out var toRead), toRead));
+        access?.Check();
         return unread is null ? new(batch) : TakeUnreadAsync(unread, cancellationToken);
     }
 
@@ -52,6 +61,7 @@ internal sealed class WatchReader(Watcher watcher, CorruptionGuard damage, Clien
         if (Interlocked.Exchange(ref isDisposed, 1) != 0)
             return;
         ReleaseMemory();
+        expiry?.Dispose();
         watcher.Close();
         client?.Release(chargedBytes);
     }

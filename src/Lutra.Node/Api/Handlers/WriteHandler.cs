@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Admission;
@@ -11,7 +12,7 @@ namespace Lutra.Node.Api;
 /// <summary>
 /// Takes writes of this process: checks, counts and encodes them, posts them to the loop, and completes them on the thread pool.
 /// </summary>
-internal sealed class WriteHandler(NodeLoop loop, NodeClock clock, LutraNodeOptions options, ulong origin)
+internal sealed class WriteHandler(NodeLoop loop, NodeClock clock, LutraNodeOptions options, ulong origin, ReadHandler reads)
 {
     private const int PoolMax = 1024;
 
@@ -30,7 +31,10 @@ internal sealed class WriteHandler(NodeLoop loop, NodeClock clock, LutraNodeOpti
     {
         var request = Prepare(command, write, caller);
         var task = request.Ended;
-        loop.Post(request);
+        if (CheckPermission(command, caller) is null)
+            loop.Post(request);
+        else
+            _ = ConfirmDenialAsync(command, caller, request, [request]);
         return task;
     }
 
@@ -43,7 +47,11 @@ internal sealed class WriteHandler(NodeLoop loop, NodeClock clock, LutraNodeOpti
         {
             var request = Prepare(first, default, caller);
             var ended = (request.Ended.AsTask(), last.Ended.AsTask());
-            loop.Post(new PairInput(request, last));
+            var pair = new PairInput(request, last);
+            if (CheckPermission(second, caller) is null)
+                loop.Post(pair);
+            else
+                _ = ConfirmDenialAsync(second, caller, pair, [request, last]);
             return ended;
         }
         catch
@@ -70,6 +78,28 @@ internal sealed class WriteHandler(NodeLoop loop, NodeClock clock, LutraNodeOpti
         {
             // The write that follows is refused with the reason.
         }
+    }
+
+    private Refusal? CheckPermission(Command command, in Caller caller) =>
+        loop.Replica is { } replica ? AuthCheck.Check(replica.Keyspace.Auth, pin: null, caller, command) : null;
+
+    /// <summary>Keeps a denied write out of the log. This node may not have applied a grant yet, so it catches up first.</summary>
+    private async Task ConfirmDenialAsync(Command command, Caller caller, LoopInput input, PooledWrite[] requests)
+    {
+        try
+        {
+            await reads.UpToDate().ConfigureAwait(false);
+        }
+        catch (LutraException unconfirmed)
+        {
+            Array.ForEach(requests, request => request.Failed(unconfirmed.Error, unconfirmed.Message));
+            return;
+        }
+
+        if (CheckPermission(command, caller) is { } refusal)
+            Array.ForEach(requests, request => request.Applied(new AppliedEntry(default, null, refusal)));
+        else
+            loop.Post(input);
     }
 
     private PooledWrite Prepare(Command command, WriteOptions write, in Caller caller)

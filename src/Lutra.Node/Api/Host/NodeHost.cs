@@ -47,7 +47,7 @@ internal sealed class NodeHost : IDisposable
         try
         {
             // Before anything is written, because a refused start must not leave a new cluster in the folder.
-            foreach (var url in PeerListenersOf(options))
+            foreach (var url in PeerSecurity.ListenersOf(options))
             {
                 listeners.Add(PeerListener.Start(
                     url.Address, AcceptOnceMadeAsync, url.IsTls ? tls : null, Warn, reporter.OverHttp, CalledByUnidentified));
@@ -62,8 +62,8 @@ internal sealed class NodeHost : IDisposable
         }
 
         Damage = new CorruptionGuard(TryRepair, Fail);
-        Writes = new WriteHandler(loop, clock, options, origin);
         Reads = new ReadHandler(loop, clock, options);
+        Writes = new WriteHandler(loop, clock, options, origin, Reads);
         CatchUp = new CatchUp(loop, Reads, clock, options);
         Following = new FollowHandler(loop, clock, options, Writes, Damage);
         Leases = new LeaseHandler(loop, clock, options, Writes, Reads, Following);
@@ -85,9 +85,6 @@ internal sealed class NodeHost : IDisposable
 
         EndAfter(failure);
     }
-
-    private IReadOnlyList<HttpUrl> PeerListenersOf(LutraNodeOptions options) => !options.ListenForPeers ? []
-        : options.Urls?.PeerListeners ?? [new HttpUrl(tls is not null, options.PeerListenAddress ?? options.EffectivePeerAddress)];
 
     private NodeLoop OpenLoop(LutraNodeOptions options, SystemRandom random, ulong origin, RepairException? repair, BackupKey? backupKey)
     {

@@ -14,8 +14,20 @@ internal static class PeerSecurity
             return !RequiresSecret(options);
         if (options is { PeerTls: not null } or { InsecurePeers: true } or { ListenForPeers: false, Peers.Count: 0, Join: false })
             return false;
-        var host = HostAndPort.Parse(options.PeerListenAddress ?? options.EffectivePeerAddress).Host;
-        return !(IPAddress.TryParse(host, out var ip) ? IPAddress.IsLoopback(ip) : host.Equals("localhost", StringComparison.OrdinalIgnoreCase));
+        return !IsLoopback(options.PeerListenAddress ?? options.EffectivePeerAddress);
+    }
+
+    /// <summary>The addresses that only peers use.</summary>
+    public static IReadOnlyList<HttpUrl> ListenersOf(LutraNodeOptions options) => !options.ListenForPeers ? []
+        : options.Urls?.PeerListeners
+        ?? [new HttpUrl(options is not { PeerTls: null, PeerSecret: null }, options.PeerListenAddress ?? options.EffectivePeerAddress)];
+
+    public static bool IsLoopback(string address)
+    {
+        var host = HostAndPort.Parse(address).Host;
+        return IPAddress.TryParse(host, out var ip)
+            ? IPAddress.IsLoopback(ip)
+            : host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
     }
 
     public static string? WarningOf(LutraNodeOptions options) => IsExposed(options) ? $"This node accepts peers without TLS. {AdviceFor(options.Names)}" : null;

@@ -16,6 +16,9 @@ internal sealed class GrpcException(GrpcStatusCode code, string message) : Excep
     /// <summary>The store's own error, for Lutra's client.</summary>
     public LutraException? Refusal { get; init; }
 
+    /// <summary>The error as the reason of a cancelled watch.</summary>
+    public string Reason => $"rpc error: code = {Code} desc = {Message}";
+
     /// <param name="writes">
     /// Whether the call changes the store: without a leader etcd fails a write with its deadline and a read with a timeout.
     /// </param>

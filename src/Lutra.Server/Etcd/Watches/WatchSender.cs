@@ -85,6 +85,15 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
             Remove(watch.Id);
             SendCompacted(watch.Id, compacted);
         }
+        catch (LutraException denied) when (denied.Error == LutraError.Denied && watches.Count > 1)
+        {
+            // The last watch ends its stream instead, because clients such as Patroni ignore a cancellation and would wait forever.
+            worked = true;
+            FlushPending(watch);
+            Remove(watch.Id);
+            var reason = GrpcException.Of(denied, writes: false).Reason;
+            WatchResponseWriter.WriteStatus(reply, headerAt(Revision.None), watch.Id, canceled: true, reason: reason);
+        }
 
         FlushPending(watch);
         watch.Reader.ReleaseMemory();

@@ -57,6 +57,12 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         {
             throw new GrpcException(EtcdErrors.Stopped);
         }
+        catch (LutraException ended)
+            when (ended.Error is LutraError.Denied or LutraError.UserRequired or LutraError.InvalidToken or LutraError.AuthRevisionOld)
+        {
+            // Only after this code does etcd's client log in again and resume its watches. A watch that stays denied is refused then.
+            throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.Of(ended, writes: false).Message) { Refusal = ended };
+        }
         finally
         {
             await stop.CancelAsync();
@@ -104,8 +110,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         }
         catch (LutraException denied)
         {
-            var refused = GrpcException.Of(denied, writes: false);
-            Refuse($"rpc error: code = {refused.Code} desc = {refused.Message}");
+            Refuse(GrpcException.Of(denied, writes: false).Reason);
             return;
         }
 

@@ -1,0 +1,54 @@
+using Lutra.Keyspace;
+using Lutra.Keyspace.Auth;
+
+namespace Lutra.Node.Api;
+
+/// <summary>
+/// Whether the caller of a stream still has access. A stream ends with its permission, or with the password that it was opened with. It
+/// outlasts the token of a login, which clients cannot replace on an open stream, but not that of an issuer, which can revoke access only
+/// by not renewing it. Not thread-safe.
+/// </summary>
+/// <param name="granted">The state in which the caller was authorised.</param>
+/// <param name="range">What the caller reads; null if it must be root.</param>
+internal sealed class StreamAccess(
+    UserHandler users, AuthState granted, Caller caller, Credential credential, KeyRange? range, TimeProvider time)
+{
+    private static readonly TimeSpan TimerMax = TimeSpan.FromDays(49);
+
+    private readonly DateTimeOffset? expires =
+        credential.Kind == CredentialKind.WorkloadToken && range is not null ? credential.Expires : null;
+    private readonly string? password = PasswordOf(granted, caller, credential);
+    private AuthState checkedIn = granted;
+    private Refusal? refusal;
+
+    /// <summary>Throws <see cref="LutraException"/> once access has ended. Call it after taking data and before passing it on.</summary>
+    public void Check()
+    {
+        if (users.State is var auth && auth != checkedIn)
+            (checkedIn, refusal) = (auth, refusal ?? RefusalIn(auth));
+        if (expires is { } end && time.GetUtcNow() >= end)
+            refusal ??= new Refusal(LutraError.InvalidToken, "The token has expired. Continue with a new one.");
+        Refusal.ThrowIf(refusal);
+    }
+
+    /// <summary>Wakes an idle reader when its token expires. The timer repeats, because it does not follow the wall clock.</summary>
+    public ITimer? WakeAtExpiry(Action wake) => expires is { } end && end - time.GetUtcNow() is var left && left < TimerMax
+        ? time.CreateTimer(static wake => ((Action)wake!)(), wake, left > TimeSpan.Zero ? left : TimeSpan.Zero, TimeSpan.FromSeconds(1))
+        : null;
+
+    private static string? PasswordOf(AuthState auth, Caller caller, Credential credential) =>
+        credential.Kind is CredentialKind.Password or CredentialKind.Token
+            ? auth.Users.GetValueOrDefault(caller.Name!)?.PasswordHash
+            : null;
+
+    private Refusal? RefusalIn(AuthState auth)
+    {
+        // An auth revision is outdated by changes that concern only others.
+        var current = caller with { AuthRevision = auth.Revision };
+        if ((range is { } keys ? auth.CheckRead(current, keys) : auth.CheckRoot(current)) is { } denied)
+            return denied;
+        return auth.IsEnabled && PasswordOf(auth, caller, credential) != password
+            ? new Refusal(LutraError.InvalidToken, "The user's password was changed. Log in again.")
+            : null;
+    }
+}
