@@ -138,3 +138,9 @@ groups:
           severity: critical
         annotations:
           summary: "The keys of {{ $labels.job }} differ from those of the store that it follows. Run lutra doctor."
+      - alert: LutraCertificateExpires
+        expr: lutra_certificate_expiry_timestamp_seconds - time() < clamp_max(lutra_certificate_lifetime_seconds / 5, 30 * 86400)
+        labels:
+          severity: warning
+        annotations:
+          summary: "A {{ $labels.use }} certificate of {{ $labels.instance }} is due for renewal. Run lutra doctor."

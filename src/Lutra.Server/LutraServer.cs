@@ -117,6 +117,7 @@ public sealed class LutraServer : IAsyncDisposable
             var reports = application.Services.GetRequiredService<ClusterReports>();
             var lab = options.LabDirectory is { } folder ? new LabFiles(folder) : null;
             var console = options.Console ? new ConsoleRoutes(own, new ConsoleAccess(addresses, own), reports, lab) : null;
+            var pipeline = (AspNetServer)application.Services.GetRequiredService<IServer>();
             var api = new RestApi(node, own, authenticator, options.Rest, logger, drain.EndingStreams, drain.Draining)
             {
                 Accounts = accounts,
@@ -124,10 +125,10 @@ public sealed class LutraServer : IAsyncDisposable
                 GrpcCounters = etcd.Counters,
                 Peers = new PeerStreamHandler(options.Rest.PeerDoor, logger, application.Lifetime.ApplicationStopping) { Upgraded = drain.Connections.Upgraded },
                 ConnectionsMax = connectionsMax,
+                Certificates = serverTls?.Credentials,
             };
             var gateway = new EtcdGateway(etcd, logger);
             var certificates = options.Tls is { } tls ? new CertificateCheck(tls.ClientCertificateRequired, names) : null;
-            var pipeline = (AspNetServer)application.Services.GetRequiredService<IServer>();
             http2 = new Http2Server(new GrpcServer(etcd, logger), pipeline, KestrelSetup.LimitsFor(options.Etcd, accounts.All), certificates, options.Rest.Time);
             var routes = new RouteTable([.. RestRoutes.All, .. reports.Routes, .. console?.Routes ?? []]);
             application.Run(new RequestRouter(routes, api, gateway, certificates, hosts, drain.Connections).HandleAsync);

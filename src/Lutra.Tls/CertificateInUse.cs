@@ -27,6 +27,9 @@ internal sealed record CertificateInUse(CertificateKind Kind, string Subject, st
 
     public bool IsGenerated { get; private init; }
 
+    /// <inheritdoc cref="CertificateStrength.WeaknessOf"/>
+    public string? Weakness { get; private init; }
+
     public static IEnumerable<CertificateInUse> Of(Credentials credentials)
     {
         var (files, loaded) = (credentials.Files, credentials.Current);
@@ -46,12 +49,13 @@ internal sealed record CertificateInUse(CertificateKind Kind, string Subject, st
             new(kind, one.Subject, file, one.NotBefore, one.NotAfter)
             {
                 IsRevoked = loaded.Revoked?.FaultOf([one]) is not null,
+                Weakness = kind == CertificateKind.OtherCa ? null : CertificateStrength.WeaknessOf(one, kind == CertificateKind.Ca),
                 IsGenerated = one.Issuer == $"CN={GeneratedCaName}",
             };
     }
 
     // A CA that was replaced often has the name of its successor, so the key identifiers decide where there are any.
-    private static bool HasIssued(X509Certificate2 ca, X509Certificate2 issued) => ca.Subject == issued.Issuer
+    public static bool HasIssued(X509Certificate2 ca, X509Certificate2 issued) => ca.Subject == issued.Issuer
         && (issued.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier is not { } wanted
             || ca.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() is not { } key
             || wanted.Span.SequenceEqual(key.SubjectKeyIdentifierBytes.Span));

@@ -56,10 +56,15 @@ public static class CertificateTrust
     internal static string? FaultOfServer(X509Certificate2 shown, X509Certificate2Collection between, X509Certificate2Collection trusted) =>
         Fault(shown, between, trusted, ServerUse);
 
+    /// <summary>The trusted certificates in which the chain could end, judging by their names.</summary>
+    internal static IEnumerable<X509Certificate2> AnchorsOf(
+        X509Certificate2 shown, X509Certificate2Collection between, X509Certificate2Collection trusted) =>
+        trusted.Where(anchor => IsSame(anchor, shown) || between.Prepend(shown).Any(one => IsIssuer(anchor, one)));
+
     private static string? Fault(X509Certificate2 shown, X509Certificate2Collection between, X509Certificate2Collection trusted, string use)
     {
         string? fault = null;
-        foreach (var anchor in trusted.Where(anchor => IsSame(anchor, shown) || between.Prepend(shown).Any(one => IsIssuer(anchor, one))))
+        foreach (var anchor in AnchorsOf(shown, between, trusted))
         {
             // One at a time: of two CAs with the same name, an old and a new one, only one has the right key.
             fault = FaultBelow(anchor, shown, between, use);
@@ -72,6 +77,11 @@ public static class CertificateTrust
 
     private static string? FaultBelow(X509Certificate2 anchor, X509Certificate2 shown, X509Certificate2Collection between, string use)
     {
+        // OpenSSL does not check the dates of the last certificate in a chain that has no root.
+        if (DateTime.UtcNow > anchor.NotAfter.ToUniversalTime())
+            return $"the trusted certificate {anchor.Subject} has expired";
+        if (DateTime.UtcNow < anchor.NotBefore.ToUniversalTime())
+            return $"the trusted certificate {anchor.Subject} is not valid yet";
         using var chain = new X509Chain { ChainPolicy = Policy([anchor]) };
         chain.ChainPolicy.ExtraStore.AddRange(between);
         chain.ChainPolicy.ApplicationPolicy.Add(new Oid(use));
@@ -93,5 +103,6 @@ public static class CertificateTrust
 
     private static bool IsIssuer(X509Certificate2 issuer, X509Certificate2 of) => issuer.SubjectName.RawData.AsSpan().SequenceEqual(of.IssuerName.RawData);
 
-    private static bool IsSame(X509Certificate2 one, X509Certificate2 other) => one.RawDataMemory.Span.SequenceEqual(other.RawDataMemory.Span);
+    internal static bool IsSame(X509Certificate2 one, X509Certificate2 other) =>
+        one.RawDataMemory.Span.SequenceEqual(other.RawDataMemory.Span);
 }

@@ -12,11 +12,14 @@ public sealed record ClientTlsOptions
     public bool SkipVerification { get; init; }
 
     /// <exception cref="TlsException">A file is invalid.</exception>
-    public SslClientAuthenticationOptions Load()
+    public SslClientAuthenticationOptions Load() => With(Open().Current);
+
+    internal Credentials Open() => Files is { RevocationListFile: not null, TrustedCaFile: null }
+        ? throw new TlsException($"{Files.RevocationListFile} is a revocation list without trusted CAs. Specify their file, too.")
+        : Credentials.Open(Files, TimeProvider.System, _ => { });
+
+    internal SslClientAuthenticationOptions With(LoadedCredentials credentials)
     {
-        var credentials = Credentials.Open(Files, TimeProvider.System, _ => { }).Current;
-        if (credentials is { Revoked: not null, Trusted: null })
-            throw new TlsException($"{Files.RevocationListFile} is a revocation list without trusted CAs. Specify their file, too.");
         return new SslClientAuthenticationOptions
         {
             ClientCertificateContext = credentials.Own,

@@ -1,7 +1,7 @@
 namespace Lutra.Tls;
 
 /// <summary>
-/// Certificates, keys and CAs that are reloaded when their files change. Open connections keep the old ones. Thread-safe.
+/// Certificates, keys and CAs that are reloaded when their files change. Thread-safe.
 /// </summary>
 public sealed class Credentials
 {

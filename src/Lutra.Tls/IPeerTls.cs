@@ -11,6 +11,9 @@ internal interface IPeerTls
     /// <summary>Returns the options to connect to a peer.</summary>
     SslClientAuthenticationOptions Dial(string host);
 
+    /// <param name="accepted">Receives the peer's certificate during the handshake, if it can be revoked.</param>
+    SslClientAuthenticationOptions Dial(string host, Action<AcceptedCertificate> accepted) => Dial(host);
+
     /// <summary>Returns the options to accept a peer.</summary>
     /// <param name="judged">Receives the result of the certificate check before the handshake completes.</param>
     SslServerAuthenticationOptions Answer(Action<PeerProof> judged);

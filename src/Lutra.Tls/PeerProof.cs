@@ -11,5 +11,8 @@ public sealed record PeerProof(string? Fault, Func<string, bool>? Proves)
     /// <summary>The peer has proved that it knows the shared secret.</summary>
     internal bool HasSecret { get; init; }
 
+    /// <summary>Null unless a CA vouches for the peer.</summary>
+    internal AcceptedCertificate? Certificate { get; init; }
+
     public static PeerProof Refused(string fault) => new(fault, null);
 }

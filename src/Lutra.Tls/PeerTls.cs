@@ -10,6 +10,7 @@ public sealed class PeerTls : IPeerTls
     private readonly Credentials own;
     private readonly Credentials? servers;
     private readonly Credentials? client;
+    private ServerTrust? serverTrust;
 
     private PeerTls(PeerTlsOptions options, TimeProvider time, Action<string> tell)
     {
@@ -27,10 +28,12 @@ public sealed class PeerTls : IPeerTls
     public static PeerTls Open(PeerTlsOptions options, TimeProvider time, Action<string> tell) => new(options, time, tell);
 
     /// <summary>Returns the options to connect to a peer, whose certificate must cover <paramref name="host"/>.</summary>
-    public SslClientAuthenticationOptions Dial(string host)
+    public SslClientAuthenticationOptions Dial(string host) => ((IPeerTls)this).Dial(host, static _ => { });
+
+    SslClientAuthenticationOptions IPeerTls.Dial(string host, Action<AcceptedCertificate> accepted)
     {
-        var current = own.Current;
-        var trusted = ServerAuthorities();
+        var current = ForServers();
+        var check = CertificateTrust.CheckServer(current.Trusted!, current.Revoked);
         return new SslClientAuthenticationOptions
         {
             TargetHost = host,
@@ -38,8 +41,13 @@ public sealed class PeerTls : IPeerTls
             AllowTlsResume = false,
             ApplicationProtocols = [SslApplicationProtocol.Http11],
             ClientCertificateContext = (client?.Current ?? current).Own,
-            CertificateChainPolicy = CertificateTrust.Policy(trusted),
-            RemoteCertificateValidationCallback = options.SkipVerification ? Unverified.BelieveAnybody : CertificateTrust.CheckServer(trusted, current.Revoked),
+            CertificateChainPolicy = CertificateTrust.Policy(current.Trusted),
+            RemoteCertificateValidationCallback = options.SkipVerification ? Unverified.BelieveAnybody : (sender, shown, chain, errors) =>
+            {
+                var isTrusted = check(sender, shown, chain, errors);
+                accepted(new((X509Certificate2)shown!, chain?.ChainPolicy.ExtraStore ?? [], current, ForServers) { IsServer = true });
+                return isTrusted;
+            },
         };
     }
 
@@ -50,6 +58,7 @@ public sealed class PeerTls : IPeerTls
         ServerCertificateContext = own.Current.Own,
         ApplicationProtocols = [SslApplicationProtocol.Http11],
         ClientCertificateRequired = true,
+        AllowTlsResume = false,
         CertificateChainPolicy = CertificateTrust.Policy([]),
         RemoteCertificateValidationCallback = (_, shown, chain, _) =>
         {
@@ -66,7 +75,8 @@ public sealed class PeerTls : IPeerTls
             return PeerProof.Anybody;
         if (shown is null)
             return PeerProof.Refused("no certificate was sent");
-        if (own.Current.FaultOfClient(shown, between) is { } fault)
+        var current = own.Current;
+        if (current.FaultOfClient(shown, between) is { } fault)
             return PeerProof.Refused(fault);
         if (options.AllowedCommonNames.Count > 0 && (CommonName.Of(shown) is not { } name || !options.AllowedCommonNames.Contains(name, StringComparer.Ordinal)))
         {
@@ -75,12 +85,13 @@ public sealed class PeerTls : IPeerTls
         }
         if (options.AllowedHosts.Count > 0 && !options.AllowedHosts.Any(host => Covers(shown, host)))
             return PeerProof.Refused($"it covers no host in {options.AllowedHostsOption}");
+        var proof = PeerProof.Anybody with { Certificate = new(shown, between, current, () => own.Current) };
         if (options.AcceptsAnyHost || options.AllowedHosts.Count > 0 || options.AllowedCommonNames.Count > 0)
-            return PeerProof.Anybody;
+            return proof;
 
         // Copy it: the connection disposes of its certificate after the handshake.
         var kept = X509CertificateLoader.LoadCertificate(shown.RawDataMemory.Span);
-        return new PeerProof(null, host => Covers(kept, host));
+        return proof with { Proves = host => Covers(kept, host) };
     }
 
     /// <summary>The certificates and CAs on which connections between peers depend; none if peers verify nothing.</summary>
@@ -89,9 +100,24 @@ public sealed class PeerTls : IPeerTls
 
     /// <summary>Whether a peer with the same CAs accepts the issuer of this certificate when it connects.</summary>
     internal bool TrustsServer(SslStreamCertificateContext certificate) =>
-        options.SkipVerification || CertificateTrust.FaultOfServer(certificate.TargetCertificate, [.. certificate.IntermediateCertificates], ServerAuthorities()) is null;
+        options.SkipVerification || CertificateTrust.FaultOfServer(
+            certificate.TargetCertificate, [.. certificate.IntermediateCertificates], ForServers().Trusted!) is null;
 
-    private X509Certificate2Collection ServerAuthorities() => [.. own.Current.Trusted ?? [], .. servers?.Current.Trusted ?? []];
+    /// <summary>Whether a certificate of this CA is accepted for a peer, whatever name it has.</summary>
+    internal bool AcceptsAllOf(X509Certificate2 ca) => options is { AllowedCommonNames: [], AllowedHosts: [] }
+        && own.Current.Trusted is { } trusted
+        && trusted.Any(one => one.GetPublicKey().AsSpan().SequenceEqual(ca.GetPublicKey()) || CertificateInUse.HasIssued(one, ca));
+
+    /// <summary>This node's credentials with the CAs of servers added. The same object until a file changes.</summary>
+    private LoadedCredentials ForServers()
+    {
+        var (peers, others, known) = (own.Current, servers?.Current, serverTrust);
+        if (known is null || known.Peers != peers || known.Servers != others)
+            serverTrust = known = new(peers, others, peers with { Trusted = [.. peers.Trusted ?? [], .. others?.Trusted ?? []] });
+        return known.Both;
+    }
 
     private static bool Covers(X509Certificate2 shown, string host) => shown.MatchesHostname(host, allowWildcards: true, allowCommonName: false);
+
+    private sealed record ServerTrust(LoadedCredentials Peers, LoadedCredentials? Servers, LoadedCredentials Both);
 }

@@ -29,10 +29,18 @@ internal sealed class TestIssuer : IDisposable
 
     public string Pem => Certificate.ExportCertificatePem() + "\n";
 
+    /// <summary>A certificate of <paramref name="ca"/> with its name and key, which has expired.</summary>
+    public X509Certificate2 IssueExpired(TestIssuer ca)
+    {
+        var request = new CertificateRequest(ca.Certificate.SubjectName, ca.Certificate.PublicKey, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        return request.Create(Certificate, from, from.AddHours(1), RandomNumberGenerator.GetBytes(8));
+    }
+
     /// <summary>A certificate for clients and servers on this machine.</summary>
     /// <param name="alias">A host name that it also covers, together with the loopback address.</param>
     /// <param name="issuerUrl">The address that it names for its issuer, OCSP and the revocation list.</param>
-    public X509Certificate2 Issue(string name, string? alias = null, string? issuerUrl = null)
+    public X509Certificate2 Issue(string name, string? alias = null, string? issuerUrl = null, DateTimeOffset? until = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
@@ -52,7 +60,7 @@ internal sealed class TestIssuer : IDisposable
         }
 
         request.CertificateExtensions.Add(names.Build());
-        using var issued = request.Create(Certificate, from, to, RandomNumberGenerator.GetBytes(8));
+        using var issued = request.Create(Certificate, from, until ?? to, RandomNumberGenerator.GetBytes(8));
         return issued.CopyWithPrivateKey(key);
     }
 

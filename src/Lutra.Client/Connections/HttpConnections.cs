@@ -23,14 +23,16 @@ internal static class HttpConnections
     /// <exception cref="TlsException">A certificate or key file is invalid.</exception>
     public static SocketsHttpHandler Handler(ClientTlsOptions? tls, TlsOptionNames names, bool isSingle = false)
     {
-        var ssl = (tls ?? new ClientTlsOptions()).Load();
-        ssl.RemoteCertificateValidationCallback = WithAdvice(ssl.RemoteCertificateValidationCallback ?? RequireSystemTrust, names);
+        tls ??= new ClientTlsOptions();
+        var credentials = tls.Open();
         return new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
             UseCookies = false,
             UseProxy = false,
-            ConnectCallback = ConnectAsync,
+            ConnectCallback = (context, stop) => context.InitialRequestMessage.RequestUri!.Scheme == Uri.UriSchemeHttps
+                ? ConnectWithTlsAsync(context, tls.With(credentials.Current), names, stop)
+                : ConnectAsync(context, stop),
             PlaintextStreamFilter = (context, _) =>
                 new(new NewConnection(context.PlaintextStream, ReasonOfEnd(context.InitialRequestMessage.RequestUri!, tls, names))),
 
@@ -39,7 +41,6 @@ internal static class HttpConnections
             KeepAlivePingDelay = PingAfter,
             KeepAlivePingTimeout = PongWithin,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-            SslOptions = ssl,
             EnableMultipleHttp2Connections = !isSingle,
         };
     }
@@ -65,7 +66,7 @@ internal static class HttpConnections
     public static string ReasonOf(HttpRequestException failure)
     {
         var why = failure.GetBaseException().Message.TrimEnd('.');
-        return failure switch
+        return (failure.InnerException as HttpRequestException ?? failure) switch
         {
             { HttpRequestError: not HttpRequestError.SecureConnectionError } => why,
             { InnerException: UntrustedServerException } => why,
@@ -106,6 +107,27 @@ internal static class HttpConnections
         : tls?.Files.CertificateFile is null
             ? $"it closed the connection after the TLS handshake, so it requires a client certificate ({names.Certificate} and {names.Key})"
         : "it closed the connection after the TLS handshake, so it rejected the client certificate";
+
+    // The handler's own TLS options are fixed, so it would never use a renewed certificate.
+    private static async ValueTask<Stream> ConnectWithTlsAsync(
+        SocketsHttpConnectionContext context, SslClientAuthenticationOptions ssl, TlsOptionNames names, CancellationToken cancellationToken)
+    {
+        ssl.TargetHost = context.InitialRequestMessage.RequestUri!.IdnHost;
+        ssl.ApplicationProtocols = context.InitialRequestMessage.Version.Major == 2 ? [SslApplicationProtocol.Http2] : null;
+        ssl.RemoteCertificateValidationCallback = WithAdvice(ssl.RemoteCertificateValidationCallback ?? RequireSystemTrust, names);
+        var stream = new SslStream(await ConnectAsync(context, cancellationToken).ConfigureAwait(false));
+        try
+        {
+            await stream.AuthenticateAsClientAsync(ssl, cancellationToken).ConfigureAwait(false);
+            return stream;
+        }
+        catch (Exception failure)
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+            throw new HttpRequestException(HttpRequestError.SecureConnectionError, "The TLS handshake failed.", failure);
+        }
+    }
 
     // A timeout becomes an IOException rather than a cancellation, because it proves that nothing was sent.
     private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)

@@ -45,6 +45,7 @@ internal sealed class OwnReports(Func<LutraNode?> node, LutraServerOptions optio
             report.CertificateEnd = credentials.Current.Own?.TargetCertificate.NotAfter;
         }
 
+        report.OpenPeers = node() is { } local ? OpenPeers.Of(local, options, clientTls()) : null;
         if (node()?.Clients is not { } clients)
             return;
         report.AddLimit(CapacityWarning.OfLimit(

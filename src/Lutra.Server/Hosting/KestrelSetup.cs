@@ -85,7 +85,8 @@ internal static class KestrelSetup
         }
 
         void UseTls(ListenOptions listen) => listen.UseHttps(
-            new TlsHandshakeCallbackOptions { OnConnection = tls!.OnConnection, HandshakeTimeout = options.ClassifyTimeout });
+            new TlsHandshakeCallbackOptions { OnConnection = tls!.OnConnection, HandshakeTimeout = options.ClassifyTimeout })
+            .Use(tls.CloseWhenUntrusted);
     }
 
     private static bool HasChosenHttp2(ConnectionContext connection) =>

@@ -77,6 +77,9 @@ internal sealed class RestApi
     /// <summary>Null if the host application accepts the connections.</summary>
     public int? ConnectionsMax { get; init; }
 
+    /// <summary>The certificates of the address for clients; null without TLS, or if the host application has them.</summary>
+    public Lutra.Tls.Credentials? Certificates { get; init; }
+
     public HttpMetrics HttpMetrics { get; } = new();
 
     public ProcessMetrics ProcessMetrics { get; } = new();

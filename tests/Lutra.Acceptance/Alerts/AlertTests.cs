@@ -1,7 +1,9 @@
+using Lutra.Acceptance.Doctor;
 using Lutra.Acceptance.Etcd;
 using Lutra.Acceptance.Etcd.Following;
 using Lutra.Acceptance.Processes;
 using Lutra.Client;
+using Lutra.Tls;
 
 namespace Lutra.Acceptance.Alerts;
 
@@ -204,6 +206,23 @@ public sealed class AlertTests
         await lutra.RequestAsync(HttpMethod.Post, "/follow/compare");
         await prometheus.FiresAsync("LutraFollowDiffers");
         await prometheus.QuietAsync("LutraFollowBehind");
+    }
+
+    [Fact]
+    public async Task A_certificate_that_is_not_renewed()
+    {
+        using var folder = new ProcessFolder();
+        using var ca = CertificateAuthority.Create("ca", DateTimeOffset.UtcNow.AddDays(-10), TimeSpan.FromDays(100));
+        var (files, metrics) = (Path.Combine(folder.Path, "node"), $"127.0.0.1:{LoopbackPorts.Next()}");
+        TestCertificates.Issue(ca, files, days: 1);
+        folder.Add(LutraProcess.Start(
+            "serve", $"--addr=127.0.0.1:{LoopbackPorts.Next()}", $"--dir={folder.Path}/data", $"--listen-metrics={metrics}",
+            $"--cert-file={files}.crt", $"--key-file={files}.key"));
+        using var prometheus = new Prometheus(metrics);
+        await prometheus.QuietAsync("LutraCertificateExpires");
+
+        TestCertificates.Issue(ca, files, days: 7, ageDays: 6);
+        await prometheus.FiresAsync("LutraCertificateExpires");
     }
 
     private static Prometheus Scrape(RealCluster cluster) => new(cluster.Urls.Select(url => url.Authority));

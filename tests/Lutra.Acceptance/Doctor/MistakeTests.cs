@@ -11,9 +11,9 @@ public sealed class MistakeTests
     public async Task A_peer_certificate_that_was_not_renewed()
     {
         await using var cluster = new DoctorCluster();
-        using var ca = CertificateAuthority.Create("ca", DateTimeOffset.UtcNow, TimeSpan.FromDays(100));
+        using var ca = CertificateAuthority.Create("ca", DateTimeOffset.UtcNow.AddDays(-100), TimeSpan.FromDays(200));
         foreach (var node in cluster.Nodes)
-            TestCertificates.Issue(ca, Files(node), days: node == 2 ? 2 : 100);
+            TestCertificates.Issue(ca, Files(node), days: 100, ageDays: node == 2 ? 98 : 0);
         cluster.SeparatePeerPorts();
         cluster.AddOptions(node =>
             [$"--peer-cert-file={Files(node)}.crt", $"--peer-key-file={Files(node)}.key", $"--peer-trusted-ca-file={Files(node)}.ca"]);

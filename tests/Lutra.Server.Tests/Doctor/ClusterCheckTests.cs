@@ -187,6 +187,23 @@ public sealed class ClusterCheckTests
         Assert.Empty(Check(Certificate(kind, 31, forPeers)));
     }
 
+    [Theory]
+    [InlineData(6, "")]
+    [InlineData(3, "Warning: The peer certificate of node 1 expires on 2001-09-09 04:46 UTC.")]
+    [InlineData(1, "Problem: The peer certificate of node 1 expires on 2001-09-09 02:46 UTC.")]
+    public void A_certificate_for_one_day_is_reported_in_its_last_hours(double hours, string expected)
+    {
+        var findings = Check(Certificate("own", hours / 24, startDays: (hours / 24) - 1));
+        Assert.Equal(expected, string.Concat(findings.Select(finding => $"{finding.Level}: {finding.Text}")));
+    }
+
+    [Fact]
+    public void A_weak_certificate_is_a_warning()
+    {
+        var finding = Assert.Single(Check(Certificate("own", 99, more: ",\"weakness\":\"a SHA-1 signature\"")));
+        Assert.Equal("Warning: The peer certificate of node 1 has a SHA-1 signature.", $"{finding.Level}: {finding.Text}");
+    }
+
     [Fact]
     public void A_certificate_that_is_revoked_or_not_valid_yet_is_a_problem()
     {
@@ -263,9 +280,9 @@ public sealed class ClusterCheckTests
         Assert.Equal("long_revisions", Assert.Single(Check($"{Healthy},\"revision\":1790000000000000", Healthy, Healthy)).Code);
     }
 
-    private static string Certificate(string kind, long days, bool forPeers = true, long startDays = -1, string more = "") => $$"""
+    private static string Certificate(string kind, double days, bool forPeers = true, double startDays = -365, string more = "") => $$"""
         {{Healthy}},"certificates":[{"for_peers":{{(forPeers ? "true" : "false")}},"kind":"{{kind}}","subject":"CN=x","file":"x.crt",
-        "start":{{Now + (startDays * Day)}},"end":{{Now + (days * Day)}}{{more}}}]
+        "start":{{Now + (long)(startDays * Day)}},"end":{{Now + (long)(days * Day)}}{{more}}}]
         """;
 
     private static string Refusing(string kind) =>

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Lutra.Client;
 using Lutra.Server.Tests.Support;
@@ -58,6 +59,41 @@ public sealed class TrustFileTests : IDisposable
         while (await IsAcceptedAsync(server, lost))
             limit.Token.ThrowIfCancellationRequested();
         Assert.True(await IsAcceptedAsync(server, kept));
+    }
+
+    [Fact]
+    public void An_expired_issuing_ca_is_not_trusted_but_its_renewal_beside_it_is()
+    {
+        using var shown = issuing.Issue("client");
+        using var expired = root.IssueExpired(issuing);
+        Assert.Equal("the trusted certificate CN=issuing has expired", CertificateTrust.FaultOfClient(shown, [], [expired]));
+        Assert.NotNull(CertificateTrust.FaultOfServer(shown, [], [expired]));
+        Assert.NotNull(CertificateTrust.FaultOfClient(shown, [expired], [root.Certificate]));
+        Assert.Null(CertificateTrust.FaultOfClient(shown, [], [expired, issuing.Certificate]));
+    }
+
+    [Theory]
+    [InlineData(1024, "an RSA key of 1024 bits")]
+    [InlineData(2048, null)]
+    public void A_weak_key_is_trusted_and_reported(int bits, string? weakness)
+    {
+        using var key = RSA.Create(bits);
+        using var ca = new CertificateRequest("CN=old", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        var trust = Credentials.Open(new TlsFiles(null, null, Save("old.crt", ca.ExportCertificatePem())), TimeProvider.System, _ => { });
+        Assert.Null(trust.Current.FaultOfClient(ca, []));
+        Assert.Equal(weakness, Assert.Single(CertificateInUse.Of(trust)).Weakness);
+    }
+
+    [Fact]
+    public async Task The_metrics_have_the_lifetime_of_the_certificate()
+    {
+        var trusted = Save("trusted.crt", issuing.Pem);
+        await using var server = await StartAsync(trusted);
+        var tls = new ClientTlsOptions { Files = Pair("client", issuing.Issue("client"), trusted) };
+        using var http = new HttpClient(new SocketsHttpHandler { SslOptions = tls.Load() });
+        var metrics = await http.GetStringAsync($"https://localhost:{server.Port}/metrics");
+        Assert.Matches("""lutra_certificate_lifetime_seconds\{use="server",kind="own"\} 1728\d\d""", metrics);
     }
 
     private static async Task<bool> IsAcceptedAsync(RunningServer server, X509Certificate2 shown)

@@ -136,6 +136,9 @@ internal sealed record MemberReport
     /// <summary>Peers can connect without TLS, and the user has not accepted that.</summary>
     public bool CleartextPeers { get; set; }
 
+    /// <summary>How a peer can bypass authentication: "unverified" or "client_ca". Since 0.5.0.</summary>
+    public string? OpenPeers { get; set; }
+
     /// <summary>When the certificate for clients expires; null without TLS for clients.</summary>
     public DateTimeOffset? CertificateEnd { get; set; }
 

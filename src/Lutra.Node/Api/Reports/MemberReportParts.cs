@@ -82,6 +82,9 @@ internal sealed record ReportedCertificate(bool ForPeers, string Kind, string Su
     /// <summary>The node has generated it, and renews it when it starts.</summary>
     public bool Generated { get; set; }
 
+    /// <summary>Such as "a SHA-1 signature". Since 0.5.0.</summary>
+    public string? Weakness { get; set; }
+
     /// <summary>A trusted CA that may have issued nothing that is in use.</summary>
     [JsonIgnore]
     public bool IsOtherCa => Kind == "other_ca";

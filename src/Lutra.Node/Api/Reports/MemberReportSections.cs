@@ -128,6 +128,7 @@ internal static class MemberReportSections
                 File = isForRoot ? one.File : null,
                 Revoked = one.IsRevoked,
                 Generated = one.IsGenerated,
+                Weakness = one.Weakness,
             };
     }
 

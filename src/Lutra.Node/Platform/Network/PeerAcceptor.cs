@@ -147,6 +147,7 @@ internal sealed class PeerAcceptor(
         try
         {
             stream.Secure().AuthenticateAsServer(tls(judged => proof = judged));
+            stream.DependOn(proof?.Certificate);
             return proof;
         }
         catch (Exception fault) when (fault is AuthenticationException or IOException)

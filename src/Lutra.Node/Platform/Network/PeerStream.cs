@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using Lutra.Tls;
 
 namespace Lutra.Node.Platform;
 
@@ -12,6 +13,7 @@ internal sealed class PeerStream(Socket socket, long deadlineMillis) : DuplexStr
 
     private readonly SocketStream transport = new(socket) { DeadlineMillis = deadlineMillis };
     private SslStream? secured;
+    private AcceptedCertificate? certificate;
 
     public bool HasUnsent => transport.HasUnsent;
 
@@ -23,6 +25,13 @@ internal sealed class PeerStream(Socket socket, long deadlineMillis) : DuplexStr
 
     /// <inheritdoc cref="SocketStream.Peek"/>
     public int Peek(Span<byte> buffer) => transport.Peek(buffer);
+
+    /// <summary>Aborts the connection when the peer's certificate is revoked or its CA is removed. The next handshake logs why.</summary>
+    public void DependOn(AcceptedCertificate? accepted)
+    {
+        TrustMonitor.Remove(certificate);
+        TrustMonitor.Add(certificate = accepted, _ => Abort());
+    }
 
     public void HandshakeCompleted() => transport.DeadlineMillis = long.MaxValue;
 
@@ -39,6 +48,7 @@ internal sealed class PeerStream(Socket socket, long deadlineMillis) : DuplexStr
     {
         if (disposing)
         {
+            TrustMonitor.Remove(certificate);
             secured?.Dispose();
             transport.Dispose();
         }

@@ -120,7 +120,7 @@ internal sealed class SocketNetwork(IPeerTls? tls = null, string pathPrefix = ""
         try
         {
             if (security is not null)
-                Secure(stream.Secure(), security.Dial(target.Host), address);
+                Secure(stream.Secure(), security.Dial(target.Host, stream.DependOn), address);
             if (Ask(stream, address) is not var (head, behind))
             {
                 throw new IOException($"The peer handshake with {address} failed; " + (security is null

@@ -2,12 +2,13 @@ using Lutra.Node;
 using Lutra.Node.Api;
 using Lutra.Protocol;
 using Lutra.Server.Logging;
+using Lutra.Tls;
 
 namespace Lutra.Server.Doctor.Checks;
 
 /// <summary>
-/// Finds peers without TLS, and certificates and CAs that are not valid or expire soon. Open connections outlive their certificates, so
-/// nothing else shows this before a node restarts.
+/// Finds peers that are not verified, and certificates and CAs that are weak, not valid or expire soon. Connections between peers outlive
+/// their certificates, so nothing else shows this before a node restarts.
 /// </summary>
 internal static class TlsCheck
 {
@@ -24,6 +25,10 @@ internal static class TlsCheck
                     "cleartext_peers", node.Name, FindingLevel.Problem,
                     $"Node {node.Name} accepts peers without TLS.", PeerSecurity.AdviceFor(cluster.Names));
             }
+            else if (node.OpenPeers is not null)
+            {
+                yield return OfOpenPeers(node, cluster.Names);
+            }
 
             foreach (var fault in node.CertificateFaults)
             {
@@ -34,6 +39,13 @@ internal static class TlsCheck
 
             foreach (var finding in CertificatesOf(node).Select(certificate => Of(node, certificate)).OfType<Finding>())
                 yield return finding;
+            foreach (var weak in CertificatesOf(node).Where(certificate => certificate.Weakness is not null))
+            {
+                var name = NameOf(node, weak);
+                yield return new Finding(
+                    "weak_certificate", SubjectOf(node, weak), FindingLevel.Warning, $"{name} has {weak.Weakness}.",
+                    $"Replace it. {CertificateStrength.Advice}") { Over = $"{name} was replaced." };
+            }
         }
     }
 
@@ -55,19 +67,42 @@ internal static class TlsCheck
         _ => $"The CA certificate {certificate.Subject} of node {node.Name}",
     };
 
+    private static Finding OfOpenPeers(MemberReport node, OptionNames names)
+    {
+        var secret = names == OptionNames.Etcd ? "" : $", or set {names[OptionTable.PeerSecret]} on all nodes";
+        var certificates = $"Give the peers certificates of a CA of their own, and list only it in {names[OptionTable.PeerTrustedCaFile]}";
+        var (code, fault, cure) = node.OpenPeers switch
+        {
+            OpenPeers.ClientCa => ("shared_peer_ca", "accepts the certificates of clients for peers",
+                $"{certificates}, or list the peers' names in {names[OptionTable.PeerCertAllowedCn]}."),
+            _ => ("unverified_peers", "does not verify its peers", $"{certificates}{secret}."),
+        };
+        return new Finding(
+            code, node.Name, FindingLevel.Warning, $"Authentication is enabled, but node {node.Name} {fault}.",
+            $"Whoever connects as a peer can join the cluster, and read and change all data without a user. {cure}")
+        {
+            Over = $"The peers of node {node.Name} no longer bypass authentication.",
+        };
+    }
+
+    private static string SubjectOf(MemberReport node, ReportedCertificate certificate) =>
+        $"{node.Name}/{(certificate.Kind != "own" ? certificate.Subject : certificate.ForPeers ? "peer" : "server")}";
+
     private static Finding? Of(MemberReport node, ReportedCertificate certificate)
     {
-        var left = certificate.End - node.Now;
-        var expiry = $"{(left < TimeSpan.Zero ? "expired" : "expires")} on {Figures.Date(certificate.End)}";
+        // Tools renew a certificate when a half or a third of its lifetime is left.
+        var (left, lifetime) = (certificate.End - node.Now, certificate.End - certificate.Start);
+        var end = lifetime < WarningWithin ? Figures.Minute(certificate.End) : Figures.Date(certificate.End);
+        var expiry = left > WarningWithin || left > lifetime / 5 ? null : $"{(left < TimeSpan.Zero ? "expired" : "expires")} on {end}";
         var (level, state) = certificate switch
         {
-            { IsOtherCa: true } => (FindingLevel.Note, left > WarningWithin ? null : expiry),
+            { IsOtherCa: true } => (FindingLevel.Note, expiry),
             { Revoked: true } => (FindingLevel.Problem, "is revoked"),
             _ when certificate.Start > node.Now => (FindingLevel.Problem, $"is not valid before {Figures.Time(certificate.Start)}"),
-            _ => (left < ProblemWithin ? FindingLevel.Problem : FindingLevel.Warning, left > WarningWithin ? null : expiry),
+            _ => (left < ProblemWithin && left < lifetime / 20 ? FindingLevel.Problem : FindingLevel.Warning, expiry),
         };
         var name = NameOf(node, certificate);
-        var subject = $"{node.Name}/{(certificate.Kind != "own" ? certificate.Subject : certificate.ForPeers ? "peer" : "server")}";
+        var subject = SubjectOf(node, certificate);
         return state is null
             ? null
             : new Finding("certificate", subject, level, $"{name} {state}.", Advice(certificate)) { Over = $"{name} was renewed." };

@@ -1,5 +1,6 @@
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Metrics;
+using Lutra.Tls;
 
 namespace Lutra.Server.Rest.Metrics;
 
@@ -32,6 +33,7 @@ internal static class MetricsRoutes
 
         if (call.Api.LocalNode() is { } local)
             ClientMetrics.Write(text, local.Clients, call.Api.ConnectionsMax, showsPrefixes: !local.Auth.IsEnabled);
+        CertificateMetrics.Write(text, call.Api.Certificates, call.Api.LocalNode()?.Lifecycle.Running?.Tls as PeerTls);
         call.Api.HttpMetrics.Write(text);
         call.Api.ProcessMetrics.Write(text);
         var body = text.ToBytes();

@@ -16,6 +16,9 @@ internal sealed class CallerCertificate(PeerProof peer)
     /// <summary>The SPIFFE ID of a trusted client; null if there is none.</summary>
     public string? SpiffeId { get; set; }
 
+    /// <summary>Null unless the caller is a trusted client.</summary>
+    public AcceptedCertificate? Client { get; set; }
+
     /// <summary>Whether the caller is a trusted peer.</summary>
     public PeerProof Peer { get; set; } = peer;
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
@@ -5,6 +6,8 @@ using Lutra.Node;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Tls;
 using Lutra.Tls;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Lutra.Server.Transport.Tls;
@@ -15,6 +18,12 @@ namespace Lutra.Server.Transport.Tls;
 /// </summary>
 internal sealed class ServerTls
 {
+    private const int WeakWarningsMax = 100;
+
+    // Lets a client that has a new certificate finish its requests on the old connection.
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<string, bool> weak = new(StringComparer.Ordinal);
     private readonly ServerTlsOptions options;
     private readonly OptionNames names;
     private readonly Credentials own;
@@ -50,12 +59,39 @@ internal sealed class ServerTls
             ServerCertificateContext = current.Own,
             ClientCertificateRequired = current.Trusted is not null || peers is not null,
 
+            // A resumed session has the client's certificate without its intermediates.
+            AllowTlsResume = current.Trusted is null && peers is null,
+
             // The callback decides. Without a policy, .NET would first download the issuers that a certificate names.
             CertificateChainPolicy = CertificateTrust.Policy([]),
             RemoteCertificateValidationCallback = (_, shown, chain, _) =>
                 shown is not X509Certificate2 certificate || IsKnown(standing, remote, certificate, chain?.ChainPolicy.ExtraStore ?? [], current),
         }));
     }
+
+    /// <summary>Middleware after the handshake that ends a connection when its certificate is revoked, expires or loses its CA.</summary>
+    public ConnectionDelegate CloseWhenUntrusted(ConnectionDelegate next) => async connection =>
+    {
+        var standing = connection.Features.Get<CallerCertificate>()!;
+        var (client, peer) = (standing.Client, standing.Peer.Certificate);
+        var untrusted = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        TrustMonitor.Add(client, fault => untrusted.TrySetResult(fault));
+        TrustMonitor.Add(peer, fault => untrusted.TrySetResult(fault));
+        var serving = next(connection);
+        await Task.WhenAny(serving, untrusted.Task);
+        TrustMonitor.Remove(client);
+        TrustMonitor.Remove(peer);
+        if (!serving.IsCompleted)
+        {
+            var who = standing.SpiffeId ?? standing.User ?? "a caller";
+            warn($"Disconnecting {who} at {connection.RemoteEndPoint}: {await untrusted.Task}.");
+            connection.Features.Get<IConnectionLifetimeNotificationFeature>()!.RequestClose();
+            if (await Task.WhenAny(serving, Task.Delay(CloseTimeout)) != serving)
+                connection.Abort();
+        }
+
+        await serving;
+    };
 
     /// <summary>
     /// The options for a connection that announced itself as a peer. It gets the certificate of this address if peers can verify that, and
@@ -79,6 +115,13 @@ internal sealed class ServerTls
         standing.ClientFault = current.FaultOfClient(shown, between) ?? FaultOfHosts(shown);
         standing.User = standing.ClientFault is null ? CommonName.Of(shown) : null;
         standing.SpiffeId = standing.ClientFault is null ? SpiffeId.Of(shown) : null;
+        if (standing.ClientFault is null)
+        {
+            standing.Client = new AcceptedCertificate(shown, between, current, () => own.Current) { EndsAtExpiry = true };
+            if (CertificateStrength.WeaknessOf(shown) is { } weakness && weak.Count < WeakWarningsMax && weak.TryAdd(shown.Subject, true))
+                warn($"The client certificate {shown.Subject} from {remote} has {weakness}. {CertificateStrength.Advice}");
+        }
+
         if (peers is not null)
             standing.Peer = peers.Judge(shown, between);
         if (standing is { ClientFault: null } or { Peer.Fault: null })

@@ -53,6 +53,20 @@ public sealed class TlsTests : IDisposable
         Assert.False(proof.Proves("localhost"));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Either_side_closes_a_connection_when_it_no_longer_trusts_the_other(bool isListener)
+    {
+        var ofListener = Directory.GetFiles(folder, "*.ca").Single();
+        var dialled = Dial(Tls(peers, "127.0.0.1"));
+        await dialled.Opened;
+        await accepted.Opened;
+        var trusted = Directory.GetFiles(folder, "*.ca").Single(file => file == ofListener == isListener);
+        await File.WriteAllTextAsync(trusted, strangers.CertificatePem);
+        Assert.Null(await Record.ExceptionAsync(() => Task.WhenAll(dialled.Closed, accepted.Closed)));
+    }
+
     [Fact]
     public async Task N03_a_dialler_of_another_ca_is_refused_and_told_of()
     {

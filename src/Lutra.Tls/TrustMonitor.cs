@@ -1,0 +1,37 @@
+using System.Collections.Concurrent;
+
+namespace Lutra.Tls;
+
+/// <summary>Checks the certificates of the open connections of this process, on one thread because it reads files. Thread-safe.</summary>
+internal static class TrustMonitor
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly ConcurrentDictionary<AcceptedCertificate, Action<string>> open = new();
+    private static int isStarted;
+
+    /// <param name="close">Called once with the reason if the certificate loses its trust, possibly after the connection has ended.</param>
+    public static void Add(AcceptedCertificate? certificate, Action<string> close)
+    {
+        if (certificate is not null && open.TryAdd(certificate, close) && Interlocked.Exchange(ref isStarted, 1) == 0)
+            new Thread(Run) { IsBackground = true, Name = "lutra trust" }.UnsafeStart();
+    }
+
+    public static void Remove(AcceptedCertificate? certificate)
+    {
+        if (certificate is not null)
+            open.TryRemove(certificate, out _);
+    }
+
+    private static void Run()
+    {
+        while (true)
+        {
+            Thread.Sleep(Interval);
+            foreach (var (certificate, _) in open)
+            {
+                if (certificate.Check() is { } fault && open.TryRemove(certificate, out var close))
+                    close(fault.TrimEnd('.'));
+            }
+        }
+    }
+}
