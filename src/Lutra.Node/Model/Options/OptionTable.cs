@@ -319,14 +319,14 @@ internal static class OptionTable
         "peer-client-key-file", "FILE", "The private key of --peer-client-cert-file");
 
     public static readonly TextOption PeerTrustedCaFile = new("peer-trusted-ca-file", "FILE", "The CAs of peer certificates")
-    { Needs = PeerCertFile };
+    { Property = "PeerTls.Files.TrustedCaFile", Setting = "PeerCaFile", Needs = PeerCertFile };
 
     public static readonly TextOption PeerCrlFile = new("peer-crl-file", "FILE", "The revocation list (CRL) of peer certificates")
     { Needs = PeerCertFile };
 
     public static readonly ListOption PeerCertAllowedCn = new(
         "peer-cert-allowed-cn", "Allowed common names in peer certificates")
-    { DefaultText = "any", Needs = PeerCertFile };
+    { Property = "PeerTls.AllowedCommonNames", DefaultText = "any", Needs = PeerCertFile };
 
     public static readonly ListOption PeerCertAllowedHostname = new(
         "peer-cert-allowed-hostname", "Host names, one of which a peer certificate must cover")
