@@ -204,6 +204,14 @@ public sealed class LutraClient : ILutraClient, IDisposable
             : throw new LutraException(LutraError.InvalidArgument, "Alarms need the transport grpc."),
         cancellationToken);
 
+    /// <summary>Calls a route that etcd lacks, whatever the transport.</summary>
+    internal ValueTask<T> CallRestAsync<T>(
+        CallSafety safety, Func<Rest.RestEndpoint, CancellationToken, ValueTask<T>> call, CancellationToken cancellationToken) =>
+        calls.RunAsync(
+            safety,
+            (endpoint, stop) => endpoint is GrpcEndpoint grpc ? grpc.CallRestAsync(call, stop) : call((Rest.RestEndpoint)endpoint, stop),
+            cancellationToken);
+
     private string NewKey()
     {
         var bytes = new byte[GeneratedKeyBytes];

@@ -38,6 +38,12 @@ auth:
   enabled: true
   # A Secret with the key "password". Default: Helm generates one.
   existingSecret: ""
+  # Roles, users, issuers and bindings, as for "lutra auth apply" (docs/reference/access-file.md).
+  accounts: {}
+  # Delete those that are not listed, except root.
+  prune: false
+  # A Secret whose keys the users name as password_file.
+  passwordsSecret: ""
 
 # true forbids pods with empty volumes to create a cluster. auto: true from the first upgrade that finds a ready pod.
 join: auto

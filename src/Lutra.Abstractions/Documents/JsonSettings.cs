@@ -9,12 +9,15 @@ namespace Lutra.Documents;
 internal static class JsonSettings
 {
     /// <exception cref="LutraException">The document is invalid or too large. The message names the line.</exception>
-    public static SettingsDocument Read(ReadOnlySpan<byte> json)
+    public static SettingsDocument Read(ReadOnlySpan<byte> json) => new(ReadTree(json));
+
+    /// <inheritdoc cref="Read"/>
+    public static SettingsNode ReadTree(ReadOnlySpan<byte> json)
     {
         var parser = new Parser(json.StartsWith(Encoding.UTF8.Preamble) ? json[Encoding.UTF8.Preamble.Length..] : json);
         try
         {
-            return new SettingsDocument(parser.ReadRoot());
+            return parser.ReadRoot();
         }
         catch (JsonException invalid)
         {

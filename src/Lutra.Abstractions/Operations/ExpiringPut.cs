@@ -12,13 +12,14 @@ internal static class ExpiringPut
 
     public static ValueTask<PutResult> RunAsync(
         ILutraClient store, PutOperation put, TimeSpan timeToLive, WriteOptions options, CancellationToken cancellationToken) =>
-        RunAsync(store, store.GrantLeaseAsync, put, timeToLive, options, cancellationToken);
+        RunAsync(store, store.GrantLeaseAsync, LeaseOf(options), put, timeToLive, options, cancellationToken);
 
+    /// <param name="known">The result of <see cref="LeaseOf"/>.</param>
     public static async ValueTask<PutResult> RunAsync(
-        ILutraClient store, Grant grant, PutOperation put, TimeSpan timeToLive, WriteOptions options, CancellationToken cancellationToken)
+        ILutraClient store, Grant grant, long known, PutOperation put, TimeSpan timeToLive, WriteOptions options,
+        CancellationToken cancellationToken)
     {
         var seconds = SecondsOf(put, timeToLive);
-        var known = options.IdempotencyKey is { } key ? LeaseOf(key) : 0;
         var granted = await GrantAsync(grant, seconds, known, cancellationToken).ConfigureAwait(false);
         var lease = granted?.Lease ?? known;
         try
@@ -57,8 +58,15 @@ internal static class ExpiringPut
     }
 
     /// <summary>A lease id of 52 bits. A repeated request names the same lease, and so counts as the same request.</summary>
-    public static long LeaseOf(string idempotencyKey) =>
-        1 + (long)(BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(idempotencyKey))) >> 12);
+    /// <param name="owner">Tells requests apart whose callers have chosen the same idempotency key.</param>
+    /// <returns>0 without an idempotency key.</returns>
+    public static long LeaseOf(WriteOptions options, ReadOnlySpan<byte> owner = default)
+    {
+        if (options.IdempotencyKey is not { } key)
+            return 0;
+        byte[] name = owner.IsEmpty ? Encoding.UTF8.GetBytes(key) : [.. Encoding.UTF8.GetBytes(key), 0xFF, .. owner];
+        return 1 + (long)(BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(name)) >> 12);
+    }
 
     /// <summary>Returns null if the lease exists: this is a repeated request.</summary>
     public static async ValueTask<GrantLeaseResult?> GrantAsync(Grant grant, long seconds, long lease, CancellationToken cancellationToken)

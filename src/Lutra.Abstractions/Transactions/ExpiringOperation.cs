@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 
 namespace Lutra;
 
@@ -12,7 +13,7 @@ internal sealed record ExpiringOperation(PutOperation Put, long TtlSeconds) : Op
 
     public static ValueTask<TransactionResult> TransactAsync(
         ILutraClient store, TransactionOperation transaction, WriteOptions options, CancellationToken cancellationToken) =>
-        LifetimesOf(transaction).Any()
+        PutsOf(transaction).Any()
             ? TransactWithLeasesAsync(store, transaction, options, cancellationToken)
             : store.TransactAsync(transaction, options, cancellationToken);
 
@@ -21,18 +22,22 @@ internal sealed record ExpiringOperation(PutOperation Put, long TtlSeconds) : Op
     private static async ValueTask<TransactionResult> TransactWithLeasesAsync(
         ILutraClient store, TransactionOperation transaction, WriteOptions options, CancellationToken cancellationToken)
     {
-        var leases = new Dictionary<long, long>();
+        var (leases, own) = (new Dictionary<long, long>(), new List<long>());
         try
         {
-            foreach (var seconds in LifetimesOf(transaction).Distinct())
+            foreach (var puts in PutsOf(transaction).GroupBy(each => each.TtlSeconds))
             {
-                var known = options.IdempotencyKey is { } key ? ExpiringPut.LeaseOf($"{seconds}/{key}") : 0;
+                // Other users may choose the same idempotency key, and a client does not always know its own user.
+                var (seconds, put) = (puts.Key, puts.First().Put);
+                var known = ExpiringPut.LeaseOf(options, [.. Encoding.UTF8.GetBytes($"{seconds}/"), .. put.Key.Span, 0, .. put.Value.Span]);
                 var granted = await ExpiringPut.GrantAsync(store.GrantLeaseAsync, seconds, known, cancellationToken).ConfigureAwait(false);
                 leases[seconds] = granted?.Lease ?? known;
+                if (granted is not null)
+                    own.Add(seconds);
             }
 
             var result = await store.TransactAsync(WithLeases(transaction, leases), options, cancellationToken).ConfigureAwait(false);
-            await RevokeExceptAsync(LifetimesOf(transaction, result)).ConfigureAwait(false);
+            await RevokeExceptAsync(PutsOf(transaction, result).Select(each => each.TtlSeconds)).ConfigureAwait(false);
             return result;
         }
         catch (LutraException refused) when (options.IdempotencyKey is null && refused.CertainlyNotDone)
@@ -43,18 +48,18 @@ internal sealed record ExpiringOperation(PutOperation Put, long TtlSeconds) : Op
 
         async Task RevokeExceptAsync(IEnumerable<long> used)
         {
-            foreach (var seconds in leases.Keys.Except(used))
+            foreach (var seconds in own.Except(used))
                 await ExpiringPut.RevokeAsync(store, leases[seconds]).ConfigureAwait(false);
         }
     }
 
     /// <param name="result">If given, only the branches that ran count.</param>
-    private static IEnumerable<long> LifetimesOf(Operation operation, OperationResult? result = null) => (operation, result) switch
+    private static IEnumerable<ExpiringOperation> PutsOf(Operation operation, OperationResult? result = null) => (operation, result) switch
     {
-        (ExpiringOperation expiring, _) => [expiring.TtlSeconds],
+        (ExpiringOperation expiring, _) => [expiring],
         (TransactionOperation nested, TransactionResult ran) =>
-            (ran.Succeeded ? nested.Then : nested.Else).Zip(ran.Results, LifetimesOf).SelectMany(seconds => seconds),
-        (TransactionOperation nested, _) => nested.Then.Concat(nested.Else).SelectMany(inner => LifetimesOf(inner)),
+            (ran.Succeeded ? nested.Then : nested.Else).Zip(ran.Results, PutsOf).SelectMany(puts => puts),
+        (TransactionOperation nested, _) => nested.Then.Concat(nested.Else).SelectMany(inner => PutsOf(inner)),
         _ => [],
     };
 

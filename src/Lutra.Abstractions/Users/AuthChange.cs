@@ -21,6 +21,12 @@ public sealed record AddUser(string Name, string? Password) : AuthChange
     public override string ToString() => $"AddUser {Name}";
 }
 
+/// <summary>Adds a user with a bcrypt hash, as etcd's API can.</summary>
+internal sealed record AddUserWithHash(string Name, string PasswordHash) : AuthChange
+{
+    public override string ToString() => $"AddUser {Name}";
+}
+
 /// <summary>Deletes a user.</summary>
 /// <param name="Name">The user's name.</param>
 public sealed record DeleteUser(string Name) : AuthChange;

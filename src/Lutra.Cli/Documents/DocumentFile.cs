@@ -22,18 +22,20 @@ internal static class DocumentFile
     public static async Task<SettingsDocument> ReadAsync(string path, DocumentFormat? format, CancellationToken cancellationToken)
     {
         format ??= FormatOfName(path);
-        try
-        {
-            await using var input = InputFile.Open(path);
-            var text = await InputFile.ReadTextAsync(input, cancellationToken);
-            return Read(await InputFile.ReadAllAsync(text, "The document", cancellationToken), format);
-        }
-        catch (Exception fault)
-            when (fault is IOException or UnauthorizedAccessException or InvalidDataException or DecoderFallbackException)
-        {
-            throw InputFile.Unreadable(path, fault);
-        }
+        return Read(await ReadUtf8Async(path, cancellationToken), format);
     }
+
+    /// <summary>Reads YAML or JSON that does not become keys.</summary>
+    public static async Task<SettingsNode> ReadTreeAsync(string path, CancellationToken cancellationToken)
+    {
+        var text = await ReadTextAsync(path, cancellationToken);
+        return (FormatOfName(path) ?? FormatOfText(text)) == DocumentFormat.Json
+            ? JsonSettings.ReadTree(Encoding.UTF8.GetBytes(text))
+            : YamlSettings.ReadTree(text);
+    }
+
+    public static async Task<string> ReadTextAsync(string path, CancellationToken cancellationToken) =>
+        Decode(await ReadUtf8Async(path, cancellationToken));
 
     public static SettingsDocument Read(byte[] utf8, DocumentFormat? format)
     {
@@ -44,7 +46,7 @@ internal static class DocumentFile
         return (format ?? FormatOfText(text)) switch
         {
             DocumentFormat.Json => JsonSettings.Read(utf8),
-            DocumentFormat.Yaml => YamlSettings.Read(text),
+            DocumentFormat.Yaml => new SettingsDocument(YamlSettings.ReadTree(text)),
             _ => EnvSettings.Read(text),
         };
     }
@@ -55,6 +57,21 @@ internal static class DocumentFile
         DocumentFormat.Yaml => YamlSettings.Write(stored.ToTree()),
         _ => EnvSettings.Write(stored.ToVariables()),
     };
+
+    private static async Task<byte[]> ReadUtf8Async(string path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var input = InputFile.Open(path);
+            var text = await InputFile.ReadTextAsync(input, cancellationToken);
+            return await InputFile.ReadAllAsync(text, "The document", cancellationToken);
+        }
+        catch (Exception fault)
+            when (fault is IOException or UnauthorizedAccessException or InvalidDataException or DecoderFallbackException)
+        {
+            throw InputFile.Unreadable(path, fault);
+        }
+    }
 
     private static string Decode(byte[] utf8)
     {

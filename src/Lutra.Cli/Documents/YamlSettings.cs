@@ -18,18 +18,18 @@ internal sealed partial class YamlSettings
     }
 
     /// <exception cref="LutraException">The file is invalid or too large. The message names the line.</exception>
-    public static SettingsDocument Read(string text)
+    public static SettingsNode ReadTree(string text)
     {
         try
         {
             using var reader = new StringReader(text);
             var documents = YamlValue.ReadAll(reader, SettingsNode.DepthMax + 2).Where(each => each is not YamlText { IsNull: true });
-            return new SettingsDocument(documents.Take(2).ToArray() switch
+            return documents.Take(2).ToArray() switch
             {
                 [] => new SettingsNode.Mapping([]),
                 [var only] => new YamlSettings().Expand(only, only.Line, depth: 0),
                 [.., var second] => throw SettingsDocument.Fault(second.Line, "a second YAML document begins. Put it in another file."),
-            });
+            };
         }
         catch (YamlException invalid)
         {

@@ -175,6 +175,10 @@ internal static class HelpTopics
         ["auth"] = new(["lutra user add root", "lutra user grant-role root root", "lutra auth enable --user root"]),
         ["auth enable"] = new(["lutra auth enable --user root"], "0 done; 1 there is no user root with the role root; 5 not done; 6 denied; 7 unknown."),
         ["auth disable"] = new(["lutra auth disable --user root"], Admin),
+        ["auth apply"] = new(
+            ["lutra auth apply access.yaml      shows the difference and asks", "lutra auth apply access.yaml --prune --yes"],
+            "0 done; 1 refused or declined; 2 invalid file; 4 changed meanwhile; 5 not done; 6 denied; 7 unknown."),
+        ["auth export"] = new(["lutra auth export > access.yaml", "lutra auth export --with-hashes -o json"], Admin),
         ["auth status"] = new(["lutra auth status -o json"], Admin),
         ["user"] = new(["lutra user add alice", "lutra user grant-role alice readers", "lutra user list"]),
         ["user add"] = new(["lutra user add alice             prompts for a password", "lutra user add alice:secret", "lutra user add robot --no-password"], Admin),

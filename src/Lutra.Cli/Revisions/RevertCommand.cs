@@ -29,6 +29,12 @@ internal sealed class RevertCommand : ClientCommand
         AllowMultipleArgumentsPerToken = false,
     };
 
+    private readonly Option<string?> by = new("--by")
+    {
+        Description = "Like --user NAME, also for a name with colons, such as ISSUER:SUBJECT",
+        HelpName = "NAME",
+    };
+
     private readonly ReversalOptions reversal = new();
     private readonly BackupSourceOptions backup = new();
 
@@ -39,6 +45,7 @@ internal sealed class RevertCommand : ClientCommand
         Add(to);
         Add(until);
         ReplaceUserOption(users);
+        Add(by);
         reversal.AddTo(this);
         backup.AddTo(this);
     }
@@ -55,7 +62,11 @@ internal sealed class RevertCommand : ClientCommand
             throw Invalid("Specify what to go back to, such as --to '10m ago' or --to 42.");
         var request = new RevertRequest(keys.Of(parsed), Revision.None)
         {
-            User = UserWhere(parsed, hasPassword: false),
+            User = (UserWhere(parsed, hasPassword: false), parsed.GetValue(by)) switch
+            {
+                (_, "") or (not null, not null) => throw Invalid("--by needs a name, and cannot be combined with --user NAME."),
+                var (plain, any) => plain ?? any,
+            },
             DropEndedLeases = choices.DropsEndedLeases,
         };
         if (backup.IsGiven(parsed))

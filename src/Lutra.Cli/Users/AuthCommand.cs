@@ -7,11 +7,13 @@ namespace Lutra.Cli.Users;
 
 internal static class AuthCommand
 {
-    public static Command Create() => new("auth", "Turns authentication on and off")
+    public static Command Create() => new("auth", "Turns authentication on and off, and applies an access file")
     {
         new NamesCommand("enable", "Turns authentication on. Requires a user root with the role root", [], static _ => new EnableAuth()),
         new NamesCommand("disable", "Turns authentication off: everyone may read and write everything", [], static _ => new DisableAuth()),
         new AuthStatusCommand(),
+        new AuthApplyCommand(),
+        new AuthExportCommand(),
     };
 }
 

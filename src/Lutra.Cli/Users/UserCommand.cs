@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Client;
 
 namespace Lutra.Cli.Users;
 
@@ -24,7 +23,10 @@ internal static class UserCommand
 internal sealed class UserAddCommand : AuthChangeCommand
 {
     private readonly Argument<string> user = new("user") { Description = "The name and password, as name:password. Prompts for a missing password" };
-    private readonly Option<bool> noPassword = new("--no-password") { Description = "The user has no password and logs in with a client certificate" };
+    private readonly Option<bool> noPassword = new("--no-password")
+    {
+        Description = "The user has no password and logs in with a client certificate. Colons are then part of the name",
+    };
 
     public UserAddCommand()
         : base("add", "Adds a user")
@@ -36,15 +38,10 @@ internal sealed class UserAddCommand : AuthChangeCommand
     protected override AuthChange ChangeOf(ParseResult parsed)
     {
         var said = parsed.GetRequiredValue(user);
-        if (!parsed.GetValue(noPassword))
-        {
-            var (name, password) = PasswordInput.Of(said, "Password of");
-            return new AddUser(name, password);
-        }
-
-        return ClientCredentials.Parse(said) is { User.Length: > 0, Password: null }
-            ? new AddUser(said, null)
-            : throw new LutraException(LutraError.InvalidArgument, "Specify a name with either a password or --no-password.");
+        if (parsed.GetValue(noPassword))
+            return said.Length > 0 ? new AddUser(said, null) : throw new LutraException(LutraError.InvalidArgument, "The name is empty.");
+        var (name, password) = PasswordInput.Of(said, "Password of");
+        return new AddUser(name, password);
     }
 }
 

@@ -28,6 +28,11 @@ internal sealed class GrpcEndpoint(EtcdConnection server, RestEndpoint rest, boo
             throw server.Refuse("does not record times and users of revisions; read or watch an earlier revision instead");
     });
 
+    public async ValueTask<T> CallRestAsync<T>(Func<RestEndpoint, CancellationToken, ValueTask<T>> call, CancellationToken stop) =>
+        await server.IsLutraAsync(stop).ConfigureAwait(false)
+            ? await call(rest, stop).ConfigureAwait(false)
+            : throw server.Refuse("does not support this command");
+
     public ValueTask PingAsync(CancellationToken cancellationToken) => server.PingAsync(cancellationToken);
 
     public ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default) =>

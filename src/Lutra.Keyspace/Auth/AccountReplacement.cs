@@ -11,8 +11,6 @@ internal static class AccountReplacement
         after = new AuthState(
             before.IsEnabled, before.Revision + (ulong)CountChanges(before, command),
             Replace(before.Users, command.Users), Replace(before.Roles, command.Roles), Replace(before.Issuers, command.Issuers));
-        if (command.AuthRevision != before.Revision)
-            return Refused("Users, roles or issuers changed meanwhile. Nothing was written; apply it again.");
         if (after is { Users.Count: > KeyspaceLimits.UsersMax } or { Roles.Count: > KeyspaceLimits.RolesMax }
             or { Issuers.Count: > KeyspaceLimits.IssuersMax })
         {
@@ -22,8 +20,12 @@ internal static class AccountReplacement
                 + $"and {KeyspaceLimits.IssuersMax} issuers.");
         }
 
-        return CheckRoot(before, after) ?? CheckNames(after);
+        return CheckRevision(before, command) ?? CheckRoot(before, after) ?? CheckNames(after);
     }
+
+    public static Refusal? CheckRevision(AuthState before, ReplaceAccountsCommand command) => command.AuthRevision == before.Revision
+        ? null
+        : Refused("Users, roles or issuers changed meanwhile. Nothing was written; apply it again.");
 
     public static ImmutableSortedDictionary<string, T> Replace<T>(
         ImmutableSortedDictionary<string, T> accounts, ImmutableArray<(string Name, T? Account)> changes)

@@ -56,6 +56,9 @@ public sealed class CallerNode : ILutraClient
     /// <inheritdoc cref="UserHandler.IsRestricted"/>
     internal bool IsRestricted => path.Node.Running?.Users.IsRestricted(Caller) ?? false;
 
+    /// <inheritdoc cref="LeaseHandler.LeaseOf"/>
+    internal long LeaseOf(WriteOptions options) => path.Node.Host.Leases.LeaseOf(options, Caller);
+
     public async ValueTask<PutResult> PutAsync(
         PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default) =>
         (PutResult)await WriteAsync(put, options, cancellationToken).ConfigureAwait(false);
@@ -75,7 +78,7 @@ public sealed class CallerNode : ILutraClient
             async (host, caller) =>
                 await LeaseRunner.TryPutAsync(host, caller, new(put, Client, Write: options), timeToLive, cancellationToken)
                     .ConfigureAwait(false)
-                ?? await ExpiringPut.RunAsync(this, GrantBoundLeaseAsync, put, timeToLive, options, cancellationToken)
+                ?? await ExpiringPut.RunAsync(this, GrantBoundLeaseAsync, LeaseOf(options), put, timeToLive, options, cancellationToken)
                     .ConfigureAwait(false),
             cancellationToken);
 

@@ -96,7 +96,22 @@ public sealed class RenderingTests
                 .Select(mount => $"{mount.MountPath} {pod.Volumes.Single(volume => volume.Name == mount.Name).Secret.SecretName}"));
     }
 
+    [Fact]
+    public void Accounts_are_applied_by_a_job_that_no_service_selects()
+    {
+        var manifests = Render("--set=auth.prune=true,auth.accounts.issuers[0].token_file=/var/run/secrets/kubernetes.io/token");
+        var objects = KubernetesYaml.LoadAllFromString(manifests, strict: true);
+        var (job, nodes) = (objects.OfType<V1Job>().Single().Spec.Template, objects.OfType<V1StatefulSet>().Single().Spec);
+        var file = objects.OfType<V1Secret>().Single(secret => secret.Name() == job.Spec.Volumes[0].Projected.Sources[0].Secret.Name);
+        Assert.Contains($"/accounts/{file.Data.Keys.Single()}", job.Spec.Containers[0].Args);
+        Assert.Contains("--prune", job.Spec.Containers[0].Args);
+        Assert.Empty(job.Metadata.Labels.Intersect(nodes.Selector.MatchLabels));
+        Assert.True(nodes.Template.Spec.AutomountServiceAccountToken);
+    }
+
     [Theory]
+    [InlineData("auth.prune=true", "need auth.accounts")]
+    [InlineData("auth.enabled=false,auth.accounts.roles[0].name=r", "needs auth.enabled")]
     [InlineData("follow.endpoints={a:1}", "needs auth.enabled=false")]
     [InlineData("follow.userSecret=u", "need follow.endpoints")]
     [InlineData("backup.retention=7d", "need backup.destination")]

@@ -30,7 +30,7 @@ spec:
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ toJson (.Values.auth.accounts).issuers | contains "/var/run/secrets/kubernetes.io/" }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 86400 | int64 }}
       securityContext: {{- toYaml $security | nindent 8 }}

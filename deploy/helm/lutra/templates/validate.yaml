@@ -21,6 +21,12 @@
 {{- if and .Values.auth.existingSecret (not .Values.auth.enabled) }}
 {{- fail "auth.existingSecret needs auth.enabled." }}
 {{- end }}
+{{- if and .Values.auth.accounts (not .Values.auth.enabled) }}
+{{- fail "auth.accounts needs auth.enabled." }}
+{{- end }}
+{{- if and (or .Values.auth.prune .Values.auth.passwordsSecret) (not .Values.auth.accounts) }}
+{{- fail "auth.prune and auth.passwordsSecret need auth.accounts." }}
+{{- end }}
 {{- if and (eq .Values.retention.mode "revision") (not (regexMatch "^[0-9]+$" (include "lutra.scalar" .Values.retention.keep))) }}
 {{- fail "retention.keep must be a number if retention.mode is revision." }}
 {{- end }}

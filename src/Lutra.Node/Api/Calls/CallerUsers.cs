@@ -12,6 +12,21 @@ internal sealed class CallerUsers(RequestPath path) : ILutraUsers
         RequestKind.Replicated(Access.Root), (host, caller) => host.Users.ChangeAsync(change, caller, path.Client, cancellationToken),
         cancellationToken);
 
+    /// <param name="changes">Describes the command for the audit log.</param>
+    public async ValueTask ReplaceAsync(ReplaceAccountsCommand command, IEnumerable<string> changes, CancellationToken cancellationToken)
+    {
+        await path.RunAsync(
+            RequestKind.Replicated(Access.Root), (host, caller) => host.Users.ReplaceAsync(command, caller, cancellationToken),
+            cancellationToken).ConfigureAwait(false);
+    }
+
+    public async ValueTask<AuthState> AllAsync(bool revealsHashes, CancellationToken cancellationToken)
+    {
+        var auth = await CurrentAsync(cancellationToken).ConfigureAwait(false);
+        Refusal.ThrowIf(auth.CheckRoot(path.Caller));
+        return auth;
+    }
+
     public async ValueTask<AuthStatus> StatusAsync(CancellationToken cancellationToken = default)
     {
         var auth = await CurrentAsync(cancellationToken).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Inputs;
@@ -53,7 +54,7 @@ internal sealed class LeaseHandler(
         if (put.ReturnPrevious)
             return null;
         await WaitForFirstFeatureLevelAsync(cancellationToken).ConfigureAwait(false);
-        var lease = options.IdempotencyKey is { } key ? ExpiringPut.LeaseOf(key) : random.NextInt64(1, DrawnBelow);
+        var lease = options.IdempotencyKey is not null ? LeaseOf(options, caller) : random.NextInt64(1, DrawnBelow);
         var (grant, write) = writes.WritePair(
             new GrantLeaseCommand(lease, Math.Max(ttlSeconds, TtlSecondsMin)) { IsBound = true }, new WriteCommand(put with { Lease = lease }), options, caller);
         try
@@ -75,6 +76,12 @@ internal sealed class LeaseHandler(
             await ((Task)RevokeAsync(lease, caller, CancellationToken.None).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return ((PutResult)await write.ConfigureAwait(false)) with { Lease = lease };
     }
+
+    /// <summary>The lease of a put with an idempotency key, or 0. Until keys belong to users, it is that of older members.</summary>
+    public long LeaseOf(WriteOptions write, in Caller caller) =>
+        caller.Name is { } user && loop.Replica is { Keyspace.FeatureLevel: >= KeyspaceLimits.UserIdempotencyFeatureLevel }
+            ? ExpiringPut.LeaseOf(write, AuthRecords.ToBytes(user))
+            : ExpiringPut.LeaseOf(write);
 
     public async ValueTask<RevokeLeaseResult> RevokeAsync(long lease, Caller caller, CancellationToken cancellationToken) =>
         (RevokeLeaseResult)await writes.Write(new RevokeLeaseCommand(lease), default, caller).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);

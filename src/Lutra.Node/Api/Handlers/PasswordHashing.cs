@@ -38,6 +38,10 @@ internal sealed class PasswordHashing(int cost)
         return await InTurnAsync(() => Bcrypt.Verify(Normalize(password), isKnown ? hash! : hashOfNobody.Value), client, cancellationToken).ConfigureAwait(false) && isKnown;
     }
 
+    /// <summary>Keeps a stored hash of this password, because a new one would end the user's tokens. Does not wait for a turn.</summary>
+    public static string KeepOrHash(string password, string? stored, int cost) =>
+        stored is not null && AuthRules.IsHash(stored) && Bcrypt.Verify(Normalize(password), stored) ? stored : Hash(password, cost);
+
     private async ValueTask<T> InTurnAsync<T>(Func<T> work, ClientAccount client, CancellationToken cancellationToken)
     {
         // One connection cannot fill the queue for others.

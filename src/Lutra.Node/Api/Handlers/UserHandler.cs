@@ -27,10 +27,10 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
         return (AuthChangeResult)await writes.Write(command, default, caller).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public async ValueTask ReplaceAsync(ReplaceAccountsCommand command, Caller caller, CancellationToken cancellationToken)
+    public async ValueTask<OperationResult> ReplaceAsync(ReplaceAccountsCommand command, Caller caller, CancellationToken cancellationToken)
     {
-        await writes.WaitForFeatureLevelAsync(KeyspaceLimits.IssuersFeatureLevel, cancellationToken).ConfigureAwait(false);
-        await writes.Write(command, default, caller).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+        await writes.WaitForFeatureLevelAsync(KeyspaceLimits.AuthFeatureLevel, cancellationToken).ConfigureAwait(false);
+        return await writes.Write(command, default, caller).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -98,6 +98,7 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
         DisableAuth => new DisableAuthCommand(),
         AddUser { Password: null } add => new AddUserCommand(add.Name, "", NoPassword: true),
         AddUser add => new AddUserCommand(add.Name, await passwords.HashAsync(add.Password, client, cancellationToken).ConfigureAwait(false), NoPassword: false),
+        AddUserWithHash add => new AddUserCommand(add.Name, add.PasswordHash, NoPassword: false),
         DeleteUser delete => new DeleteUserCommand(delete.Name),
         SetPassword { Password: "" } set => new SetPasswordCommand(set.Name, ""),
         SetPassword set => new SetPasswordCommand(set.Name, await passwords.HashAsync(set.Password, client, cancellationToken).ConfigureAwait(false)),

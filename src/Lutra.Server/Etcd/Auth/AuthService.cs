@@ -59,8 +59,14 @@ internal static class AuthService
 
     private static ValueTask<IMessage> AddUserAsync(EtcdCall call, Pb.AuthUserAddRequest request)
     {
-        var password = request.Options is { NoPassword: true } ? null : request.Password;
-        return ChangeAsync(call, new AddUser(Known(request.Name, EtcdErrors.UserEmpty), password), header => new Pb.AuthUserAddResponse { Header = header });
+        var name = Known(request.Name, EtcdErrors.UserEmpty);
+        AuthChange change = request switch
+        {
+            { Options.NoPassword: true } => new AddUser(name, null),
+            { Password.Length: 0, HashedPassword.Length: > 0 } => new AddUserWithHash(name, HashOf(request.HashedPassword)),
+            _ => new AddUser(name, request.Password),
+        };
+        return ChangeAsync(call, change, header => new Pb.AuthUserAddResponse { Header = header });
     }
 
     // A request with a hash and no password imports a user from another cluster.

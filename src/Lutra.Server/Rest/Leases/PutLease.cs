@@ -32,7 +32,7 @@ internal readonly record struct PutLease(long Number, Revision? GrantedAt)
         ExpiringPut.Grant grant = call.Node is CallerNode node ? node.GrantBoundLeaseAsync : call.Node.GrantLeaseAsync;
 
         // A retry must name the same lease to count as the same request.
-        var lease = options.IdempotencyKey is { } key ? ExpiringPut.LeaseOf(key) : 0;
+        var lease = (call.Node as CallerNode)?.LeaseOf(options) ?? ExpiringPut.LeaseOf(options);
         try
         {
             var granted = await grant((long)timeToLive.TotalSeconds, lease, call.Aborted);

@@ -13,6 +13,7 @@ internal static class AuthRoutes
         RestRoute.Post("/auth/enable", RequiredAccess.Root, call => SwitchAsync(call, new EnableAuth())),
         RestRoute.Post("/auth/disable", RequiredAccess.Root, call => SwitchAsync(call, new DisableAuth())),
         RestRoute.Post("/auth/login", RequiredAccess.None, LoginAsync),
+        .. AccountRoutes.All,
     ];
 
     /// <summary>Changes users or roles.</summary>

@@ -49,8 +49,8 @@ internal static class RoleRoutes
     private static async Task GrantAsync(RestCall call)
     {
         call.RequireNoQuery();
-        var permission = await JsonBody.ReadAsync(call, static (body, _) => PermissionOf(body), LutraJson.Strict.PermissionBody);
-        await AuthRoutes.ChangeAsync(call, new GrantPermission(PathNames.First(call), permission));
+        var body = await JsonBody.ReadAsync(call, static (body, _) => body, LutraJson.Strict.PermissionBody);
+        await AuthRoutes.ChangeAsync(call, new GrantPermission(PathNames.First(call), PermissionOf(body.Kind, body)));
     }
 
     private static Task RevokeAsync(RestCall call)
@@ -61,14 +61,14 @@ internal static class RoleRoutes
         return AuthRoutes.ChangeAsync(call, new RevokePermission(PathNames.First(call), range));
     }
 
-    private static Permission PermissionOf(PermissionBody body)
+    public static Permission PermissionOf(string kindName, RangeBody body)
     {
-        var kind = body.Kind switch
+        var kind = kindName switch
         {
             PermissionNames.Read => PermissionKind.Read,
             PermissionNames.Write => PermissionKind.Write,
             PermissionNames.ReadWrite => PermissionKind.ReadWrite,
-            _ => throw new RefusedException(Problem.Malformed($"'kind' must be read, write or readwrite, not {Quoted.Of(body.Kind)}.")),
+            _ => throw new RefusedException(Problem.Malformed($"'kind' must be read, write or readwrite, not {Quoted.Of(kindName)}.")),
         };
         return new Permission(kind, RangeOf(
             Bytes(body.Key, body.KeyBase64, "key"), Bytes(body.Prefix, body.PrefixBase64, "prefix"), Bytes(body.From, body.FromBase64, "from"), Bytes(body.To, body.ToBase64, "to")));
@@ -89,7 +89,7 @@ internal static class RoleRoutes
         return text is null ? base64 : Encoding.UTF8.GetBytes(text);
     }
 
-    private static PermissionBody ToBody(Permission permission)
+    public static PermissionBody ToBody(Permission permission)
     {
         var body = new PermissionBody
         {

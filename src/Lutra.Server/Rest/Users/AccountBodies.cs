@@ -1,0 +1,50 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Lutra.Protocol;
+
+namespace Lutra.Server.Rest.Users;
+
+/// <summary>The content of an access file. See <c>docs/reference/access-file.md</c>.</summary>
+internal sealed record AccountsBody(
+    RoleEntry[]? Roles = null, UserEntry[]? Users = null, IssuerEntry[]? Issuers = null, BindingEntry[]? Bindings = null);
+
+internal sealed record RoleEntry(string Name, PermissionEntry[]? Permissions = null);
+
+internal sealed record PermissionEntry(string Kind, bool? All = null) : RangeBody;
+
+/// <param name="PasswordFile">The command line replaces it by a hash.</param>
+internal sealed record UserEntry(
+    string Name, string? PasswordFile = null, string? PasswordHash = null, bool? NoPassword = null, string[]? Roles = null);
+
+internal sealed record IssuerEntry(
+    string Name, string Url, string? Audience = null, string? KeysUrl = null, string? KeysFile = null, string? CaFile = null,
+    string? TokenFile = null, string? GroupsClaim = null);
+
+internal sealed record BindingEntry(string Issuer, string? Subject = null, string? SubjectPrefix = null, string? Group = null)
+{
+    public required string[] Roles { get; init; }
+}
+
+/// <param name="BcryptCost">The cost with which this node hashes passwords.</param>
+internal sealed record AccountsReply(ulong AuthRevision, int BcryptCost, AccountsBody Accounts);
+
+/// <param name="Kept">What only pruning would delete.</param>
+internal sealed record AppliedAccounts(ulong AuthRevision, bool Applied, int Unchanged, AccountChange[] Changes, string[] Kept);
+
+/// <param name="Before">A description without secrets; null if it is created.</param>
+/// <param name="After">Null if it is deleted.</param>
+internal sealed record AccountChange(string Name, string? Before = null, string? After = null)
+{
+    public override string ToString() =>
+        Before is null ? $"add {Name}: {After}" : After is null ? $"delete {Name}: {Before}" : $"change {Name}: {Before} -> {After}";
+}
+
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(AccountsReply))]
+[JsonSerializable(typeof(AppliedAccounts))]
+internal sealed partial class AccountsJson : JsonSerializerContext
+{
+    public static readonly AccountsJson Strict = new(new JsonSerializerOptions(LutraJson.Strict.Options));
+
+    public static readonly AccountsJson Lenient = new(new JsonSerializerOptions(LutraJson.Lenient.Options));
+}
