@@ -9,9 +9,6 @@ internal sealed class RaftState
     private readonly Outbox outbox;
     private readonly Output emptyOutput = new();
 
-    // The last index that was returned for applying.
-    private LogIndex lastOutput;
-
     public RaftState(NodeId id, RaftOptions options, Recovered recovered, Random random)
     {
         Id = id;
@@ -22,7 +19,6 @@ internal sealed class RaftState
         Log = new RaftLog(recovered, options.WindowBytes);
         Invariant.Holds(Log.Last.Term <= Term, "The durable term is at least that of the last entry.");
         Commit = recovered.Applied.Index;
-        lastOutput = Commit;
         Configurations = new ConfigurationHistory(Commit, recovered.Configuration);
         foreach (var entry in recovered.Tail)
             RecordConfiguration(entry);
@@ -235,7 +231,7 @@ internal sealed class RaftState
 
     public void Applied(LogIndex upTo)
     {
-        Invariant.Holds(upTo <= lastOutput, "Only entries released for applying can be reported as applied.");
+        Invariant.Holds(upTo <= Log.Released, "Only entries released for applying can be reported as applied.");
         if (upTo > Log.Applied)
             Log.MarkApplied(upTo);
     }
@@ -256,8 +252,6 @@ internal sealed class RaftState
         Log.InstallSnapshot(position);
         Configurations.InstallSnapshot(position.Index, configuration, keepsSuffix);
         CommitTo(position.Index);
-        if (lastOutput < position.Index)
-            lastOutput = position.Index;
         Role.OnSnapshotInstalled(position);
     }
 
@@ -266,28 +260,12 @@ internal sealed class RaftState
         Role.Flush();
         Output.HardState = outbox.TakeChanged();
         Log.TakeUnwritten(Output.EntriesToPersist);
-        OutputCommitted();
+        Log.TakeCommitted(Commit, Options.AppliesBeforeDurable, Output.EntriesToApply);
         if (Output.IsEmpty)
             return emptyOutput;
         var taken = Output;
         Output = new Output();
         return taken;
-    }
-
-    /// <summary>
-    /// Returns only entries that are durable here, although a quorum without this node may have committed more. The state machine must
-    /// never be ahead of the log on the same disk.
-    /// </summary>
-    private void OutputCommitted()
-    {
-        var last = Commit < Log.Durable ? Commit : Log.Durable;
-        CoveragePoints.CommittedBeyondOwnDisk.HitIf(last < Commit);
-        if (last <= lastOutput)
-            return;
-        Output.EntriesToApply.EnsureCapacity(Output.EntriesToApply.Count + (int)(last.Value - lastOutput.Value));
-        for (var index = lastOutput.Next; index <= last; index = index.Next)
-            Output.EntriesToApply.Add(Log[index]);
-        lastOutput = last;
     }
 
     private void EnterTerm(Term term, NodeId? vote)

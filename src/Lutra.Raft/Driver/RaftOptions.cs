@@ -36,6 +36,13 @@ public sealed record RaftOptions
     /// <summary>The size of the applied entries kept in memory, for followers that are slightly behind.</summary>
     public int WindowBytes { get; init; } = 8 * 1024 * 1024;
 
+    /// <summary>
+    /// Whether <see cref="Output.EntriesToApply"/> includes entries that a quorum has committed but that are not durable on this node, up
+    /// to <see cref="WindowBytes"/>. The driver must then not persist a state beyond <see cref="RaftNode.Durable"/>, and a restart may lose
+    /// applied entries until the leader has sent them again. Set it on all nodes.
+    /// </summary>
+    public bool AppliesBeforeDurable { get; init; }
+
     /// <exception cref="ArgumentException">An option is out of range, or two contradict each other.</exception>
     public void Validate()
     {

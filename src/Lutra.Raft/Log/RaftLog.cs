@@ -13,6 +13,9 @@ internal sealed class RaftLog
     private long appliedBytesInWindow;
     private ReadOnlyMemory<Entry> lastSlice;
 
+    // The size of the released entries that are not durable.
+    private long aheadBytes;
+
     public RaftLog(Recovered recovered, int windowBytes)
     {
         this.windowBytes = windowBytes;
@@ -23,7 +26,7 @@ internal sealed class RaftLog
         Terms = new TermHistory(recovered.LogStart);
         Terms.AppendRuns(recovered.TermRuns, recovered.Applied);
         window = new EntryWindow(recovered.Applied.Index.Next);
-        Applied = recovered.Applied.Index;
+        Released = Applied = recovered.Applied.Index;
         foreach (var entry in recovered.Tail)
         {
             Terms.Append(entry.Position);
@@ -43,6 +46,9 @@ internal sealed class RaftLog
 
     /// <summary>The last index that is durable here.</summary>
     public LogIndex Durable => writes.Durable;
+
+    /// <summary>The last index that was returned for applying.</summary>
+    public LogIndex Released { get; private set; }
 
     /// <summary>The last index that the state machine contains.</summary>
     public LogIndex Applied { get; private set; }
@@ -82,14 +88,41 @@ internal sealed class RaftLog
         writes.Submit(Last);
     }
 
+    /// <summary>
+    /// Moves the entries that may be applied now to <paramref name="target"/>. Those that are not durable must fit into the window, which
+    /// therefore never drops an entry that cannot be read from disk.
+    /// </summary>
+    public void TakeCommitted(LogIndex commit, bool beforeDurable, List<Entry> target)
+    {
+        CoveragePoints.CommittedBeyondOwnDisk.HitIf(Durable < commit);
+        var available = beforeDurable ? writes.Submitted : Durable;
+        var last = commit < available ? commit : available;
+        for (; Released < last; Released = Released.Next)
+        {
+            ref readonly var entry = ref window[Released.Next];
+            var bytes = entry.Index > Durable ? entry.SizeBytes : 0;
+            if (aheadBytes + bytes > windowBytes)
+                return;
+            aheadBytes += bytes;
+            target.EnsureCapacity(target.Count + (int)(last.Value - Released.Value));
+            target.Add(entry);
+        }
+    }
+
     /// <returns>Whether more is durable than before.</returns>
-    public bool Persisted(LogPosition upTo) => writes.Complete(upTo, Terms);
+    public bool Persisted(LogPosition upTo)
+    {
+        var before = Durable;
+        if (!writes.Complete(upTo, Terms))
+            return false;
+        aheadBytes -= SizeOf(before.Next, Durable < Released ? Durable : Released);
+        return true;
+    }
 
     /// <summary>The state machine has applied everything up to <paramref name="upTo"/>. Drops what exceeds the limit.</summary>
     public void MarkApplied(LogIndex upTo)
     {
-        for (var index = Applied.Next; index <= upTo; index = index.Next)
-            appliedBytesInWindow += window[index].SizeBytes;
+        appliedBytesInWindow += SizeOf(Applied.Next, upTo);
         Applied = upTo;
         while (appliedBytesInWindow > windowBytes && window.First <= Applied)
             DropFirst();
@@ -129,6 +162,9 @@ internal sealed class RaftLog
         }
 
         writes.Raise(position.Index);
+        if (Released < position.Index)
+            Released = position.Index;
+        aheadBytes = SizeOf(Durable.Next, Released);
     }
 
     /// <summary>
@@ -156,8 +192,17 @@ internal sealed class RaftLog
         return slice;
     }
 
+    private long SizeOf(LogIndex first, LogIndex last)
+    {
+        var bytes = 0L;
+        for (var index = first; index <= last; index = index.Next)
+            bytes += window[index].SizeBytes;
+        return bytes;
+    }
+
     private void DropFirst()
     {
+        Invariant.Holds(window.First <= Durable, "Only durable entries leave the window.");
         if (window.First <= Applied)
             appliedBytesInWindow -= window[window.First].SizeBytes;
         window.DropBefore(window.First.Next);

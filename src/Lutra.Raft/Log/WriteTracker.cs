@@ -9,6 +9,9 @@ internal sealed class WriteTracker(LogIndex durable)
 {
     private readonly List<Write> inFlight = [];
 
+    // Only this many of the oldest writes can be overwritten. A slow disk has thousands in flight.
+    private int suspects;
+
     /// <summary>The last index that is durable and not being replaced.</summary>
     public LogIndex Durable { get; private set; } = durable;
 
@@ -21,9 +24,9 @@ internal sealed class WriteTracker(LogIndex durable)
     /// </summary>
     public bool MaySubmit(TermHistory terms)
     {
-        foreach (var write in inFlight)
+        for (var i = 0; i < suspects; i++)
         {
-            if (write.Overwritten && terms.Holds(write.Last))
+            if (inFlight[i].Overwritten && terms.Holds(inFlight[i].Last))
             {
                 CoveragePoints.WriteDelayedByOverwritten.Hit();
                 return false;
@@ -52,6 +55,7 @@ internal sealed class WriteTracker(LogIndex durable)
             }
         }
 
+        suspects = inFlight.Count;
         Durable = Min(Durable, first.Previous);
         Submitted = Min(Submitted, first.Previous);
     }
@@ -75,6 +79,7 @@ internal sealed class WriteTracker(LogIndex durable)
         }
 
         inFlight.RemoveRange(0, done + 1);
+        suspects = Math.Max(0, suspects - (done + 1));
         CoveragePoints.OverwrittenWriteCompleted.HitIf(!counts);
         if (!counts || upTo.Index > Submitted || upTo.Index <= Durable || !terms.Holds(upTo))
             return false;

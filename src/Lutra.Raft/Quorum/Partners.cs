@@ -8,6 +8,8 @@ namespace Lutra.Raft;
 /// </summary>
 internal sealed class Partners(RaftState state, Followers followers)
 {
+    private const int SlowForEntries = 32;
+
     private LogIndex highestOffer;
 
     // An offer, and since when the leader has waited for its commit.
@@ -28,7 +30,23 @@ internal sealed class Partners(RaftState state, Followers followers)
             awaited = (highestOffer, state.NowTick);
         if (state.NowTick % Math.Max(1, state.Options.ElectionTicks / 2) == 0)
             commits = (commits.Newer, state.Commit);
+        FindSlow();
     }
+
+    /// <summary>Called at each tick and before each commit. A follower that still lacks the previous commit is slow for a while.</summary>
+    public void FindSlow()
+    {
+        foreach (var follower in followers.All)
+        {
+            if (state.Options.AppliesBeforeDurable && follower.Matched < state.Commit)
+                follower.SlowUntil = new LogIndex(state.Log.Last.Index.Value + SlowForEntries);
+        }
+    }
+
+    /// <summary>Whether the follower should be told of a commit that it was offered, because it would wait for its disk.</summary>
+    public bool AwaitsCommit(Progress follower) =>
+        state.Commit < follower.SlowUntil && follower.Matched < state.Commit && follower.CommitAnnounced < state.Commit
+        && follower.CommitAnnounced < follower.Offered;
 
     public bool Contains(NodeId follower)
     {

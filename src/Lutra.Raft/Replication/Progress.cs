@@ -41,6 +41,12 @@ internal sealed class Progress(NodeId node, LogIndex next, InflightWindow inflig
     /// <summary>The highest <see cref="AppendRequest.Offer"/> that was made to it.</summary>
     public LogIndex Offered { get; set; }
 
+    /// <summary>The commit index in the latest append.</summary>
+    public LogIndex CommitAnnounced { get; set; }
+
+    /// <summary>Its disk counts as slow until this index is committed.</summary>
+    public LogIndex SlowUntil { get; set; }
+
     /// <summary>The end of its durable log when it answered the heartbeat of this round.</summary>
     public (LogIndex Durable, ulong Round) Reported { get; set; }
 

@@ -137,7 +137,8 @@ internal sealed class Replicator(RaftState state, Partners partners)
         }
 
         var previous = follower.Next.Previous;
-        if (!sent && (follower.ProbeDue || follower.CommitSent < Adoptable(partners.Offer(follower, previous), previous)))
+        var isDue = follower.ProbeDue || partners.AwaitsCommit(follower);
+        if (!sent && (isDue || follower.CommitSent < Adoptable(partners.Offer(follower, previous), previous)))
         {
             if (log.TermAt(previous) is { } lastTerm)
                 SendAppend(follower, new LogPosition(previous, lastTerm), default, 0, round);
@@ -156,6 +157,7 @@ internal sealed class Replicator(RaftState state, Partners partners)
         var commit = Adoptable(offer, last);
         if (follower.State == ProgressState.Replicate && follower.CommitSent < commit)
             follower.CommitSent = commit;
+        follower.CommitAnnounced = state.Commit;
         follower.Sent(last, sizeBytes);
     }
 

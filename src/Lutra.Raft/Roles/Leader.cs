@@ -264,6 +264,7 @@ internal sealed class Leader : Role
 
         for (var committed = RaftState.Commit.Next; committed <= index; committed = committed.Next)
             uncommittedBytes -= log[committed].SizeBytes;
+        partners.FindSlow();
         RaftState.CommitTo(index);
         reads.AnswerConfirmed();
         ContinueChange();

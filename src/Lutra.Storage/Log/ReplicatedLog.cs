@@ -212,6 +212,9 @@ public sealed class ReplicatedLog : IStage, IDisposable
         scheduler.Ready(this);
     }
 
+    /// <summary>The size of the records that wait to be written. Thread-safe.</summary>
+    internal long WaitingBytes => queue.WaitingBytes;
+
     /// <summary>Damage that a read or the opening has found in a segment that is still in use, or null. Thread-safe.</summary>
     internal DamagedFileException? Damage => durable.Damage;
 

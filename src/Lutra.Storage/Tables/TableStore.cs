@@ -148,6 +148,15 @@ public sealed class TableStore : IDisposable
     /// <summary>Why the last table could not be written; null if nothing is wrong. Writes are retried.</summary>
     public DiskException? WriteFailure => maintenance.Trouble;
 
+    /// <summary>
+    /// Flushes wait until the log is durable up to their position, which the owner reports here. By default they do not. Thread-safe.
+    /// </summary>
+    internal LogIndex Logged
+    {
+        get => maintenance.Logged;
+        set => maintenance.Logged = value;
+    }
+
     /// <summary>Another state is being installed, so no entry may be put.</summary>
     internal bool IsInstalling => current.IsInstalling;
 

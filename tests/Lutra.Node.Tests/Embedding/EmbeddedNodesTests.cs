@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Storage.Files;
 
 namespace Lutra.Node.Tests.Embedding;
 
@@ -34,6 +35,43 @@ public sealed class EmbeddedNodesTests : IAsyncLifetime
         await nodes[1].PutAsync("name", "still here");
         Assert.Equal("still here", Encoding.UTF8.GetString((await nodes[2].GetAsync("name"))!.Value.Span));
         Assert.Equal(3, (await nodes[1].MembersAsync()).Members.Length);
+    }
+
+    [Fact]
+    public async Task A_node_writes_reads_and_watches_while_its_disk_stands_still()
+    {
+        using var running = new ManualResetEventSlim(initialState: true);
+        var addresses = Enumerable.Range(0, 3).Select(_ => $"localhost:{LoopbackPorts.Next()}").ToArray();
+        await StartAsync("1", addresses[0], addresses);
+        await StartAsync("2", addresses[1], addresses);
+        var slow = await StartAsync("3", addresses[2], addresses, new StallingFiles(new OsFiles(Path.Combine(folder, "3")), running));
+        await Task.WhenAll(started.Select(node => node.WaitUntilReadyAsync()));
+
+        // A new term does wait for the disk, and a busy machine may cause one.
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await slow.WaitUntilReadyAsync();
+                var before = await slow.PutAsync("name", "before");
+                running.Reset();
+                await slow.PutAsync("name", "otter").AsTask().WaitAsync(TimeSpan.FromSeconds(10));
+                Assert.Equal("otter", (await slow.GetAsync("name").AsTask().WaitAsync(TimeSpan.FromSeconds(5)))!.Text());
+                var changes = slow.WatchAsync(new WatchOperation(KeyRange.All, before.Revision)).SelectMany(batch => batch.Events);
+                Assert.True(await changes.AnyAsync(change => change.Current.Text() == "otter"));
+                break;
+            }
+            catch (Exception failure) when (failure is TimeoutException or LutraException && attempt < 3)
+            {
+                // The next attempt decides.
+            }
+            finally
+            {
+                running.Set();
+            }
+        }
+
+        await slow.StopAsync();
     }
 
     [Fact]
@@ -135,7 +173,7 @@ public sealed class EmbeddedNodesTests : IAsyncLifetime
         Assert.Contains("ElectionTimeoutMillis is 2", refused.Message, StringComparison.Ordinal);
     }
 
-    private async Task<LutraNode> StartAsync(string label, string address, string[] peers)
+    private async Task<LutraNode> StartAsync(string label, string address, string[] peers, IFiles? files = null)
     {
         var node = await LutraNode.StartAsync(new LutraNodeOptions
         {
@@ -146,6 +184,7 @@ public sealed class EmbeddedNodesTests : IAsyncLifetime
             ListenForPeers = peers.Length > 0,
             SegmentSizeBytes = 8 * 1024 * 1024,
             RequestTimeoutMillis = 120_000,
+            Tuning = new() { Files = files },
         });
         started.Add(node);
         return node;

@@ -162,7 +162,7 @@ internal sealed class TestNode
     public void FlushState()
     {
         var upTo = State.Position.Index <= Disk.Durable.Last.Index ? State.Position : Disk.Durable.Last;
-        if (upTo.Index > Disk.Applied.Index)
+        if (upTo.Index > Disk.Applied.Index && (!cluster.Options.AppliesBeforeDurable || upTo.Index <= Core.Durable))
         {
             Disk.FlushState(upTo, State.ConfigurationAt(upTo.Index));
         }

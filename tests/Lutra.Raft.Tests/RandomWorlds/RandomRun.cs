@@ -55,6 +55,7 @@ internal sealed class RandomRun
         InflightBytesMax = random.Next(2) == 0 ? 200 : 8 * 1024 * 1024,
         WindowBytes = random.Next(2) == 0 ? 150 : 8 * 1024 * 1024,
         PendingReadsMax = 8,
+        AppliesBeforeDurable = random.Next(2) == 0,
     };
 
     private void AdvanceTime()

@@ -88,7 +88,8 @@ internal sealed class NodeHost : IDisposable
 
     private NodeLoop OpenLoop(LutraNodeOptions options, SystemRandom random, ulong origin, RepairException? repair, BackupKey? backupKey)
     {
-        IFiles files = options.InMemory ? new MemoryDirectory() : new OsFiles(Path.Combine(options.Directory, Label.Parse(options.Label).Text));
+        var files = options.Tuning.Files
+            ?? (options.InMemory ? new MemoryDirectory() : new OsFiles(Path.Combine(options.Directory, Label.Parse(options.Label).Text)));
         var history = new HistoryFile(files, write => ThreadPool.QueueUserWorkItem(_ => write()), Warn);
         var context = new NodeContext(files, network, scheduler, clock, random, Fail, log)
         {
@@ -243,10 +244,20 @@ internal sealed class NodeHost : IDisposable
         await drained.Task.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Backup is not null)
             await Backup.FinishAsync().ConfigureAwait(false);
+        if (loop.Replica is { } replica)
+            await AwaitLogAsync(replica.Tables, deadline.Token).ConfigureAwait(false);
         if (!deadline.IsCancellationRequested && loop.Replica is { Storage.CanBeRepaired: false } alone)
             await FlushAsync(alone.Tables, deadline.Token).ConfigureAwait(false);
         Dispose();
         stopped.TrySetResult();
+    }
+
+    /// <summary>The directory of a node that has stopped in order should contain all that its clients have seen.</summary>
+    private static async Task AwaitLogAsync(TableStore tables, CancellationToken deadline)
+    {
+        var applied = tables.Applied.Index;
+        while (tables.Logged < applied && !deadline.IsCancellationRequested)
+            await Polling.DelayAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <summary>Replaying a write reads the version that it replaced, so damage to a dead value would prevent the next start.</summary>

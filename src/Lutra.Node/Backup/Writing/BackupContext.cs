@@ -32,13 +32,14 @@ internal sealed record BackupContext(
     public long IntervalMillis(TimeSpan max) => (long)Math.Min(max.TotalMilliseconds, Backup.Retention.TotalMilliseconds / 4);
 
     /// <summary>
-    /// Entries from <paramref name="first"/> on that fit one object. Empty if the first is not durable here yet; null if it is gone.
+    /// Entries from <paramref name="first"/> on that fit one object. Empty if the first is not here yet; null if it is gone.
     /// </summary>
     public IReadOnlyList<Entry>? ReadLog(long first, long last)
     {
         try
         {
-            var entries = Replica.Log.Read(new LogIndex((ulong)first), new LogIndex((ulong)Math.Min(last, first + LogObject.CountMax - 1)), Options.Tuning.BackupObjectBytes);
+            var upTo = new LogIndex((ulong)Math.Min(last, first + LogObject.CountMax - 1));
+            var entries = Replica.Replication.Backlog.Read(new LogIndex((ulong)first), upTo, Options.Tuning.BackupObjectBytes);
             return entries.Count == 0 && (ulong)first <= Replica.Log.Start.Index.Value ? null : entries;
         }
         catch (Storage.Files.DamagedFileException)

@@ -1,6 +1,7 @@
 using Lutra.Keyspace;
 using Lutra.Node;
 using Lutra.Raft;
+using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Tables;
 
@@ -12,7 +13,8 @@ namespace Lutra;
 /// </summary>
 internal sealed record NodeTuning
 {
-    public RaftOptions Raft { get; init; } = new();
+    /// <summary>An append is in flight until it is on the follower's disk, so a slow disk needs many.</summary>
+    public RaftOptions Raft { get; init; } = new() { InflightAppendsMax = 16_384 };
 
     public LogOptions Log { get; init; } = new();
 
@@ -28,6 +30,9 @@ internal sealed record NodeTuning
 
     /// <summary>The clock of a hosted node; null for that of the system.</summary>
     internal TimeProvider? Time { get; init; }
+
+    /// <summary>The directory of a hosted node; null for the one that the options name.</summary>
+    internal IFiles? Files { get; init; }
 
     /// <summary>The log may grow to this size, or to twice the size of the tables, for a follower that is catching up or for the backup.</summary>
     public long RetainedLogBytes { get; init; } = 1L << 30;
@@ -73,5 +78,5 @@ internal sealed record NodeTuning
 
     /// <summary>The member that receives a request applies its own limits, so a leader takes what any member may accept.</summary>
     internal RaftOptions RaftOf(LutraNodeOptions options) =>
-        Raft with { ElectionTicks = options.ElectionTicks, EntryBytesMax = KeyspaceLimits.LargeCommandBytesMax };
+        Raft with { ElectionTicks = options.ElectionTicks, EntryBytesMax = KeyspaceLimits.LargeCommandBytesMax, AppliesBeforeDurable = true };
 }

@@ -20,6 +20,7 @@ internal sealed class ReplicaStorage : IDisposable
         var tuning = options.Tuning;
         var rule = new KeyspaceMergeRule();
         Tables = TableStore.Open(context.Files, context.Scheduler, tuning.TablesOf(options), rule, tableEvents);
+        Tables.Logged = Tables.Durable.Index;
         Keyspace = KeyspaceStore.Open(Tables, rule, tuning.CountBucketKeys, tuning.RecentKeys);
         Keyspace.ClusterStartMillis = identity.ClusterStartMillis;
         var (jumps, restored) = (Keyspace.AwaitsJump, Keyspace.Revision.Value);

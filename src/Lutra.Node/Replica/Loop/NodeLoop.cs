@@ -7,6 +7,7 @@ using Lutra.Node.Members;
 using Lutra.Node.Peers;
 using Lutra.Node.Peers.Links;
 using Lutra.Node.Repair;
+using Lutra.Node.Replication;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log;
@@ -175,6 +176,8 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
             write.Failed(LutraError.Unavailable, NotReady);
         else if (formation.Yields)
             write.Failed(LutraError.Unavailable, Yielding);
+        else if (replica.Replication.Backlog.IsFull)
+            write.Failed(LutraError.Unavailable, DiskBacklog.Refusal);
         else
         {
             formation.IsAlone = false;
@@ -188,6 +191,8 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
             read.Failed(LutraError.Stopped, "The node is stopping.");
         else if (replica is null || formation.Guard.IsWithdrawn)
             read.Failed(LutraError.Unavailable, NotReady);
+        else if (replica.Replication.Backlog.IsFull)
+            read.Failed(LutraError.Unavailable, DiskBacklog.Refusal);
         else
             replica.Requests.Submit(read);
     }

@@ -132,9 +132,9 @@ internal sealed class ReplicaMaintenance : IDisposable
     {
         if (different is not null || isUnderRepair)
             return;
-        different = found;
+        different = found with { Term = raft.TermAt(found.SeenAt) };
         leadsUntilMillis = context.Clock.NowMillis + (HandOverTimeouts * options.ElectionTimeoutMillis);
-        StopForRepair(found, context.Clock.NowMillis);
+        StopForRepair(different, context.Clock.NowMillis);
     }
 
     /// <summary>Stops this node, whose data is wrong, so that it gets the data of another member. A leader hands over first.</summary>

@@ -14,8 +14,6 @@ namespace Lutra.Node.Repair;
 /// <param name="HasWholeLog">The log has everything since the cluster began, so the tables can be built anew from it.</param>
 internal sealed record FolderNeeds(LogIndex AtLeast, bool AllCommitted, bool HasWholeLog)
 {
-    private IReadOnlyList<TermRun> terms = [];
-
     /// <summary>The newest position that this node knows to be committed.</summary>
     public LogPosition Committed { get; private init; }
 
@@ -26,7 +24,7 @@ internal sealed record FolderNeeds(LogIndex AtLeast, bool AllCommitted, bool Has
     public FolderNeeds Replacing(DifferentData different) => this with
     {
         AtLeast = AtLeast > different.SeenAt ? AtLeast : different.SeenAt,
-        Committed = different.SeenAt > Committed.Index && TermOf(different.SeenAt) is { } term ? new LogPosition(different.SeenAt, term) : Committed,
+        Committed = different.SeenAt > Committed.Index && different.Term is { } term ? new(different.SeenAt, term) : Committed,
         HasWholeLog = false,
         NotFrom = different.Others,
     };
@@ -37,11 +35,10 @@ internal sealed record FolderNeeds(LogIndex AtLeast, bool AllCommitted, bool Has
     public static FolderNeeds Of(IFiles files, LogIdentity identity, LogOptions options, bool isRestored, bool isAlone)
     {
         LogPosition start, last;
-        IReadOnlyList<TermRun> terms;
         var durable = TableStore.DurableIn(files);
         var events = new LogEvents(_ => { }, _ => { }, _ => { }, _ => { });
         using (var log = ReplicatedLog.Open(files, new IdleScheduler(), identity, options, durable ?? LogPosition.Zero, events))
-            (start, last, terms) = (log.Start, log.Last, log.TermRuns());
+            (start, last) = (log.Start, log.Last);
         var tables = durable?.Index;
         // After a state was installed, the tables are ahead of the log until the log was reset.
         var isLogAhead = tables is { } known ? known <= last.Index : isAlone;
@@ -50,9 +47,6 @@ internal sealed record FolderNeeds(LogIndex AtLeast, bool AllCommitted, bool Has
             HasWholeLog: start == LogPosition.Zero && !isRestored && isLogAhead)
         {
             Committed = durable is { } contained && contained.Index >= start.Index ? contained : start,
-            terms = terms,
         };
     }
-
-    private Term? TermOf(LogIndex index) => terms.LastOrDefault(run => run.First <= index) is { First.Value: > 0 } run ? run.Term : null;
 }

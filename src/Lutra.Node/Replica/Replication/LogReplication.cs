@@ -38,14 +38,19 @@ internal sealed class LogReplication : IDisposable
         transfers = new Transfers(context, Raft, storage, events.StateReceived);
         lags = new ReplicationLags(context, Raft, transfers);
         retention = new LogRetention(context, storage, lags);
+        Backlog = new DiskBacklog(Raft, storage, options.ElectionTicks);
         DurableTerm = log.HardState.Term;
         commitTimer = new CommitTimer(context.Metrics);
     }
 
     public RaftNode Raft { get; }
 
+    public DiskBacklog Backlog { get; }
+
     /// <summary>The term on disk, which may be behind that of the core.</summary>
     public Term DurableTerm { get; private set; }
+
+    public bool IsInstalling => transfers.IsInstalling;
 
     /// <inheritdoc cref="Transfers.ReportOf"/>
     public TransferReport? TransferTo(NodeId follower) => transfers.ReportOf(follower);
@@ -63,6 +68,7 @@ internal sealed class LogReplication : IDisposable
         Raft.Tick();
         transfers.Tick(nowMillis);
         retention.Tick(nowMillis, isDiskShort);
+        Backlog.Tick();
         commits.Tick(nowMillis);
         stuckDisk.Tick();
     }
@@ -73,6 +79,8 @@ internal sealed class LogReplication : IDisposable
             transfers.Receive(from, frame);
         else if (message.From == from && message.To == Raft.Id)
             Raft.Receive(message);
+        if (frame is RaftFrame { Message: AppendRequest append } && from == Raft.Leader)
+            Backlog.LeaderCommit = append.Commit;
     }
 
     /// <summary>Carries out the output of the core.</summary>
@@ -80,6 +88,7 @@ internal sealed class LogReplication : IDisposable
     {
         while (Raft.TakeOutput() is { IsEmpty: false } output)
             CarryOut(output);
+        Backlog.Trim();
         if (Raft.Role == RoleName.Leader)
             commitTimer.Committed(Raft.Commit);
         else
@@ -132,9 +141,9 @@ internal sealed class LogReplication : IDisposable
 
         foreach (var message in output.MessagesToSend)
             peers.Send(message.To, new RaftFrame(message));
-        if (output.EntriesToApply is [.., var committed])
+        if (output.EntriesToApply.Count > 0)
         {
-            commits.Advance(committed.Position);
+            Backlog.Add(output.EntriesToApply);
             events.Committed(output.EntriesToApply);
         }
 

@@ -13,8 +13,8 @@ namespace Lutra.Node.Requests;
 /// only when it is certain that the earlier attempt can never be applied. Loop only.
 /// </summary>
 internal sealed class Proposals(
-    RaftNode raft, SpaceMonitor room, PeerConnections peers, PendingWrites pending, Func<long> applyBacklogBytes, NodeClock clock, LutraNodeOptions options,
-    RequestNumbers numbers)
+    RaftNode raft, SpaceMonitor room, PeerConnections peers, PendingWrites pending, Func<long> queuedBytes, NodeClock clock,
+    LutraNodeOptions options, RequestNumbers numbers)
 {
     private const int ForwardBytesMax = 1024 * 1024;
 
@@ -264,8 +264,8 @@ internal sealed class Proposals(
         return RefusalOf(Propose(command));
     }
 
-    /// <summary>Followers limit their backlog by refusing appends. A leader that applies more slowly than they do must limit its own.</summary>
-    private ProposeResult Propose(ReadOnlyMemory<byte> command) => applyBacklogBytes() - options.RequestBytesMax > options.ApplyBacklogBytesMax
+    /// <summary>Followers limit their backlog by refusing appends. A leader that applies or syncs more slowly limits its own.</summary>
+    private ProposeResult Propose(ReadOnlyMemory<byte> command) => queuedBytes() - options.RequestBytesMax > options.ApplyBacklogBytesMax
         ? new ProposeResult(ProposeOutcome.Overloaded, default, raft.Id)
         : raft.Propose(command);
 

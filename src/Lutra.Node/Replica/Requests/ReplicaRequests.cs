@@ -30,7 +30,7 @@ internal sealed class ReplicaRequests
         var numbers = new RequestNumbers(context.Identity.Origin);
         memberChanges = new MemberChanges(raft, peers, clock, context.Node.Random, options.RequestTimeoutMillis);
         memberTasks = new MemberTasks(raft, peers, memberChanges, automatic, hello, context.Node.Random, context.Node.Tell);
-        proposals = new Proposals(raft, space, peers, state.Pending, () => state.BacklogBytes, clock, options, numbers);
+        proposals = new Proposals(raft, space, peers, state.Pending, () => state.QueuedBytes, clock, options, numbers);
         reads = new Reads(raft, clock, options, numbers);
         leases = new LeaseRequests(raft, state.Leases, peers, clock, options, numbers);
         members = new MemberRequests(raft, memberChanges, peers, clock, options, numbers);

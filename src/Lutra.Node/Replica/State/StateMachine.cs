@@ -5,6 +5,7 @@ using Lutra.Node.Leases;
 using Lutra.Node.Peers;
 using Lutra.Node.Watches;
 using Lutra.Raft;
+using Lutra.Storage.Log;
 using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 
@@ -22,6 +23,7 @@ internal sealed class StateMachine
     private readonly PoolProbe pool;
     private readonly MemberLags lags;
     private readonly ApplyDelay delay;
+    private readonly ReplicatedLog log;
     private readonly TableStore tables;
     private readonly RaftNode raft;
     private readonly StateMachineEvents events;
@@ -32,6 +34,7 @@ internal sealed class StateMachine
     {
         var (options, tuning, clock) = (context.Options, context.Options.Tuning, context.Node.Clock);
         (scheduler, keyspace, tables, this.raft, this.events) = (context.Node.Scheduler, storage.Keyspace, storage.Tables, raft, events);
+        log = storage.Log;
         proposals = new LeaderProposals(raft, keyspace, levelReadByAll, context.Identity.Origin, clock);
         Leases = new Lessor(context, raft, keyspace, proposals.Propose, () => MemberLags.HoldFor(ApplyDelay));
         pool = new PoolProbe(scheduler, options);
@@ -65,7 +68,7 @@ internal sealed class StateMachine
     /// <inheritdoc cref="State.ApplyDelay.PeakMillis"/>
     public TimeSpan PeakApplyDelay => TimeSpan.FromMilliseconds(delay.PeakMillis);
 
-    /// <summary>The writes of this node's clients that complete when they are applied. Thread-safe, like the next four members.</summary>
+    /// <summary>The writes of this node's clients that complete when they are applied. Thread-safe, like the next five members.</summary>
     public PendingWrites Pending { get; } = new();
 
     public WatchHub Watches { get; }
@@ -74,6 +77,9 @@ internal sealed class StateMachine
 
     /// <summary>Committed entries that wait to be applied.</summary>
     public long BacklogBytes => applier.BacklogBytes;
+
+    /// <summary>The larger of the queues of the applier and of the log writer, which may hold the same entries.</summary>
+    public long QueuedBytes => Math.Max(BacklogBytes, log.WaitingBytes);
 
     /// <summary>The tables accept writes again.</summary>
     public void Resume() => scheduler.Ready(applier);

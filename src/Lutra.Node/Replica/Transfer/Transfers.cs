@@ -45,6 +45,8 @@ internal sealed class Transfers : IDisposable
         receiver = new TransferReceiver(context.Files, events);
     }
 
+    public bool IsInstalling => installing is not null;
+
     /// <inheritdoc cref="TransferSender.To"/>
     public OutgoingTransfer? To(NodeId follower) => sender.To(follower);
 

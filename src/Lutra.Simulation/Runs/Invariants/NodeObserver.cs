@@ -11,6 +11,7 @@ internal sealed class NodeObserver(InvariantChecker cluster, SimulatedNode node)
     private LogIndex commit;
     private LogPosition last;
     private LogPosition applied;
+    private LogPosition flushed;
     private Configuration configuration = Configuration.Empty;
     private bool leads;
     private LogIndex end;
@@ -36,6 +37,8 @@ internal sealed class NodeObserver(InvariantChecker cluster, SimulatedNode node)
             CommitMoved(replica.Raft);
         if (replica.Keyspace.Applied != applied)
             AppliedMoved(replica);
+        if (replica.Tables.Durable != flushed)
+            TablesMoved(replica);
         if (!ReferenceEquals(configuration, replica.Raft.Configuration))
         {
             configuration = replica.Raft.Configuration;
@@ -51,7 +54,9 @@ internal sealed class NodeObserver(InvariantChecker cluster, SimulatedNode node)
         if (raft.Term < Disk.HardState.Term && cluster.IsSound(node))
             cluster.Fail("I6 terms never decrease", $"node {node.Label} begins in term {raft.Term}, and {Disk.HardState.Term} is on its disk");
         (term, commit, leads) = (raft.Term, raft.Commit, false);
-        applied = default;
+        (applied, flushed) = (default, replica.Tables.Durable);
+        if (replica.Storage.Commits.Recovered is var saved && saved.Index > flushed.Index && saved != replica.Storage.KnownCommitted)
+            AheadOfLog($"the commit position {saved}");
         configuration = raft.Configuration;
         cluster.Follows(raft);
     }
@@ -94,6 +99,19 @@ internal sealed class NodeObserver(InvariantChecker cluster, SimulatedNode node)
         for (var index = commit.Next; index <= now.Commit && cluster.Violation is null; index = index.Next)
             cluster.Committed(node, now, index, configuration);
         commit = now.Commit;
+    }
+
+    private void TablesMoved(Lutra.Node.Loop.Replica replica)
+    {
+        flushed = replica.Tables.Durable;
+        if (!replica.Replication.IsInstalling && !Disk.Holds(flushed.Index, flushed.Term))
+            AheadOfLog($"tables at {flushed}");
+    }
+
+    private void AheadOfLog(string what)
+    {
+        if (cluster.IsSound(node))
+            cluster.Fail("I24 no file is ahead of the log", $"node {node.Label} has stored {what}, which its log lacks");
     }
 
     private void AppliedMoved(Lutra.Node.Loop.Replica replica)

@@ -1,10 +1,11 @@
+using Lutra.Simulation.Runs.Slowness;
 using Lutra.Simulation.Runs.Takeovers;
 
 namespace Lutra.Simulation.Runs.Mistakes;
 
 /// <summary>
 /// The list of all mistakes of an operator. They are chosen like faults, but each is a script with a cluster of its own, because whether a
-/// mistake can be detected depends on what else fails at the time. The takeover from a source is such a script too.
+/// mistake can be detected depends on what else fails at the time. Takeovers and lasting slowness are such scripts too.
 /// </summary>
 internal static class MistakeCatalogue
 {
@@ -19,6 +20,7 @@ internal static class MistakeCatalogue
         (SecondClusterMistakes.StalePeersTitle, SecondClusterMistakes.ListStalePeer),
         (UntimelyRemovalMistake.Title, UntimelyRemovalMistake.Make),
         (TakeoverScript.Title, TakeoverScript.Run),
+        (SlowDiskScript.Title, SlowDiskScript.Run),
     ];
 
     public static IReadOnlyList<string> Names { get; } = [.. all.Select(each => each.Name)];

@@ -41,6 +41,8 @@ internal sealed class TableMaintenance : IStage
     private long flushedSinceSample;
     private long oldBytes;
     private long skippedEntries;
+    private ulong logged = ulong.MaxValue;
+    private bool awaitsLog;
     private volatile bool sampleIsWanted = true;
     private volatile bool manifestIsToBeChecked;
     private volatile bool hasStopped;
@@ -74,6 +76,18 @@ internal sealed class TableMaintenance : IStage
 
     /// <inheritdoc cref="TableStore.IsReclaiming"/>
     public bool IsReclaiming => merges.IsRequested || !retired.IsEmpty;
+
+    /// <inheritdoc cref="TableStore.Logged"/>
+    public LogIndex Logged
+    {
+        get => new(Math.Max(Volatile.Read(ref logged), current.Latest.TableVersion.Durable.Index.Value));
+        set
+        {
+            Volatile.Write(ref logged, value.Value);
+            if (Interlocked.Exchange(ref awaitsLog, false))
+                Wake();
+        }
+    }
 
     private bool IsDiskBusy => flush is { IsBusy: true } || merges.IsBusy;
 
@@ -327,10 +341,17 @@ internal sealed class TableMaintenance : IStage
         // Read first: no memtable begins to wait during a spill, so those that are older than the batch are found below.
         var spilled = current.Spilled;
         if (current.Latest.TableVersion.Waiting is [.., var oldest])
-            return BeginFlush(oldest);
+            return IsLogged(oldest.Applied) ? BeginFlush(oldest) : null;
         if (spilled?.Unwritten is { } unwritten)
             return new SpillJob(spilled, BeginBuild(unwritten, TableBuild.Keeping(null)), open, events);
-        return spilled?.Uncommitted is { } applied ? new SpillCommit(spilled, applied, events) : null;
+        return spilled?.Uncommitted is { } applied && IsLogged(applied) ? new SpillCommit(spilled, applied, events) : null;
+    }
+
+    private bool IsLogged(LogPosition applied)
+    {
+        // Set first, so that no wakeup is missed.
+        Interlocked.Exchange(ref awaitsLog, true);
+        return applied.Index <= Logged;
     }
 
     private FlushJob BeginFlush(Memtable memtable)
