@@ -33,8 +33,10 @@ internal sealed class FindingLog(ILogger logger, TimeProvider time)
 
         foreach (var (key, condition) in conditions.Where(one => one.Value.LastSeen != now).ToArray())
         {
+            // One check proves no end either: a peer counts as connected between its hello and its refusal.
+            var wasAway = condition.SeenInRow == 0;
             condition.SeenInRow = 0;
-            if (condition.Logged is not null && now - condition.LastSeen >= condition.Away)
+            if (condition.Logged is not null && wasAway && now - condition.LastSeen >= condition.Away)
             {
                 var (finding, seenIn) = condition.Last;
                 logger.Ends(CanJudge(finding, seenIn, cluster) ? finding.Over! : $"This node can no longer check this: {finding.Text}");

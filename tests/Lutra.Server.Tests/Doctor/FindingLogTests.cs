@@ -47,6 +47,15 @@ public sealed class FindingLogTests
     }
 
     [Fact]
+    public void What_is_back_at_the_next_look_is_not_logged_as_over()
+    {
+        Check(5, Full);
+        Check(1);
+        Check(5, Full);
+        Assert.Single(lines.Taken());
+    }
+
+    [Fact]
     public void A_finding_that_gets_worse_is_logged_again()
     {
         Check(5, Full);
