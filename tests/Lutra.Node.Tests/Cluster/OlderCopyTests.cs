@@ -346,6 +346,27 @@ public sealed class OlderCopyTests
     }
 
     [Fact]
+    public void A_copy_waits_for_the_successor_of_a_replaced_member_and_not_for_that_member()
+    {
+        var cluster = MemberWorld.Cluster(15, voters: 3, standby: 1);
+        var (leader, successor) = (cluster.Leader!, cluster.Nodes[3]);
+        SimulatedNode[] followers = [.. cluster.Nodes.Take(3).Where(node => node != leader)];
+        var copy = followers[0].Disk.Save();
+        successor.Start();
+        cluster.Becomes("1 2 3 4");
+        followers[1].Kill();
+        cluster.MustChange(leader, new RemoveMember(followers[1].Label));
+        successor.Kill();
+
+        PutBack(followers[0], copy);
+
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(8));
+        Assert.True(IsWaiting(followers[0]));
+        successor.Start();
+        CatchesUp(cluster, followers[0]);
+    }
+
+    [Fact]
     public void Voters_that_are_all_older_than_a_learner_say_how_to_continue()
     {
         var cluster = MemberWorld.Cluster(16, voters: 3, standby: 1);

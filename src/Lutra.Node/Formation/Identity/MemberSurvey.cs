@@ -50,7 +50,7 @@ internal sealed class MemberSurvey(RaftNode raft, Witness witness, long beganMs)
         {
             string[] silent =
             [
-                .. Summaries.SelectMany(summary => summary.Members.Members)
+                .. Summaries.Where(summary => !IsSuperseded(summary)).SelectMany(summary => summary.Members.Members)
                     .Where(member => member.Node is { } node && node != raft.Id && !answers.ContainsKey(node))
                     .Select(member => PrintableText.Of(member.Label)).Distinct().Order(StringComparer.Ordinal),
             ];
@@ -110,7 +110,12 @@ internal sealed class MemberSurvey(RaftNode raft, Witness witness, long beganMs)
 
     private static DirectorySummary Summarize(RaftNode raft, Witness witness) => new(
         raft.Term, raft.Last, raft.TermAt(raft.Commit) is { } term ? new(raft.Commit, term) : default, raft.Configuration,
-        witness.Evidence);
+        witness.Evidence)
+    { IsSettled = raft.ConfigurationIndex <= raft.Commit };
+
+    // A member whose removal is committed knows nothing that the remaining ones lack.
+    private bool IsSuperseded(DirectorySummary summary) =>
+        Summaries.Any(other => other.IsSettled && !summary.Last.IsAtLeastAsCompleteAs(other.Committed));
 
     // A log that would lose the election may differ, because its last entries may never have been committed.
     private static bool LacksCommitted(RaftNode raft, DirectorySummary other) => raft.Last.IsAtLeastAsCompleteAs(other.Last)

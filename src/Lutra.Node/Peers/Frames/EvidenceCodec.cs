@@ -10,6 +10,7 @@ internal static class EvidenceCodec
     private const int MemberBytesMin = 19;
     private const byte LacksStart = 1;
     private const byte LacksCommitted = 2;
+    private const byte IsSettled = 4;
 
     public static void Write(ByteWriter writer, IReadOnlyList<MemberEvidence> members)
     {
@@ -38,14 +39,20 @@ internal static class EvidenceCodec
         writer.Position(summary.Committed);
         writer.Configuration(summary.Members);
         Write(writer, summary.Evidence);
-        writer.Byte((byte)((summary.LacksStart ? LacksStart : 0) | (summary.LacksCommitted ? LacksCommitted : 0)));
+        writer.Byte((byte)((summary.LacksStart ? LacksStart : 0) | (summary.LacksCommitted ? LacksCommitted : 0)
+            | (summary.IsSettled ? IsSettled : 0)));
     }
 
     public static DirectorySummary ReadSummary(ref ByteReader reader)
     {
         var summary = new DirectorySummary(reader.Term(), reader.Position(), reader.Position(), reader.Configuration(), Read(ref reader));
         var flags = reader.Byte();
-        return summary with { LacksStart = (flags & LacksStart) != 0, LacksCommitted = (flags & LacksCommitted) != 0 };
+        return summary with
+        {
+            LacksStart = (flags & LacksStart) != 0,
+            LacksCommitted = (flags & LacksCommitted) != 0,
+            IsSettled = (flags & IsSettled) != 0,
+        };
     }
 
     public static void Write(ByteWriter writer, NodeStart start)

@@ -13,4 +13,7 @@ internal sealed record DirectorySummary(
 
     /// <summary>In an answer: the sender's log would win an election against the receiver's, but lacks what that has committed.</summary>
     public bool LacksCommitted { get; init; }
+
+    /// <summary><see cref="Members"/> is committed.</summary>
+    public bool IsSettled { get; init; }
 }
