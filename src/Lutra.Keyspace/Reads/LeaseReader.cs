@@ -1,3 +1,4 @@
+using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace;
@@ -9,7 +10,15 @@ internal static class LeaseReader
     public static bool MayHaveKeys(TableView tables)
     {
         using var cursor = tables.OpenCursor();
-        return cursor.Seek([TableKeys.LeaseKeys], ulong.MaxValue) && cursor.Key[0] == TableKeys.LeaseKeys;
+        try
+        {
+            return cursor.Seek([TableKeys.LeaseKeys], ulong.MaxValue) && cursor.Key[0] == TableKeys.LeaseKeys;
+        }
+        catch (DamagedFileException)
+        {
+            // The keys themselves name their leases. The scrubber reports the damage.
+            return true;
+        }
     }
 
     /// <summary>The keys attached to a lease, sorted, beginning at <paramref name="from"/>. They are read as they are enumerated.</summary>

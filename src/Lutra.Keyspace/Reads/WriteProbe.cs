@@ -10,7 +10,7 @@ namespace Lutra.Keyspace;
 /// </summary>
 internal static class WriteProbe
 {
-    // Ranges are probed on the caller's thread, so only this far unless damage is known.
+    // Ranges are probed on the caller's thread, so only this far unless damage is known or they are deleted.
     private const long Budget = 1024;
 
     /// <exception cref="DamagedFileException">Some of them are damaged.</exception>
@@ -28,6 +28,8 @@ internal static class WriteProbe
         // The applier executes the reads of a transaction only to store their result.
         if (command is WriteCommand write)
             Read(view, write.Operation, withReads: isDamageKnown || idempotencyKey is not null, ref budget);
+        else if (command is RevokeLeaseCommand revoke && LeaseReader.Find(view, revoke.Lease) is not null)
+            _ = LeaseReader.KeysOf(view, revoke.Lease).Count();
     }
 
     /// <param name="budget">For all ranges together, in units of <see cref="LiveKeyCursor.Budget"/>.</param>
@@ -36,10 +38,16 @@ internal static class WriteProbe
         switch (operation)
         {
             case PutOperation put:
-                Read(view, KeyRange.Single(put.Key), put.IgnoreValue || put.ReturnPrevious, ref budget);
+                if (ReadKey(view, put.Key.Span, put.IgnoreValue || put.ReturnPrevious) is var lease && lease != put.Lease)
+                    ReadDetached(view, lease);
+                break;
+            case DeleteOperation { Range.IsSingleKey: true } delete:
+                ReadDetached(view, ReadKey(view, delete.Range.From.Span, delete.ReturnPrevious));
                 break;
             case DeleteOperation delete:
-                Read(view, delete.Range, delete.ReturnPrevious, ref budget);
+                ReadDeleted(view, delete.Range);
+                if (delete.ReturnPrevious)
+                    Read(view, delete.Range, withValue: true, ref budget);
                 break;
             case RangeOperation range when withReads:
                 Read(view, range.Range, !range.KeysOnly && !range.CountOnly, ref budget, range.Revision.Value);
@@ -60,7 +68,7 @@ internal static class WriteProbe
         revision = revision > 0 ? revision : long.MaxValue;
         if (range.IsSingleKey)
         {
-            view.TryGet([TableKeys.User, .. range.From.Span], (ulong)revision, withValue ? ValuePart.All : ValuePart.Head, out _, out _);
+            ReadKey(view, range.From.Span, withValue, revision);
             return;
         }
 
@@ -71,5 +79,28 @@ internal static class WriteProbe
         }
 
         budget = walk.Budget;
+    }
+
+    /// <returns>The lease of the key; 0 if none.</returns>
+    private static long ReadKey(TableView view, ReadOnlySpan<byte> key, bool withValue, long revision = long.MaxValue) =>
+        view.TryGet([TableKeys.User, .. key], (ulong)revision, withValue ? ValuePart.All : ValuePart.Head, out var version, out var value)
+            ? KeyVersion.Read(version, value, ValuePart.Head).Lease
+            : 0;
+
+    private static void ReadDeleted(TableView view, KeyRange range)
+    {
+        var (walk, needsLease, last) = (new LiveKeyCursor(view, range, long.MaxValue), LeaseReader.MayHaveKeys(view), 0L);
+        while (needsLease ? walk.MoveNext(withValue: false) : walk.MoveNextKey())
+        {
+            if (needsLease && walk.Version.Lease != last)
+                ReadDetached(view, last = walk.Version.Lease);
+        }
+    }
+
+    /// <summary>A bound lease that loses a key is searched for another one.</summary>
+    private static void ReadDetached(TableView view, long lease)
+    {
+        if (lease != 0 && LeaseReader.Find(view, lease) is { IsBound: true })
+            _ = LeaseReader.KeysOf(view, lease).ElementAtOrDefault(1);
     }
 }

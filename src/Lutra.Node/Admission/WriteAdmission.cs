@@ -50,7 +50,7 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
         if (loop.Replica is not { Keyspace.FeatureLevel: >= KeyspaceLimits.LargeRequestsFeatureLevel })
             CheckForOlderMembers(command, encoded.Length, uncompressedBytes);
         if (loop.Replica is { Storage.CanBeRepaired: false } alone)
-            RequireIntact(alone.Tables, command, envelope);
+            RequireIntact(alone.Tables, alone.Keyspace, command, envelope);
         measures.Made.Add();
         if (admission.TryEnter(encoded.Length))
             return new AdmittedWrite(number, encoded);
@@ -63,10 +63,14 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
     /// <summary>Called once for each admitted write, when it has ended.</summary>
     public void Leave(int commandBytes) => admission.Leave(commandBytes);
 
-    private static void RequireIntact(TableStore tables, Command command, in CommandEnvelope envelope)
+    private static void RequireIntact(TableStore tables, KeyspaceStore keyspace, Command command, in CommandEnvelope envelope)
     {
         try
         {
+            // A write that will be denied must neither cost a scan nor learn of the damage.
+            if (command is WriteCommand write && (tables.Damage is not null || ScanEstimate.IsNeeded(write.Operation, readsResult: false))
+                && keyspace.CheckRead(envelope.Caller, write.Operation) is not null)
+                return;
             using var view = tables.Pin();
             WriteProbe.Read(view, command, envelope.IdempotencyKey, isDamageKnown: tables.Damage is not null, envelope.Caller.Name);
         }

@@ -1,6 +1,8 @@
 using Lutra.Keyspace;
+using Lutra.Keyspace.Commands;
 using Lutra.Storage.Files;
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Leases;
 
@@ -8,6 +10,9 @@ namespace Lutra.Node.Leases;
 /// <param name="completed">Called on the stage's thread when there is a batch to take.</param>
 internal sealed class ExpiryEstimator(KeyspaceStore keyspace, IScheduler scheduler, NodeClock clock, long costMax, Action completed) : IStage
 {
+    /// <summary>In place of a cost: the only copy of the lease's keys is damaged, so its revocation would stop the node.</summary>
+    public const long Damaged = -1;
+
     private const int SliceBudget = 1024;
 
     // Leases must also expire while this node's disk hangs.
@@ -58,6 +63,8 @@ internal sealed class ExpiryEstimator(KeyspaceStore keyspace, IScheduler schedul
         try
         {
             using var view = history.Pin();
+            if (keyspace.Configuration.Members.Length == 1 && !IsIntact(view, lease))
+                return Damaged;
             var estimate = new RevocationEstimate(lease, costMax);
             for (long budget = SliceBudget; !estimate.IsDone; budget = SliceBudget)
                 estimate.Read(view, DiscardingSink.Instance, ref budget, memoryBytesMax: 0);
@@ -67,6 +74,20 @@ internal sealed class ExpiryEstimator(KeyspaceStore keyspace, IScheduler schedul
         {
             // The applier reads the same keys, and reports a corrupt table.
             return costMax;
+        }
+    }
+
+    private static bool IsIntact(TableView view, long lease)
+    {
+        try
+        {
+            WriteProbe.Read(view, new RevokeLeaseCommand(lease), idempotencyKey: null, isDamageKnown: false);
+            return true;
+        }
+        catch (DamagedFileException damage)
+        {
+            view.ReportDamage(damage);
+            return false;
         }
     }
 

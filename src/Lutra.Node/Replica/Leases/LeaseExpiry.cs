@@ -13,6 +13,7 @@ internal sealed class LeaseExpiry(
     ExpiryEstimator estimator, ExpiryWindow window, NodeMetrics measures, Func<Command, bool> propose)
 {
     private const int CheckpointedAtOnce = 1000;
+    private const int DamagedRetryMillis = 10_000;
 
     // Earlier releases may count from a checkpoint before they have applied its reset, which would end a short lease early.
     private const uint EarlyCheckpointsFeatureLevel = 4;
@@ -239,9 +240,11 @@ internal sealed class LeaseExpiry(
     {
         while (window.TryTake(out var expired))
         {
-            var (number, lease, _) = expired;
+            var (number, lease, cost) = expired;
             if (held.GetValueOrDefault(number) != lease)
                 continue;
+            if (cost == ExpiryEstimator.Damaged)
+                lease.DueMillis = Math.Max(lease.DueMillis, clock.NowMillis + DamagedRetryMillis);
             if (lease.DueMillis > horizonMillis)
             {
                 CountDownAgain(number);

@@ -1,4 +1,5 @@
 using Lutra.Raft;
+using Lutra.Storage.Files;
 
 namespace Lutra.Storage.Tables;
 
@@ -72,6 +73,9 @@ public sealed class TableView : IDisposable
     /// queue. Thread-safe.
     /// </summary>
     public void ReportSkipped(int entries) => maintenance.ReportSkipped(entries);
+
+    /// <inheritdoc cref="TableStore.ReportDamage"/>
+    internal void ReportDamage(DamagedFileException damage) => maintenance.ReportDamage(damage);
 
     public void Dispose()
     {
