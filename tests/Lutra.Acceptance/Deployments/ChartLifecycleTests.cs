@@ -50,6 +50,39 @@ public sealed class ChartLifecycleTests : KubernetesTest
 
     [Fact]
     [FullTier]
+    public async Task A_pod_on_an_older_volume_continues_without_a_lost_member_once_the_loss_is_accepted()
+    {
+        await InstallAsync("replicas=3");
+        await Cluster.HealthyAsync(3);
+        await Cluster.FirstPod.ExecAsync("lutra", "put", "name", "otter");
+        var volume = $"node/{await Cluster.ShellAsync("kubectl get pvc data-lutra-1 -o jsonpath={.metadata.uid}")}";
+        await WhileStoppedAsync($"cp -a {volume} older");
+        await Cluster.HealthyAsync(3);
+        await Cluster.FirstPod.ExecAsync("lutra", "put", "name", "beaver");
+        await WhileStoppedAsync($"rm -r {volume}; mv older {volume}; kubectl delete pvc data-lutra-2");
+        await Cluster.UntilAsync(() => Cluster.Runner.Logs.Contains("once with --accept-older-copy", StringComparison.Ordinal));
+
+        await Cluster.HelmAsync("acceptOlderCopy=true");
+        await Cluster.ShellAsync("kubectl delete pod lutra-1");
+
+        await Cluster.HealthyAsync(3);
+        var pods = Cluster.Runner.Pods;
+        await Cluster.HelmAsync("acceptOlderCopy=false");
+        await Cluster.HealthyAsync(3);
+        Assert.Equal(pods, Cluster.Runner.Pods);
+        Assert.Equal("beaver", await Cluster.FirstPod.ExecAsync("lutra", "get", "name"));
+
+        async Task WhileStoppedAsync(string script)
+        {
+            await Cluster.HelmAsync("replicas=0");
+            await Cluster.HealthyAsync(0);
+            await Cluster.ShellAsync(script);
+            await Cluster.HelmAsync("replicas=3");
+        }
+    }
+
+    [Fact]
+    [FullTier]
     public async Task Every_size_can_be_reached_and_unsafe_steps_are_refused()
     {
         await InstallAsync("replicas=1");
