@@ -64,10 +64,10 @@ public sealed class CorruptNodeTests : IDisposable
         Assert.Equal("new", (await node.GetAsync("k10"))?.Text());
     }
 
-    // That of key 0 becomes a blob.
+    // That of key 0 becomes a blob. The others share their blocks with their metadata.
     private static byte[] ValueOf(int key)
     {
-        var value = new byte[key == 0 ? 9000 : 7000];
+        var value = new byte[key == 0 ? 9000 : 2000];
         new Random(key).NextBytes(value);
         return value;
     }

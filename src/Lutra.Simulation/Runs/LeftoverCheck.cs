@@ -26,7 +26,7 @@ internal static class LeftoverCheck
     // Merged and replaced tables are deleted once nobody reads them.
     private static string? TableOf(SimulatedNode node, Manifest manifest)
     {
-        var named = manifest.Tables.Select(table => table.Path).ToHashSet(StringComparer.Ordinal);
+        var named = manifest.Tables.Select(table => table.Path).Append(ManifestFile.CopyPath).ToHashSet(StringComparer.Ordinal);
         var left = node.Disk.Paths.FirstOrDefault(path => path.StartsWith($"{ManifestFile.Folder}/", StringComparison.Ordinal) && path != ManifestFile.Path && !named.Contains(path));
         return left is null ? null : $"the disk of node {node.Label} holds {left}, which its manifest does not name";
     }

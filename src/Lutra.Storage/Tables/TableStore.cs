@@ -49,12 +49,11 @@ public sealed class TableStore : IDisposable
     /// <summary>Opens the tables in the manifest, or creates an empty store. Deletes tables that are not in the manifest.</summary>
     /// <exception cref="DamagedFileException">The manifest or a table is damaged or missing.</exception>
     public static TableStore Open(IFiles files, IScheduler scheduler, TableOptions options, IMergeRule rule, TableEvents events) =>
-        Open(files, scheduler, options, rule, events, ManifestFile.ReadOrCreate(files), unreadable: null);
+        Open(files, scheduler, options, rule, events, ManifestFile.ReadOrCreate(files), salvages: false);
 
-    /// <param name="unreadable">For a salvage, which deletes nothing: the numbers of the tables that cannot be opened.</param>
+    /// <param name="salvages">Opens damaged tables too, and deletes nothing.</param>
     internal static TableStore Open(
-        IFiles files, IScheduler scheduler, TableOptions options, IMergeRule rule, TableEvents events, Manifest manifest,
-        IReadOnlySet<ulong>? unreadable)
+        IFiles files, IScheduler scheduler, TableOptions options, IMergeRule rule, TableEvents events, Manifest manifest, bool salvages)
     {
         var cache = new BlockCache(options.BlockCacheBytes);
         var retired = new ConcurrentQueue<Table>();
@@ -72,9 +71,9 @@ public sealed class TableStore : IDisposable
         try
         {
             foreach (var record in manifest.Tables)
-                tables.Add(unreadable?.Contains(record.Number) == true ? Table.Unreadable(record, cache) : OpenTable(record));
+                tables.Add(salvages ? Table.Salvage(files, record, cache) : OpenTable(record));
             // Only now: if a listed table is missing, the others may be all that is left of its data.
-            var nextNumber = unreadable is null ? ManifestFile.DeleteUnreferenced(files, manifest) : manifest.NextNumber;
+            var nextNumber = salvages ? manifest.NextNumber : ManifestFile.DeleteUnreferenced(files, manifest);
             var current = new CurrentTableVersion(options, [.. tables], manifest.Applied);
             maintenance = new TableMaintenance(
                 files, scheduler, options, rule, events, manifest, nextNumber, current, () => Pin(current, cache, maintenance!), OpenTable, retired);

@@ -59,7 +59,7 @@ internal sealed class TableTarget : FuzzTarget
         var record = new ManifestTable(0, input.Length, 0, new byte[] { 0 }, new byte[] { 255 });
         var table = Table.Open(files, Path, record, new BlockCache(0), _ => { });
         for (byte key = 0; key < 8; key++)
-            table.TryGet([1, key, 1], KeyHash.Of([1, key, 1]), ulong.MaxValue, skipsLarge: false, out _);
+            table.TryGet([1, key, 1], KeyHash.Of([1, key, 1]), ulong.MaxValue, ValuePart.All, out _);
         table.Release();
     }
 

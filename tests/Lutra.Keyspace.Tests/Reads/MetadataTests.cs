@@ -86,6 +86,25 @@ public sealed class MetadataTests
         Assert.Throws<DamagedFileException>(() => WriteProbe.Read(view, update, "once", isDamageKnown: false));
     }
 
+    [Theory]
+    [InlineData(2000, 20_000)]
+    [InlineData(1, 6000)]
+    public void A_large_value_that_is_no_blob_is_not_read_either(int keyBytes, int valueBytes)
+    {
+        using var fixture = WithBlobs(KeyspaceLimits.FeatureLevel);
+        var key = new string('k', keyBytes);
+        fixture.Put(key, new string('w', valueBytes), Lease);
+        fixture.Flush();
+        var table = TablesOf(fixture).Max(StringComparer.Ordinal)!;
+        fixture.Disk.Corrupt(table, fixture.Disk.ReadAll(table).AsSpan().IndexOf("wwww"u8) + 100, 1);
+        fixture.Restart();
+
+        Assert.Throws<DamagedFileException>(() => fixture.Get(key));
+        Assert.Equal(4, fixture.Range(new RangeOperation(KeyRange.All, KeysOnly: true)).KeyValues.Count(each => each.Lease == Lease));
+        fixture.Put(key, "new");
+        Assert.Equal(2, fixture.Range(Text.Get(key)).KeyValues[0].Version);
+    }
+
     private static KeyspaceFixture WithBlobs(uint level)
     {
         var fixture = new KeyspaceFixture();

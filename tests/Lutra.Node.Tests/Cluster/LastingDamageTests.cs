@@ -1,5 +1,7 @@
+using Lutra.Keyspace.Commands;
 using Lutra.Node.Transfer;
 using Lutra.Raft;
+using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Cluster;
@@ -91,5 +93,81 @@ public sealed class LastingDamageTests
         Assert.Equal(isBlob, cluster.Read(node, $"k{key:00}")!.IsDone);
         Assert.Equal(DamageFixture.ValueOf(50), cluster.Get(node, "k50"));
         cluster.MustPut(node, "k50", "new");
+    }
+
+    [Fact]
+    public void A_single_node_refuses_a_large_deletion_that_is_the_first_to_meet_damage()
+    {
+        var cluster = WithLeasedKeys(damaged: "value 1400");
+        var node = cluster.Leader!;
+
+        Assert.False(TryWrite(cluster, new WriteCommand(new DeleteOperation(KeyRange.All))));
+
+        cluster.MustPut(node, "later", "1");
+        Assert.Equal("value 0", cluster.Get(node, "l0000"));
+    }
+
+    [Fact]
+    public void A_single_node_keeps_a_lease_whose_keys_it_cannot_list_and_expires_the_others()
+    {
+        var cluster = WithLeasedKeys(damaged: "\u0007l0700");
+        var node = cluster.Leader!;
+        Assert.True(TryWrite(cluster, new GrantLeaseCommand(8, 10)));
+        Assert.True(TryWrite(cluster, new WriteCommand(new PutOperation(Bytes("other"), Bytes("1"), 8))));
+
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(25));
+
+        Assert.Contains(node.LogLines, line => line.Text.Contains("No other member has a copy", StringComparison.Ordinal));
+        Assert.False(TryWrite(cluster, new RevokeLeaseCommand(7)));
+        Assert.Equal(("value 0", null), (cluster.Get(node, "l0000"), cluster.Get(node, "other")));
+        Assert.True(TryWrite(cluster, new WriteCommand(new DeleteOperation(KeyRange.All))));
+    }
+
+    [Fact]
+    public void A_single_node_frees_other_blobs_beside_a_damaged_one()
+    {
+        var cluster = Started(3, 1, DamageFixture.Small);
+        var node = cluster.Leader!;
+        DamageFixture.Fill(cluster);
+        cluster.MustPut(node, "live", "live" + DamageFixture.ValueOf(0));
+        foreach (var table in "12")
+        {
+            cluster.MustPut(node, "dead", table + DamageFixture.ValueOf(0));
+            DamageFixture.Flush(cluster);
+        }
+
+        DamageFixture.Damage(node, "tables/", "live" + DamageFixture.ValueOf(0), isUnreadable: false);
+        var (dead, _) = DamageFixture.Find(node, "tables/", "2" + DamageFixture.ValueOf(0));
+        cluster.MustPut(node, "dead", "");
+        Assert.True(TryWrite(cluster, new CompactCommand(node.Loop!.Replica!.Keyspace.Revision)));
+
+        node.Loop.Replica.Tables.MergeAll();
+
+        Assert.True(cluster.Scheduler.RunUntil(() => !node.Disk.Paths.Contains(dead), Long));
+        Assert.Contains(node.LogLines, line => line.Text.Contains("No other member has a copy", StringComparison.Ordinal));
+    }
+
+    private static SimulatedCluster WithLeasedKeys(string damaged)
+    {
+        var cluster = Started(3, 1, DamageFixture.Small);
+        Assert.True(TryWrite(cluster, new GrantLeaseCommand(7, 10)));
+        foreach (var keys in Enumerable.Range(0, 1500).Chunk(100))
+        {
+            var puts = keys.Select(key => new PutOperation(Bytes($"l{key:0000}"), Bytes($"value {key}"), 7));
+            Assert.True(TryWrite(cluster, new WriteCommand(new TransactionOperation([], [.. puts], []))));
+        }
+
+        DamageFixture.Flush(cluster);
+        DamageFixture.Damage(cluster.Leader!, "tables/", damaged, isUnreadable: false);
+        DamageFixture.Restart(cluster, cluster.Leader!);
+        return cluster;
+    }
+
+    private static bool TryWrite(SimulatedCluster cluster, Command command)
+    {
+        Response? response = null;
+        cluster.Leader!.Requests.Write(command, null, ended => response = ended);
+        Assert.True(cluster.Scheduler.RunUntil(() => response is not null, Long));
+        return response!.IsDone;
     }
 }

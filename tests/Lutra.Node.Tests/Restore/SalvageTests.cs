@@ -86,6 +86,23 @@ public sealed class SalvageTests
         Assert.Equal(("newest", null), (cluster.Get(Only, "k30"), cluster.Get(Only, "k31")));
     }
 
+    [Theory]
+    [InlineData(null, 40)]
+    [InlineData(30, 3)]
+    [InlineData(30, -5)]
+    [InlineData(0, -5)]
+    public void A_damaged_manifest_header_or_footer_costs_no_key(int? tableOf, int offset)
+    {
+        cluster.MustPut(Only, "later", "1");
+        var path = tableOf is { } value ? Find(Only, "tables/", ValueOf(value)).Path : "tables/manifest";
+        Only.Disk.Corrupt(path, offset < 0 ? Only.Disk.ReadAll(path).Length + offset : offset, 1);
+
+        Assert.Empty(Recover().Keys);
+
+        Assert.All(Enumerable.Range(0, Keys), key => Assert.Equal(ValueOf(key), cluster.Get(Only, $"k{key:00}")));
+        Assert.Equal("1", cluster.Get(Only, "later"));
+    }
+
     /// <summary>Replaces the node by the recovered one, and returns what was left out.</summary>
     private (string[] Keys, int LostEntries) Recover()
     {

@@ -91,7 +91,7 @@ public sealed class ScrubTests
     }
 
     [Fact]
-    public void A_merge_that_meets_damage_reports_it_and_everything_but_merges_goes_on()
+    public void A_merge_that_meets_damage_reports_it_and_newer_tables_are_still_merged()
     {
         using var fixture = WithTables(1);
         fixture.Disk.Corrupt(fixture.TablePaths[0], 40, 1);
@@ -103,7 +103,11 @@ public sealed class ScrubTests
 
         Assert.Single(fixture.Damages);
         Assert.Empty(fixture.Failures);
-        Assert.Equal(9, fixture.TablePaths.Count);
+        Assert.InRange(fixture.TablePaths.Count, 2, 4);
+
+        fixture.Store.MergeAll();
+        fixture.Settle();
+        Assert.Equal((2, false), (fixture.TablePaths.Count, fixture.Store.IsReclaiming));
     }
 
     private static TableFixture WithTables(int count)

@@ -11,26 +11,11 @@ namespace Lutra.Node.Restore;
 /// The states in a damaged folder on which its log can be replayed. Without its newest runs, a store is in an earlier state. That is all
 /// that a copy has whose manifest was copied after a flush, and its tables before.
 /// </summary>
-internal sealed class SalvageBases
+internal sealed class SalvageBases(IFiles files)
 {
     private static readonly TableOptions InMemory = new(MemtableBytes: int.MaxValue) { SpillBytes = long.MaxValue };
 
-    private readonly IFiles files;
-    private readonly Manifest manifest;
-    private readonly HashSet<ulong> unreadable;
-
-    public SalvageBases(IFiles files)
-    {
-        this.files = files;
-        manifest = TableStore.DurableIn(files) is null ? Manifest.Empty : ManifestFile.Read(files);
-        unreadable = [.. manifest.Tables.Where(table => !CanOpen(table)).Select(table => table.Number)];
-
-        // The keys of blobs sort before all others. Without their table, each reference reports its blob as missing.
-        manifest = manifest with
-        {
-            Tables = [.. manifest.Tables.Where(table => table.SmallestKey.Span[0] > 0 || !unreadable.Contains(table.Number))],
-        };
-    }
+    private readonly Manifest manifest = ManifestFile.Salvage(files);
 
     /// <summary>The position of all tables together.</summary>
     public LogPosition Durable => manifest.Applied;
@@ -57,7 +42,7 @@ internal sealed class SalvageBases
 
     /// <summary>Opens tables that never write to the folder.</summary>
     public TableStore Open(Manifest state, KeyspaceMergeRule rule) => TableStore.Open(
-        files, new IdleScheduler(), InMemory, rule, new TableEvents(_ => { }, () => { }, _ => { }, _ => { }), state, unreadable);
+        files, new IdleScheduler(), InMemory, rule, new TableEvents(_ => { }, () => { }, _ => { }, _ => { }), state, salvages: true);
 
     /// <summary>The log index of the state record; null if that is damaged.</summary>
     private LogIndex? IndexOf(Manifest state)
@@ -73,19 +58,6 @@ internal sealed class SalvageBases
         catch (DamagedFileException)
         {
             return null;
-        }
-    }
-
-    private bool CanOpen(ManifestTable table)
-    {
-        try
-        {
-            Table.Open(files, table, new BlockCache(0), _ => { }).Release();
-            return true;
-        }
-        catch (DamagedFileException)
-        {
-            return false;
         }
     }
 }

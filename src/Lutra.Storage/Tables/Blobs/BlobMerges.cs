@@ -28,6 +28,9 @@ internal sealed class BlobMerges(
     /// <summary>False for a sweep that is retried: nothing may wait for its end. Thread-safe.</summary>
     public bool IsSweeping => sweep is not null && !isRetrying;
 
+    /// <summary>That of the running sweep; null if there is none.</summary>
+    public double? DeadShareMax => sweep?.DeadShareMax;
+
     public TableJob? Job => (TableJob?)survey ?? merge?.Job;
 
     /// <summary>How many more turns merges need before a flush, so that the number of files stays bounded.</summary>
@@ -58,19 +61,21 @@ internal sealed class BlobMerges(
     }
 
     /// <summary>Begins the next job, unless there is one.</summary>
-    public void Begin()
+    /// <param name="damaged">The numbers of the tables to leave out.</param>
+    public void Begin(HashSet<ulong> damaged)
     {
         if (survey is not null)
             return;
         if (merge is null && !isRetrying && SmallTables > options.SmallBlobTablesMax)
         {
             CoveragePoints.SmallBlobTablesMerged.Hit();
-            merge = MergeOf(Blobs.Tables[MergePolicy.ChooseSmallBlobTables(LengthsOf(Blobs), TableBytes)]);
+            long[] lengths = [.. Blobs.Tables.Select(each => damaged.Contains(each.Record.Number) ? TableBytes : each.Record.LengthBytes)];
+            merge = Blobs.Tables[MergePolicy.ChooseSmallBlobTables(lengths, TableBytes)] is { Length: > 1 } small ? MergeOf(small) : null;
         }
         if (merge is not null)
             merge.Job ??= new MergeJob(merge, BeginBuild, open, current);
         while (merge is null && survey is null && sweep is { } running)
-            ContinueSweep(running);
+            ContinueSweep(running, damaged);
     }
 
     /// <summary>After a failed job the sweep goes on with other tables, whose space may make room, and then begins again.</summary>
@@ -106,16 +111,15 @@ internal sealed class BlobMerges(
         isRetrying &= sweep is not null;
     }
 
-    private void ContinueSweep(Sweep running)
+    private void ContinueSweep(Sweep running, HashSet<ulong> damaged)
     {
-        var blobs = Blobs;
-        var first = blobs.FirstFrom(running.From.Span);
-        if (first == blobs.Tables.Length || blobs.Tables[first].Record.SmallestKey.Span.SequenceCompareTo(running.Last.Span) > 0)
+        bool IsDamaged(Table table) => damaged.Contains(table.Record.Number);
+        Table[] rest = [.. Blobs.Tables.Skip(Blobs.FirstFrom(running.From.Span)).SkipWhile(IsDamaged).TakeWhile(each => !IsDamaged(each))];
+        if (rest.Length == 0 || rest[0].Record.SmallestKey.Span.SequenceCompareTo(running.Last.Span) > 0)
         {
             BeginSweep(nextDeadShareMax);
             return;
         }
-        var rest = new ArraySegment<Table>(blobs.Tables)[first..];
         survey = new BlobSurvey(rest, running.DeadShareMax, isRetrying ? 0 : TableBytes, pin, (passed, chosen) =>
         {
             CoveragePoints.DeadBlobsFound.HitIf(chosen.Length > 0);

@@ -14,7 +14,7 @@ internal sealed class Table
     /// </summary>
     private const int BlockBytesMax = TableStore.ValueBytesMax + (4 * TableStore.KeyBytesMax);
 
-    // Null if the table could not be opened.
+    // Null if the file is missing.
     private readonly IFile? file;
     private readonly BlockCache cache;
     private readonly Action<Table> unused;
@@ -22,15 +22,23 @@ internal sealed class Table
     private TableFilter? filter;
     private bool isFilterDamaged;
 
-    private Table(string path, ManifestTable record, IFile? file, BlockCache cache, Action<Table> unused)
+    private Table(string path, ManifestTable record, IFile? file, BlockCache cache, Action<Table> unused, bool isDamaged = false)
     {
         Path = path;
         Record = record;
         this.file = file;
         this.cache = cache;
         this.unused = unused;
-        (Format, HasBlobs, Footer) =
-            file is null ? (default, false, new TableFooter(0, 0, new(default, 1), default, default, 0)) : ReadEnds(file);
+        if (isDamaged)
+        {
+            // A blob's key begins with the highest byte of its group, and no key of the keyspace begins with 0.
+            HasBlobs = record.SmallestKey.Span is [0, ..];
+            Footer = SalvageFooter();
+        }
+        else
+        {
+            (Format, HasBlobs, Footer) = ReadEnds(file!);
+        }
         Newest = new TableTree(this, Footer.Newest);
         Older = Footer.Older == default ? null : new TableTree(this, Footer.Older);
     }
@@ -82,8 +90,34 @@ internal sealed class Table
         }
     }
 
-    /// <summary>Stands for a table that cannot be opened: it has no valid block, so each read of its keys finds damage.</summary>
-    public static Table Unreadable(ManifestTable record, BlockCache cache) => new(record.Path, record, null, cache, _ => { });
+    /// <summary>
+    /// Also opens a table that is missing or has damaged ends. It may then lack its older versions. Without a root, each read finds damage.
+    /// </summary>
+    public static Table Salvage(IFiles files, ManifestTable record, BlockCache cache)
+    {
+        try
+        {
+            return Open(files, record, cache, _ => { });
+        }
+        catch (DamagedFileException)
+        {
+            var file = files.Exists(record.Path) ? files.Open(record.Path, writable: false) : null;
+            return new Table(record.Path, record, file, cache, _ => { }, isDamaged: true);
+        }
+    }
+
+    private TableFooter SalvageFooter()
+    {
+        var (bytes, offset) = (new byte[TableFooter.SizeBytes], Record.LengthBytes - TableFooter.SizeBytes);
+        try
+        {
+            return TableFooter.Read(bytes.AsSpan(0, ReadRaw(bytes, offset)), Path, offset);
+        }
+        catch (DamagedFileException)
+        {
+            return new TableFooter(0, 0, FooterSalvage.FindRoot(this) ?? new TreeRoot(default, 1), default, default, 0);
+        }
+    }
 
     private static (TableFormat Format, bool HasBlobs, TableFooter Footer) ReadEnds(IFile file)
     {
@@ -109,29 +143,29 @@ internal sealed class Table
             unused(this);
     }
 
-    public int ReadRaw(Span<byte> target, long offset) => file!.Read(target, offset);
+    public int ReadRaw(Span<byte> target, long offset) => file?.Read(target, offset) ?? 0;
 
     /// <summary>The newest version at or below <paramref name="versionMax"/>.</summary>
     /// <param name="hash">The <see cref="KeyHash"/> of <paramref name="key"/>.</param>
-    /// <param name="skipsLarge">Leaves out a large value instead of reading it.</param>
-    public bool TryGet(ReadOnlySpan<byte> key, ulong hash, ulong versionMax, bool skipsLarge, out StoredEntry found)
+    /// <param name="part">How much is needed of a large value.</param>
+    public bool TryGet(ReadOnlySpan<byte> key, ulong hash, ulong versionMax, ValuePart part, out StoredEntry found)
     {
         found = default;
         if (key.SequenceCompareTo(Record.SmallestKey.Span) < 0 || key.SequenceCompareTo(Record.LargestKey.Span) > 0)
             return false;
         if (Record.Lowest?.AreAllAbove(key, versionMax) == true)
             return false;
-        if (!MayContain(hash) || !Newest.TryGet(key, ulong.MaxValue, skipsLarge, out found))
+        if (!MayContain(hash) || !Newest.TryGet(key, ulong.MaxValue, part, out found))
             return false;
-        return found.Version <= versionMax || TryGetOlder(key, versionMax, skipsLarge, out found);
+        return found.Version <= versionMax || TryGetOlder(key, versionMax, part, out found);
     }
 
     /// <summary>The same among the versions that are not the newest.</summary>
-    public bool TryGetOlder(ReadOnlySpan<byte> key, ulong versionMax, bool skipsLarge, out StoredEntry found)
+    public bool TryGetOlder(ReadOnlySpan<byte> key, ulong versionMax, ValuePart part, out StoredEntry found)
     {
         CoveragePoints.OlderVersionRead.Hit();
         if (Older is { } older)
-            return older.TryGet(key, versionMax, skipsLarge, out found);
+            return older.TryGet(key, versionMax, part, out found);
         found = default;
         return false;
     }

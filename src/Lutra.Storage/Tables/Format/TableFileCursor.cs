@@ -35,7 +35,9 @@ internal sealed class TableFileCursor(TableTree tree, ScanMemory? scan, BlobTabl
     }
 
     public override ReadOnlyMemory<byte> Head =>
-        IsReference && block!.Value(place) is { Length: BlobReference.SizeBytes } stored ? stored[^BlobReference.HeadBytes..] : Value;
+        block is null && TableTree.HeadOf(index[^1], places[^1]) is { IsEmpty: false } head ? head
+        : IsReference && block!.Value(place) is { Length: BlobReference.SizeBytes } stored ? stored[^BlobReference.HeadBytes..]
+        : Value;
 
     public override bool IsReference => block is not null && block.IsReference(place);
 

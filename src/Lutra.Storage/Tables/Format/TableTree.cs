@@ -28,6 +28,9 @@ internal sealed class TableTree(Table table, TreeRoot start)
     /// </summary>
     public bool IsLarge(Block parent, int entry) => Handle(parent, entry).IsLarge;
 
+    /// <summary>The first bytes of the value in a large block; empty before format 5.</summary>
+    public static ReadOnlyMemory<byte> HeadOf(Block parent, int entry) => parent.Value(entry)[BlockHandle.SizeBytes..];
+
     /// <summary>The length of the value in a large block.</summary>
     public int LargeValueBytes(Block parent, int entry) =>
         Handle(parent, entry).LengthBytes - Block.EntryHeaderBytes - parent.Key(entry).Length - sizeof(int) - Block.TrailerBytes;
@@ -50,8 +53,8 @@ internal sealed class TableTree(Table table, TreeRoot start)
     }
 
     /// <summary>Finds the newest version of <paramref name="key"/> at or below <paramref name="versionMax"/> in this tree.</summary>
-    /// <param name="skipsLarge">Leaves out a large value instead of reading it.</param>
-    public bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, bool skipsLarge, out StoredEntry found)
+    /// <param name="part">How much is needed of a large value.</param>
+    public bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, ValuePart part, out StoredEntry found)
     {
         found = default;
         var block = Root();
@@ -66,9 +69,9 @@ internal sealed class TableTree(Table table, TreeRoot start)
             {
                 if (!lastKey.SequenceEqual(key))
                     return false;
-                if (skipsLarge)
+                if (part == ValuePart.None || (part == ValuePart.Head && !HeadOf(block, child).IsEmpty))
                 {
-                    found = new StoredEntry(block.Version(child));
+                    found = new StoredEntry(block.Version(child), HeadOf(block, child));
                     return true;
                 }
             }
@@ -132,7 +135,8 @@ internal sealed class TableTree(Table table, TreeRoot start)
     private BlockHandle Handle(Block index, int entry)
     {
         var value = index.ValueSpan(entry);
-        return value.Length == BlockHandle.SizeBytes ? BlockHandle.Read(value) : throw Damaged(
-            "an index entry has an invalid block reference");
+        return value.Length - BlockHandle.SizeBytes is 0 or BlobReference.HeadBytes
+            ? BlockHandle.Read(value)
+            : throw Damaged("an index entry has an invalid block reference");
     }
 }

@@ -31,8 +31,9 @@ internal sealed class TableWriter
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(blockBytes, Block.SharedBytesMax);
         var sharedValueBytesMax = hasBlobs ? -1 : format >= TableFormat.Version3 ? TreeWriter.SharedValueBytesMax : int.MaxValue;
-        newest = new TreeWriter(blockBytes, sharedValueBytesMax, output);
-        older = new TreeWriter(blockBytes, sharedValueBytesMax, output);
+        var headBytes = format >= TableFormat.Version5 ? BlobReference.HeadBytes : 0;
+        newest = new TreeWriter(blockBytes, sharedValueBytesMax, headBytes, output);
+        older = new TreeWriter(blockBytes, sharedValueBytesMax, headBytes, output);
         this.hasBlobs = hasBlobs;
         this.format = format;
         filter = TableFilter.For(keyCountMax);

@@ -3,7 +3,8 @@ namespace Lutra.Storage.Tables;
 /// <summary>Builds the blocks of sorted entries and the index blocks above them.</summary>
 /// <param name="blockBytes">At most <see cref="Block.SharedBytesMax"/>.</param>
 /// <param name="sharedValueBytesMax">A longer value has a block of its own, which is marked in the index.</param>
-internal sealed class TreeWriter(int blockBytes, int sharedValueBytesMax, TableBytes output)
+/// <param name="headBytes">The index repeats so many bytes of such a value.</param>
+internal sealed class TreeWriter(int blockBytes, int sharedValueBytesMax, int headBytes, TableBytes output)
 {
     /// <summary>Since format 3 a longer value has a block of its own, so that keys are counted without reading it.</summary>
     public const int SharedValueBytesMax = 2 * 1024;
@@ -19,7 +20,7 @@ internal sealed class TreeWriter(int blockBytes, int sharedValueBytesMax, TableB
         if (entries.Count > 0 && (isLarge || entries.SizeWith(key.Length, value.Length) > blockBytes))
             FinishBlock(entries, level: 0);
         if (isLarge)
-            AddToIndex(key, version, output.AppendLarge(key, version, value), level: 0);
+            AddToIndex(key, version, output.AppendLarge(key, version, value), level: 0, value[..headBytes]);
         else
             entries.Add(key, version, value, isReference);
     }
@@ -45,10 +46,11 @@ internal sealed class TreeWriter(int blockBytes, int sharedValueBytesMax, TableB
         AddToIndex(key, version, output.Append(block), level);
     }
 
-    private void AddToIndex(ReadOnlySpan<byte> key, ulong version, BlockHandle handle, int level)
+    private void AddToIndex(ReadOnlySpan<byte> key, ulong version, BlockHandle handle, int level, ReadOnlySpan<byte> head = default)
     {
-        Span<byte> value = stackalloc byte[BlockHandle.SizeBytes];
+        Span<byte> value = stackalloc byte[BlockHandle.SizeBytes + head.Length];
         handle.Write(value);
+        head.CopyTo(value[BlockHandle.SizeBytes..]);
         if (level == index.Count)
             index.Add(new BlockBuilder());
         var above = index[level];

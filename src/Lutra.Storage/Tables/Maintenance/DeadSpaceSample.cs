@@ -80,7 +80,7 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
         {
             var key = hasBlobs ? BlobReference.KeyOf(block.Key(entry)) : block.Key(entry);
             var version = block.Version(entry);
-            var value = hasBlobs && view.Runs[run.Value].TryGet(key, KeyHash.Of(key), version, skipsLarge: true, out var reference)
+            var value = hasBlobs && view.Runs[run.Value].TryGet(key, KeyHash.Of(key), version, ValuePart.None, out var reference)
                 ? BlobReference.VisiblePart(reference.Value.Span, isReference: true)
                 : BlobReference.VisiblePart(block.ValueSpan(entry), block.IsReference(entry));
             var entryBytes = Block.EntryHeaderBytes + key.Length + block.ValueSpan(entry).Length;
@@ -122,7 +122,7 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
         var hash = KeyHash.Of(key);
         for (var newer = 0; newer < table; newer++)
         {
-            if (tables[newer].TryGet(key, hash, version, skipsLarge: true, out var found) && found.Version == version)
+            if (tables[newer].TryGet(key, hash, version, ValuePart.None, out var found) && found.Version == version)
                 return true;
         }
         return false;

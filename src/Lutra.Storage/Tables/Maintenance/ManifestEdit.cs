@@ -45,6 +45,7 @@ internal sealed class ManifestEdit(IFiles files, Action wake, Manifest manifest)
                 file!.Dispose();
                 files.Rename(ManifestFile.NewPath, ManifestFile.Path);
                 files.SyncDirectory(ManifestFile.Folder);
+                ManifestFile.SaveCopy(files, manifest);
                 return true;
         }
     }

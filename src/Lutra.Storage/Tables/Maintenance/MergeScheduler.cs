@@ -11,6 +11,7 @@ internal sealed class MergeScheduler(
     Func<ManifestTable, Table> open, Func<TableView> pin)
 {
     private readonly BlobMerges blobs = new(files, wake, options, current, nextNumber, open, pin);
+    private readonly HashSet<ulong> damaged = [];
     private Merge? main;
     // It may outlast the main one; the next main one then waits for its end.
     private Merge? recent;
@@ -72,7 +73,7 @@ internal sealed class MergeScheduler(
             main = BeginMain(due);
         BeginTable(main);
         BeginTable(recent);
-        blobs.Begin();
+        blobs.Begin(damaged);
     }
 
     /// <summary>The table to continue with; null if there is none. The merges take turns.</summary>
@@ -106,12 +107,23 @@ internal sealed class MergeScheduler(
         if (main is not { Sources.Count: 0 })
             return;
         main = null;
-        if (served is not null)
-            blobs.RequestSweep(served.DeadShareMax);
-        // A request made meanwhile still has to be done, even an equal one: a reader may have released history.
-        lock (requesting)
-            requested = ReferenceEquals(requested, served) ? null : requested;
+        EndRequest();
     }
+
+    /// <summary>Gives up the running merges. Later ones leave out the damaged table and older runs. False if they already did.</summary>
+    public bool Avoid(DamagedFileException damage)
+    {
+        var sweep = blobs.DeadShareMax;
+        Abandon();
+        if (!ManifestTable.TryParseName(Path.GetFileName(damage.Path), out var number) || !damaged.Add(number))
+            return false;
+        if (sweep is { } share)
+            blobs.RequestSweep(share);
+        return true;
+    }
+
+    /// <summary>Lets merges try the damaged tables again: the fault may have passed, or a damaged blob may be dead by now.</summary>
+    public void ForgetDamage() => damaged.Clear();
 
     /// <summary>Gives up all merges. What they have completed stays.</summary>
     public void Abandon()
@@ -139,17 +151,28 @@ internal sealed class MergeScheduler(
         recent = recent is { Job: null } ? null : recent;
     }
 
+    private void EndRequest()
+    {
+        if (served is not null)
+            blobs.RequestSweep(served.DeadShareMax);
+        // A request made meanwhile still has to be done, even an equal one: a reader may have released history.
+        lock (requesting)
+            requested = ReferenceEquals(requested, served) ? null : requested;
+    }
+
     private Merge? BeginMain(MergeRequest? due)
     {
         var runs = current.Latest.TableVersion.Runs;
-        var lengths = LengthsOf(runs);
+        var lengths = LengthsOf([.. runs.TakeWhile(run => !run.Tables.Any(table => damaged.Contains(table.Record.Number)))]);
         served = due;
         if (due is null)
             return Begin(runs, MergePolicy.Choose(lengths, MergePolicy.RunsMax(lengths.Sum(), options)), hasOlder: false);
+        if (lengths.Length == 0)
+            EndRequest();
         // A merge since the request may have joined the runs that were to be kept.
         var keptRuns = due.KeptRuns < runs.Length ? due.KeptRuns : 0;
         CoveragePoints.AllTablesMerged.HitIf(keptRuns == 0);
-        return Begin(runs, runs.Length - keptRuns, hasOlder: false);
+        return Begin(runs, Math.Min(lengths.Length, runs.Length - keptRuns), hasOlder: false);
     }
 
     private Merge? BeginRecent(Merge running)

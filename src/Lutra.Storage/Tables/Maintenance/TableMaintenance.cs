@@ -34,7 +34,7 @@ internal sealed class TableMaintenance : IStage
     private long stepsSinceFlush;
     // Merges pause during a sample, whose view would keep their old tables. They get as many steps before the next one begins.
     private int stepsOwedToMerges;
-    // A table cannot be read, so nothing is merged until the state was replaced or the scrubber has ended a round.
+    // Merges cannot avoid a damaged table, so none runs until the state was replaced or the scrubber has ended a round.
     private bool isDamaged;
     private Func<InstallJob>? installRequest;
     private DeadSpaceSample? sample;
@@ -298,8 +298,7 @@ internal sealed class TableMaintenance : IStage
         catch (DamagedFileException damage) when (job.IsMerge && events.Damaged is { } report)
         {
             CoveragePoints.MergeFoundDamage.Hit();
-            merges.Abandon();
-            isDamaged = true;
+            isDamaged = !merges.Avoid(damage);
             report(damage);
             return false;
         }
@@ -419,6 +418,7 @@ internal sealed class TableMaintenance : IStage
         if (!manifestIsToBeChecked)
             return false;
         (manifestIsToBeChecked, isDamaged) = (false, false);
+        merges.ForgetDamage();
         try
         {
             ManifestFile.Read(files);

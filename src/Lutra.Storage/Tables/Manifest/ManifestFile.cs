@@ -11,6 +11,9 @@ internal static class ManifestFile
     /// <summary>The next manifest until it is durable and replaces the old one.</summary>
     public const string NewPath = Path + FileReplacement.TemporarySuffix;
 
+    /// <summary>Read only by a salvage. It is not synced, so it may be missing, torn, or name an earlier state.</summary>
+    public const string CopyPath = Path + ".copy";
+
     /// <summary>
     /// Reads the manifest. In a new folder it first writes an empty one, before any table: so tables without a manifest mean that the
     /// manifest was lost, and they are not deleted.
@@ -38,15 +41,44 @@ internal static class ManifestFile
         return Manifest.Empty;
     }
 
-    public static Manifest Read(IFiles files)
+    public static Manifest Read(IFiles files, string path = Path)
     {
-        using var file = files.Open(Path, writable: false);
+        using var file = files.Open(path, writable: false);
         var length = file.Length;
         if (length > Manifest.LengthBytesMax)
-            throw new DamagedFileException(Path, 0, $"the manifest is too large ({length} bytes)");
+            throw new DamagedFileException(path, 0, $"the manifest is too large ({length} bytes)");
         var bytes = new byte[length];
         var read = file.Read(bytes, 0);
-        return Manifest.Parse(bytes.AsSpan(0, read), Path);
+        return Manifest.Parse(bytes.AsSpan(0, read), path);
+    }
+
+    /// <summary>The manifest, or else its copy, or else the empty state.</summary>
+    public static Manifest Salvage(IFiles files, string path = Path)
+    {
+        try
+        {
+            return Read(files, path);
+        }
+        catch (DiskException)
+        {
+            return path == Path ? Salvage(files, CopyPath) : Manifest.Empty;
+        }
+    }
+
+    /// <summary>Called once <paramref name="manifest"/> is durable.</summary>
+    public static void SaveCopy(IFiles files, Manifest manifest)
+    {
+        try
+        {
+            if (files.Exists(CopyPath))
+                files.Delete(CopyPath);
+            using var file = files.Create(CopyPath);
+            file.Write(manifest.ToBytes(), 0);
+        }
+        catch (DiskException)
+        {
+            // The store does not depend on it. The next edit tries again.
+        }
     }
 
     /// <summary>Writes the first manifest of a folder durably. The tables in it must already be durable.</summary>

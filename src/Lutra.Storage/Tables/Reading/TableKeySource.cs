@@ -23,7 +23,7 @@ internal sealed class TableKeySource(TableRun run, BlobTables blobs) : KeySource
             value = part == ValuePart.All ? cursor.Value : cursor.Head;
             return true;
         }
-        var exists = run.TryGetOlder(cursor.Key, versionMax, out var older);
+        var exists = run.TryGetOlder(cursor.Key, versionMax, part, out var older);
         (version, value) = (older.Version, older.Resolve(cursor.Key, blobs, part));
         return exists;
     }

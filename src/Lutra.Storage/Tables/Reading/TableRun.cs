@@ -46,18 +46,18 @@ internal sealed class TableRun(Table[] tables)
     }
 
     /// <inheritdoc cref="Table.TryGet"/>
-    public bool TryGet(ReadOnlySpan<byte> key, ulong hash, ulong versionMax, bool skipsLarge, out StoredEntry found)
+    public bool TryGet(ReadOnlySpan<byte> key, ulong hash, ulong versionMax, ValuePart part, out StoredEntry found)
     {
         var place = FirstFrom(key);
         if (place < tables.Length)
-            return tables[place].TryGet(key, hash, versionMax, skipsLarge, out found);
+            return tables[place].TryGet(key, hash, versionMax, part, out found);
         found = default;
         return false;
     }
 
     /// <inheritdoc cref="Table.TryGetOlder"/>
-    public bool TryGetOlder(ReadOnlySpan<byte> key, ulong versionMax, out StoredEntry found) =>
-        tables[FirstFrom(key)].TryGetOlder(key, versionMax, skipsLarge: false, out found);
+    public bool TryGetOlder(ReadOnlySpan<byte> key, ulong versionMax, ValuePart part, out StoredEntry found) =>
+        tables[FirstFrom(key)].TryGetOlder(key, versionMax, part, out found);
 
     /// <summary>Walks the newest version of each key.</summary>
     public EntryCursor OpenNewest(ScanMemory? scan, BlobTables? blobs) =>

@@ -1,4 +1,5 @@
 using Lutra.Raft;
+using Lutra.Storage.Files;
 
 namespace Lutra.Storage.Tables;
 
@@ -89,7 +90,7 @@ internal sealed class TableVersion
         var hash = KeyHash.Of(key);
         foreach (var run in readableRuns)
         {
-            if (!run.TryGet(key, hash, versionMax, skipsLarge: part == ValuePart.None, out var found))
+            if (!run.TryGet(key, hash, versionMax, part, out var found))
                 continue;
             (version, value) = (found.Version, found.Resolve(key, Blobs, part));
             return true;
@@ -107,9 +108,17 @@ internal sealed class TableVersion
         var hash = KeyHash.Of(key);
         for (var run = 0; run < Runs.Length; run++)
         {
-            if (Runs[run].TryGet(key, hash, version, skipsLarge: true, out var found) && found.IsReference && found.Version == version
-                && BlobReference.Read(found.Value.Span).Group == BlobReference.GroupOf(blobKey))
+            try
+            {
+                if (Runs[run].TryGet(key, hash, version, ValuePart.None, out var found) && found.IsReference && found.Version == version
+                    && BlobReference.Read(found.Value.Span).Group == BlobReference.GroupOf(blobKey))
+                    return run;
+            }
+            catch (DamagedFileException)
+            {
+                // The blob stays, and the sweep goes on. The scrubber reports the damage.
                 return run;
+            }
         }
         return null;
     }
