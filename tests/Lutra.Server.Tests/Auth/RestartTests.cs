@@ -99,6 +99,15 @@ public sealed class RestartTests : IDisposable
         client.Http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String("root:password"u8));
         Assert.Contains("secret", await client.Http.GetStringAsync("/key/m?consistency=local"), StringComparison.Ordinal);
         Assert.Contains("secret", await client.Http.GetStringAsync("/snapshot?consistency=local"), StringComparison.Ordinal);
+
+        client.Http.DefaultRequestHeaders.Authorization = null;
+        while (first.Node.TimeWithoutLeader.TotalMilliseconds < 5 * first.Node.Options.ElectionTimeoutMillis)
+            await Task.Yield();
+        const string Login = "/etcdserverpb.Auth/Authenticate";
+        Assert.Equal(3, (await client.TryAsync(Login, new Pb.AuthenticateRequest { Name = "root", Password = "wrong" })).Status);
+        var login = await client.CallAsync<Pb.AuthenticateResponse>(
+            Login, new Pb.AuthenticateRequest { Name = "root", Password = "password" });
+        Assert.Equal(0, (await client.TryAsync(Range, Read, ("token", login.Token))).Status);
     }
 
     [Fact]

@@ -10,7 +10,7 @@ namespace Lutra.Node.Api;
 internal sealed class CatchUp(NodeLoop loop, ReadHandler reads, NodeClock clock, LutraNodeOptions options)
 {
     /// <summary>etcd waits 5 seconds with an election timeout of 1.</summary>
-    private const int TimeoutElections = 5;
+    public const int TimeoutElections = 5;
 
     private readonly long deadlineMillis = clock.NowMillis + (TimeoutElections * options.ElectionTimeoutMillis);
     private volatile bool isDone;

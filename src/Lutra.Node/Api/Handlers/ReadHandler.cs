@@ -19,6 +19,10 @@ internal sealed class ReadHandler(NodeLoop loop, NodeClock clock, LutraNodeOptio
 
     public RequestCounts Counts => admission.Counts;
 
+    /// <summary>This node has had no leader for so long that waiting for one is of no use.</summary>
+    public bool IsCutOff => loop.Replica?.Standing is { LeaderMember: 0 } standing
+        && clock.NowMillis - standing.LeaderlessSinceMillis >= CatchUp.TimeoutElections * options.ElectionTimeoutMillis;
+
     public ValueTask UpToDate()
     {
         admission.Enter();

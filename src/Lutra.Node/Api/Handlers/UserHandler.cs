@@ -51,9 +51,24 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
     /// <inheritdoc cref="KeyspaceStore.CallerOf"/>
     public Caller CallerOf(string name, AuthState auth) => loop.Replica?.Keyspace.CallerOf(name, auth) ?? Caller.User(name, auth.Revision);
 
-    /// <summary>Creates a token that is valid on every node.</summary>
+    /// <summary>Without a majority, logins are checked against the users that this node knows, as local reads are.</summary>
+    public bool LogsInLocally =>
+        reads.IsCutOff && State.IsEnabled && loop.Replica is { Storage: { IsReplaying: false, IsAuthStateBehind: false } };
+
+    /// <summary>Creates a token that is valid on every node, or only on this one if it <see cref="LogsInLocally"/>.</summary>
     public async ValueTask<string> LoginAsync(string name, string password, ClientAccount client, CancellationToken cancellationToken)
     {
+        if (LogsInLocally)
+        {
+            var known = await CheckPasswordAsync(name, password, client, cancellationToken).ConfigureAwait(false);
+            var token = $"{RandomNumberGenerator.GetString(Letters, DrawnLetters)}.0";
+            loop.Replica!.State.Tokens.Applied([new TokenIssued(name, token) { Login = new(default, TimeMillis: long.MaxValue) }]);
+
+            // Otherwise the user's tokens may have been revoked just before this one was added.
+            if (LogsInLocally && ReferenceEquals(known, State))
+                return token;
+        }
+
         await reads.UpToDate().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
         for (var tries = 1; ; tries++)
         {

@@ -71,7 +71,8 @@ internal sealed class Authenticator : IDisposable
     {
         if (jwt is null)
             return await node.Host.Users.LoginAsync(name, password, client, stop);
-        await node.Host.UpToDateAsync(stop);
+        if (!node.Host.Users.LogsInLocally)
+            await node.Host.UpToDateAsync(stop);
         if (!node.Auth.IsEnabled)
             throw new LutraException(LutraError.AuthNotEnabled, "Authentication is not enabled, so no login is needed.");
         if (!jwt.CanSign)
