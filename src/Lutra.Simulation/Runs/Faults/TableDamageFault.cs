@@ -14,7 +14,8 @@ internal sealed class TableDamageFault(FaultContext context)
     public override void Strike()
     {
         var node = Context.AnyNode(Random);
-        var paths = node.Disk.Paths.Where(path => path.StartsWith($"{ManifestFile.Folder}/", StringComparison.Ordinal) && path != ManifestFile.NewPath).ToArray();
+        var paths = node.Disk.Paths.Where(path => path.StartsWith($"{ManifestFile.Folder}/", StringComparison.Ordinal)
+            && path is not (ManifestFile.NewPath or ManifestFile.CopyPath)).ToArray();
         if (paths.Length == 0 || !Context.Supervisor.MayDamageTable(node))
             return;
         var path = paths[Random.Next(paths.Length)];
