@@ -100,7 +100,7 @@ internal sealed class OperatorClient(ClientTlsOptions? tls, TlsOptionNames names
             // Even an unknown outcome, because each of these calls can be repeated.
             _ => LutraError.Unavailable,
         };
-        return new LutraException(error, string.Concat(failure.Message.Select(letter => char.IsControl(letter) ? '?' : letter)), failure);
+        return new LutraException(error, PrintableText.Of(failure.Message), failure);
     }
 }
 

@@ -24,7 +24,9 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
         this.lifetime = lifetime;
         logger = logging.CreateLogger("Lutra.Node");
         var options = settings.ToOptions() with { Mode = settings.ClientAddress is null ? NodeMode.Embedded : NodeMode.Hosted };
-        host = new LutraHost(settings.InMemory ? options.WithLeaseTime(time) : options, logger.Event);
+        var audit = logging.CreateLogger(Lutra.Node.Api.AuditLog.Category);
+        host = new LutraHost(
+            settings.InMemory ? options.WithLeaseTime(time) : options, happened => (happened.IsAudit ? audit : logger).Event(happened));
         lifetime?.ApplicationStopping.Register(() =>
         {
             if (!lifetime.ApplicationStarted.IsCancellationRequested)

@@ -62,6 +62,7 @@ public static class LutraNodeServiceCollectionExtensions
         section.Bind(settings, static binder => binder.ErrorOnUnknownConfiguration = true);
         settings.Peers = CommaSeparated(section[nameof(settings.Peers)]) ?? settings.Peers;
         settings.AllowedHosts = CommaSeparated(section[nameof(settings.AllowedHosts)]) ?? settings.AllowedHosts;
+        settings.AccessLogPrefixes = CommaSeparated(section[nameof(settings.AccessLogPrefixes)]) ?? settings.AccessLogPrefixes;
         settings.Follow.Endpoints = CommaSeparated(section["Follow:Endpoints"]) ?? settings.Follow.Endpoints;
         settings.Follow.TakeoverAddresses = CommaSeparated(section["Follow:TakeoverAddresses"]) ?? settings.Follow.TakeoverAddresses;
         if (section[nameof(settings.Follow)] is { Length: > 0 })

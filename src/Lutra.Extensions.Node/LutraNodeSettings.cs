@@ -169,6 +169,18 @@ public sealed class LutraNodeSettings
     /// <inheritdoc cref="LutraNodeOptions.BcryptCost"/>
     public int BcryptCost { get => node.BcryptCost; set => node = node with { BcryptCost = value }; }
 
+    /// <inheritdoc cref="LutraNodeOptions.AccessLog"/>
+    public string? AccessLog { get => node.AccessLog; set => node = node with { AccessLog = value }; }
+
+    /// <inheritdoc cref="LutraNodeOptions.AccessLogPrefixes"/>
+    public IList<string> AccessLogPrefixes { get; set; } = [];
+
+    /// <inheritdoc cref="LutraNodeOptions.AccessLogMaxBytes"/>
+    public long AccessLogMaxBytes { get => node.AccessLogMaxBytes; set => node = node with { AccessLogMaxBytes = value }; }
+
+    /// <inheritdoc cref="LutraNodeOptions.AccessLogMaxFiles"/>
+    public int AccessLogMaxFiles { get => node.AccessLogMaxFiles; set => node = node with { AccessLogMaxFiles = value }; }
+
     /// <inheritdoc cref="LutraNodeOptions.TokenTtlSeconds"/>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public int TokenTtlSeconds { get => node.TokenTtlSeconds; set => node = node with { TokenTtlSeconds = value }; }
@@ -224,6 +236,7 @@ public sealed class LutraNodeSettings
     private LutraNodeOptions Configured(OptionValues values, BackupOptions? backup) => node with
     {
         Values = values,
+        AccessLogPrefixes = AccessLogPrefixes.Count > 0 ? [.. AccessLogPrefixes] : node.AccessLogPrefixes,
         Backup = backup,
         Label = Label ?? node.Label,
         LabelGiven = Label is not null,

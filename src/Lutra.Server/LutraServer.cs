@@ -56,6 +56,8 @@ public sealed class LutraServer : IAsyncDisposable
     /// <summary>The listening address, with the actual port.</summary>
     public ListenAddress Address { get; }
 
+    internal RouteTable Routes { get; private init; } = RestRoutes.Table;
+
     /// <summary>
     /// Starts listening. Throws <see cref="ListenException"/> if it cannot or must not listen there, <see cref="FormatException"/> for an
     /// invalid address, and <see cref="ArgumentException"/> for an option out of range.
@@ -106,6 +108,7 @@ public sealed class LutraServer : IAsyncDisposable
             var authenticator = new Authenticator(options.Auth);
             application.Lifetime.ApplicationStopped.Register(authenticator.Dispose);
             var drain = application.Services.GetRequiredService<ServerDrain>();
+            AccessRecords.Attach(own, application.Services.GetRequiredService<ILoggerFactory>(), application.Lifetime.ApplicationStopped);
             var slowRequests = new SlowRequestLog(logger, options.Etcd.Time);
             var hasTls = addresses.Clients is [{ AcceptsTls: true }, ..];
             var etcd = new EtcdApi(own, authenticator, options.Etcd, hasTls, drain.EndingStreams)
@@ -137,7 +140,7 @@ public sealed class LutraServer : IAsyncDisposable
             string[] sockets = [.. options.Sockets.Select(socket => socket.ToString())];
             var listening = string.Join(", ", options.HasOnlySockets ? sockets : sockets.Prepend(bound.ToString()));
             logger.Listening(listening);
-            return new LutraServer(application, drain, options.StopTimeout, logger, bound);
+            return new LutraServer(application, drain, options.StopTimeout, logger, bound) { Routes = routes };
         }
         catch (Exception failure)
         {
@@ -184,10 +187,12 @@ public sealed class LutraServer : IAsyncDisposable
     private static void SetUpLogging(WebApplicationBuilder builder, LutraServerOptions options)
     {
         builder.Logging.ClearProviders();
+
+        // The container disposes only of what it has created.
         if (options.Logging is { } given)
-            builder.Services.AddSingleton(given);
+            builder.Services.AddSingleton<ILoggerFactory>(new PrintableLogging(given));
         else
-            builder.Logging.AddLutraConsole(options.LogFormat);
+            builder.Services.AddSingleton(_ => PrintableLogging.Create(logging => logging.AddLutraConsole(options.LogFormat)));
     }
 
     private static int BoundPort(WebApplication application, ListenAddress address)

@@ -149,6 +149,14 @@ podSecurityContext:
   runAsNonRoot: true
   seccompProfile: { type: RuntimeDefault }
 
+accessLog:
+  # Write a line of JSON for each request. The node's own log is on standard error.
+  enabled: false
+  # Only for keys with these prefixes, such as [shop/]. Default: all requests.
+  prefixes: []
+  # A file on a volume is rotated, and needs up to 320 MiB there.
+  file: /dev/stdout
+
 # More options of "lutra serve", such as --log-format=json.
 extraArgs: []
 extraEnv: []

@@ -3,6 +3,7 @@ using Lutra.Cli.Memory;
 using Lutra.Cli.Output;
 using Lutra.Hosting;
 using Lutra.Node;
+using Lutra.Node.Api;
 
 namespace Lutra.Cli.Serve;
 
@@ -55,7 +56,8 @@ internal static class NodeProcess
         var log = logging.CreateLogger("Lutra.Node");
         foreach (var note in options.Notes)
             log.Said(note);
-        await using var host = new LutraHost(options.Node, log.Write);
+        var audit = logging.CreateLogger(AuditLog.Category);
+        await using var host = new LutraHost(options.Node, happened => (happened.IsAudit ? audit : log).Write(happened));
         var node = host.Node;
         using var heap = HeapTrimmer.Start(node.Options.MemoryLimitBytes);
         node.Clients.Allocating = () => heap.CheckIfDue(GC.GetTotalAllocatedBytes());

@@ -1,5 +1,6 @@
 using Lutra.Node;
 using Lutra.Server.Diagnostics;
+using Lutra.Server.Logging;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
@@ -17,7 +18,7 @@ internal sealed record ServeLog(LogLevel Level, bool IsJson, IReadOnlyList<strin
         new(LevelOf(values, errors), values.Get(OptionTable.LogFormat) == "json", values.Get(OptionTable.LogOutputs));
 
     /// <param name="promptLog">The file that replaces the terminal while that shows a prompt; null without a prompt.</param>
-    public ILoggerFactory Open(NodeMode mode, string? promptLog) => LoggerFactory.Create(builder =>
+    public ILoggerFactory Open(NodeMode mode, string? promptLog) => PrintableLogging.Create(builder =>
     {
         builder.SetLevels(Level);
         var json = IsJson ? new JsonLog(hasEtcdFields: mode == NodeMode.Etcd) : null;

@@ -76,7 +76,7 @@ internal sealed class Follower : IFollower, IDisposable
     private static FollowState? StateOf(LutraNode node) => node.Lifecycle.Running?.Following.State;
 
     // What is wrong may be a file, a disk or a message of the source, and none of these may stop the node.
-    private static string MessageOf(Exception failure) => Node.PrintableText.Of(failure.Message);
+    private static string MessageOf(Exception failure) => PrintableText.Of(failure.Message);
 
     private async Task MonitorAsync(FollowContext context, CancellationToken stop)
     {

@@ -92,7 +92,7 @@ internal static class FormerSource
             // Any other failure means that the member is down, or has no majority.
             var isRefusal = failure.Error is LutraError.LoginFailed or LutraError.UserRequired or LutraError.InvalidToken
                 or LutraError.Denied;
-            return (guard, isRefusal || HttpConnections.IsTlsRefusal(failure) ? Node.PrintableText.Of(failure.Message) : null);
+            return (guard, isRefusal || HttpConnections.IsTlsRefusal(failure) ? PrintableText.Of(failure.Message) : null);
         }
     }
 }

@@ -73,7 +73,7 @@ public sealed class CallerNode : ILutraClient
 
     public ValueTask<PutResult> PutExpiringAsync(
         PutOperation put, TimeSpan timeToLive, WriteOptions options = default, CancellationToken cancellationToken = default) =>
-        path.RunAsync(
+        PathFor("put", KeyRange.Single(put.Key)).RunAsync(
             RequestKind.Replicated() with { Span = nameof(PutExpiringAsync) },
             async (host, caller) =>
                 await LeaseRunner.TryPutAsync(host, caller, new(put, Client, Write: options), timeToLive, cancellationToken)
@@ -83,7 +83,7 @@ public sealed class CallerNode : ILutraClient
             cancellationToken);
 
     public async ValueTask<CompactResult> CompactAsync(Revision revision, CancellationToken cancellationToken = default) =>
-        (CompactResult)await path.RunAsync(
+        (CompactResult)await PathFor("compact", KeyRange.All).RunAsync(
             RequestKind.Replicated() with { Span = nameof(CompactCommand) },
             (host, caller) => host.Writes.Write(new CompactCommand(revision), default, caller).WaitAsync(cancellationToken),
             cancellationToken).ConfigureAwait(false);
@@ -102,10 +102,11 @@ public sealed class CallerNode : ILutraClient
     public ValueTask<GrantLeaseResult> GrantLeaseAsync(long ttlSeconds, long lease = 0, CancellationToken cancellationToken = default) =>
         GrantLeaseAsync(ttlSeconds, lease, isBound: false, cancellationToken);
 
-    public ValueTask<RevokeLeaseResult> RevokeLeaseAsync(long lease, CancellationToken cancellationToken = default) => path.RunAsync(
-        RequestKind.Replicated(),
-        (host, caller) => LeaseRunner.RevokeAsync(host, caller, Client, lease, cancellationToken),
-        cancellationToken);
+    public ValueTask<RevokeLeaseResult> RevokeLeaseAsync(long lease, CancellationToken cancellationToken = default) =>
+        PathFor(lease).RunAsync(
+            RequestKind.Replicated(),
+            (host, caller) => LeaseRunner.RevokeAsync(host, caller, Client, lease, cancellationToken),
+            cancellationToken);
 
     /// <summary>Requires write permission on all keys of the lease, because renewing the lease keeps them alive.</summary>
     public ValueTask<LeaseStatus> KeepAliveAsync(long lease, CancellationToken cancellationToken = default) =>
@@ -140,7 +141,7 @@ public sealed class CallerNode : ILutraClient
     }
 
     /// <summary>Throws if the caller may not watch the range.</summary>
-    public void CheckWatch(KeyRange range) => path.AuthorizeRead(range);
+    public void CheckWatch(KeyRange range) => PathFor("watch", range).AuthorizeRead(range);
 
     /// <inheritdoc cref="LutraNode.OpenWatch"/>
     public NodeWatch OpenWatch(WatchOperation watch, Action signal) => new(OpenWatchReader(watch, signal));
@@ -155,13 +156,13 @@ public sealed class CallerNode : ILutraClient
 
     public IAsyncEnumerable<ReadOnlyMemory<byte>> SnapshotAsync(
         ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        path.StreamAsync(
+        DownloadAsync(
             RequestKind.Read(options, Access.Root), (host, token) => host.Snapshots.StreamAsync(Client, options, token), cancellationToken);
 
     /// <inheritdoc cref="LutraNode.EtcdSnapshotAsync"/>
     public IAsyncEnumerable<EtcdSnapshotPiece> EtcdSnapshotAsync(
         ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        path.StreamAsync(
+        DownloadAsync(
             RequestKind.Read(options, Access.Root),
             (host, token) => host.Snapshots.StreamEtcdAsync(Client, options, token),
             cancellationToken);
@@ -189,7 +190,9 @@ public sealed class CallerNode : ILutraClient
     public ValueTask UpToDateAsync(CancellationToken cancellationToken = default) => path.UpToDateAsync(Access.User, cancellationToken);
 
     public ValueTask<MemberChangeResult> ChangeMembersAsync(MemberChange change, CancellationToken cancellationToken = default) =>
-        path.RunAsync(Membership, (host, _) => host.Members.ChangeAsync(change, cancellationToken), cancellationToken);
+        path.RunAsync(
+            Membership, (host, _) => path.AuditAsync([AuditText.Of(change)], host.Members.ChangeAsync(change, cancellationToken)),
+            cancellationToken);
 
     /// <summary>As <see cref="LutraNode.MoveMemberAsync"/>.</summary>
     public ValueTask<MemberChangeResult> MoveMemberAsync(
@@ -202,7 +205,8 @@ public sealed class CallerNode : ILutraClient
     /// <summary>As <see cref="LutraNode.ChangeAlarmAsync"/>.</summary>
     public ValueTask<bool> ChangeAlarmAsync(Alarm alarm, bool raises, CancellationToken cancellationToken = default) => path.RunAsync(
         RequestKind.Replicated(Access.Root),
-        (host, caller) => host.Alarms.ChangeAsync(alarm, raises, caller, cancellationToken),
+        (host, caller) => path.AuditAsync(
+            [$"{(raises ? "raise" : "clear")} the alarm {alarm.Kind}"], host.Alarms.ChangeAsync(alarm, raises, caller, cancellationToken)),
         cancellationToken);
 
     /// <summary>As <see cref="LutraNode.AcknowledgeBackupDamageAsync"/>.</summary>
@@ -243,7 +247,7 @@ public sealed class CallerNode : ILutraClient
         cancellationToken);
 
     /// <summary>The same caller on a connection.</summary>
-    internal CallerNode On(ClientAccount client) => new(path.On(client));
+    internal CallerNode On(ClientAccount client, AccessRecord? record = null) => new(path.On(client, record));
 
     /// <summary>Executes an operation and leaves its keys to be read in slices. Dispose the result.</summary>
     internal ValueTask<ResultReader> RunAsync(
@@ -255,20 +259,22 @@ public sealed class CallerNode : ILutraClient
         GrantLeaseAsync(ttlSeconds, lease, isBound: true, cancellationToken);
 
     /// <summary>Like <see cref="LeasesAsync"/>, or the keys of one lease, to be read in slices. Dispose the result.</summary>
-    internal ValueTask<ResultReader> OpenLeaseListAsync(long? lease, CancellationToken cancellationToken) => path.RunAsync(
+    internal ValueTask<ResultReader> OpenLeaseListAsync(long? lease, CancellationToken cancellationToken) => PathFor(lease).RunAsync(
         RequestKind.Replicated(Access.User), (host, caller) => new LeaseListing(host, caller, Client).OpenAsync(lease, cancellationToken),
         cancellationToken);
 
     /// <inheritdoc cref="WatchHandler.WatchAsync"/>
     internal IAsyncEnumerable<StrongBox<SharedBatch?>> WatchAsync(WatchOperation watch, Action? abort, CancellationToken cancellationToken)
     {
-        var access = path.AuthorizeStream(watch.Range);
+        var access = PathFor("watch", watch.Range).AuthorizeStream(watch.Range);
+        path.Record?.WatchBegins(Revision);
         return path.Node.Host.Watches.WatchAsync(watch, Client, access, abort, cancellationToken);
     }
 
     internal WatchReader OpenWatchReader(WatchOperation watch, Action signal)
     {
-        var access = path.AuthorizeStream(watch.Range);
+        var access = PathFor("watch", watch.Range).AuthorizeStream(watch.Range);
+        path.Record?.WatchBegins(Revision);
         return path.Node.Host.Watches.Open(watch, Client, access, signal);
     }
 
@@ -284,8 +290,40 @@ public sealed class CallerNode : ILutraClient
         RunAsync(new(operation, Client, Write: options), OperationRunner.WriteAsync, cancellationToken);
 
     private ValueTask<TResult> RunAsync<TResult>(
-        in OperationRequest request, RequestPath.Handler<OperationRequest, TResult> handler, CancellationToken cancellationToken) =>
-        path.RunAsync(RequestKind.Of(request), request, handler, cancellationToken);
+        in OperationRequest request, RequestPath.Handler<OperationRequest, TResult> handler, CancellationToken cancellationToken)
+    {
+        path.Record?.Add(request.Operation);
+        var running = path.RunAsync(RequestKind.Of(request), request, handler, cancellationToken);
+        return path.Record is { IsSelected: true } && request.Operation is TransactionOperation ? RecordBranchAsync(running) : running;
+    }
+
+    private async ValueTask<TResult> RecordBranchAsync<TResult>(ValueTask<TResult> running)
+    {
+        var result = await running.ConfigureAwait(false);
+        path.Record!.Succeeded = ((result is ResultReader reader ? reader.Result : (object?)result) as TransactionResult)?.Succeeded;
+        return result;
+    }
+
+    private IAsyncEnumerable<TItem> DownloadAsync<TItem>(
+        RequestKind kind, Func<NodeHost, CancellationToken, IAsyncEnumerable<TItem>> handler, CancellationToken cancellationToken)
+    {
+        var pieces = PathFor("snapshot", KeyRange.All).StreamAsync(kind, handler, cancellationToken);
+        path.Audit("download a snapshot");
+        return pieces;
+    }
+
+    private RequestPath PathFor(string operation, KeyRange range)
+    {
+        path.Record?.Add(operation, range);
+        return path;
+    }
+
+    private RequestPath PathFor(long? lease)
+    {
+        if (lease is { } id)
+            path.Record?.AddLease(id);
+        return path;
+    }
 
     private ValueTask<GrantLeaseResult> GrantLeaseAsync(long ttlSeconds, long lease, bool isBound, CancellationToken cancellationToken) =>
         path.RunAsync(

@@ -27,6 +27,8 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
 
     private LutraNode(LutraNodeOptions options, Action<NodeEvent>? log)
     {
+        if (log is { } receiver)
+            log = happened => receiver(happened with { Message = PrintableText.Of(happened.Message) });
         if (options.Tuning.Leases.Time is { } time)
             testClock = time == TimeProvider.System ? null : new TestClock(time, SettleLeasesAsync);
         options = MemoryBudget.Of(options).Fit(options.WithLeaseTime(testClock));

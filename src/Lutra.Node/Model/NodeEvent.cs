@@ -16,4 +16,8 @@ public enum NodeEventLevel
 /// <summary>A line for the log.</summary>
 /// <param name="Level">How serious it is.</param>
 /// <param name="Message">One line of text.</param>
-public sealed record NodeEvent(NodeEventLevel Level, string Message);
+public sealed record NodeEvent(NodeEventLevel Level, string Message)
+{
+    /// <summary>It says who did something, and is logged at every log level.</summary>
+    internal bool IsAudit { get; init; }
+}

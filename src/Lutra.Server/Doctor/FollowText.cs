@@ -51,5 +51,5 @@ internal static class FollowText
         lag.TotalMinutes < 1 ? Figures.Millis(Math.Ceiling(lag.TotalMilliseconds)) : Figures.Duration(lag);
 
     private static string Shown(byte[] key) =>
-        Logging.PrintableText.Of(key.AsSpan(0, Math.Min(key.Length, KeyBytesShown))) + (key.Length > KeyBytesShown ? "…" : "");
+        PrintableText.Of(key.AsSpan(0, Math.Min(key.Length, KeyBytesShown))) + (key.Length > KeyBytesShown ? "…" : "");
 }

@@ -1,5 +1,4 @@
 using Lutra.Keyspace;
-using Lutra.Server.Logging;
 using Lutra.Server.Rest;
 
 namespace Lutra.Server.Doctor;
@@ -55,7 +54,7 @@ internal sealed class LargestPrefixes(Func<LutraNode?> node, TimeProvider time)
 internal sealed record PrefixShare(string Shown, int Percent)
 {
     public PrefixShare(PrefixSize size)
-        : this(PrintableText.Of(size.Prefix.Span), (int)Math.Round(size.Share * 100))
+        : this(PrintableText.Shorten(PrintableText.Of(size.Prefix.Span)), (int)Math.Round(size.Share * 100))
     {
     }
 }

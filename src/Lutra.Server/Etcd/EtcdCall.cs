@@ -1,7 +1,9 @@
 using Google.Protobuf;
 using Lutra.Keyspace.Auth;
 using Lutra.Node.Admission;
+using Lutra.Node.Api;
 using Lutra.Protocol;
+using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
@@ -34,6 +36,9 @@ internal sealed class EtcdCall(
 
     public string MethodPath { get; init; } = "";
 
+    /// <summary>Null in a stream of requests, each of which has its own.</summary>
+    public AccessRecord? Record { get; init; }
+
     /// <summary>Where the call was counted; null before that.</summary>
     public ClientLoad? Load { get; private set; }
 
@@ -59,7 +64,14 @@ internal sealed class EtcdCall(
 
     public NodeStanding Standing => Node.Standing ?? throw new GrpcException(EtcdErrors.NoLeader);
 
-    public ReplyHeader HeaderAt(Revision revision) => EtcdIds.Header(Standing, revision);
+    public ReplyHeader HeaderAt(Revision revision)
+    {
+        Record?.Revision = revision;
+        return EtcdIds.Header(Standing, revision);
+    }
+
+    /// <summary>Begins the record of one request in a stream.</summary>
+    public AccessRecord? BeginRecord() => AccessRecords.Begin(node, MethodPath, client, RequiredAccess.Keys, isOpenEnded: true);
 
     /// <summary>Returns a reply header with the store's current revision.</summary>
     public ReplyHeader Header() => HeaderAt(Node.Revision);
@@ -86,7 +98,7 @@ internal sealed class EtcdCall(
     {
         if (method.Access == RequiredAccess.None || method is StreamingMethod)
             return ValueTask.CompletedTask;
-        var who = AuthenticateAsync(showsData: !method.IsNodeStatus);
+        var who = AuthenticateAsync(Record, showsData: !method.IsNodeStatus);
         if (!who.IsCompletedSuccessfully)
             return LaterAsync(who);
         CheckAccess(method, who.Result);
@@ -99,12 +111,14 @@ internal sealed class EtcdCall(
     /// Returns the node limited to the caller's current permissions. Throws <see cref="LutraException"/>: invalid token, unavailable. A
     /// request through etcd's gateway comes with the gateway's certificate, which is ignored.
     /// </summary>
-    public ValueTask<CallerNode> AuthenticateAsync(bool showsData = true)
+    public ValueTask<CallerNode> AuthenticateAsync(AccessRecord? record, bool showsData = true)
     {
         if (Api.Authenticator.IsOpen(node))
             return new(node.As(Caller.Nobody));
         var token = metadata("token") ?? (metadata("authorization") is { } header ? RequestCredentials.WithoutBearer(header) : null);
-        return Api.Authenticator.AuthenticateAsync(node, client, new RequestCredentials(token, null, null, metadata("grpcgateway-accept") is null ? certificate : null), showsData, Cancellation);
+        var credentials = new RequestCredentials(token, null, null, metadata("grpcgateway-accept") is null ? certificate : null);
+        record?.Claim(credentials);
+        return Api.Authenticator.AuthenticateAsync(node, client, credentials, showsData, Cancellation);
     }
 
     // Lutra's client also gets the leader, to retry there.
@@ -113,7 +127,7 @@ internal sealed class EtcdCall(
 
     private void CheckAccess(EtcdMethod method, CallerNode caller)
     {
-        Node = caller.On(client);
+        Node = caller.On(client, Record);
         if (!node.Auth.IsEnabled)
             return;
         if (method.Access == RequiredAccess.Root)

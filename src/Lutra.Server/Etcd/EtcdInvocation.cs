@@ -1,5 +1,7 @@
 using Lutra.Node.Admission;
+using Lutra.Node.Api;
 using Lutra.Protocol;
+using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Logging;
 using Lutra.Server.Transport.Tls;
@@ -32,6 +34,9 @@ internal sealed class EtcdInvocation(
             {
                 MethodPath = method.Path,
                 Request = requests,
+                Record = method is StreamingMethod
+                    ? null
+                    : AccessRecords.Begin(node, method.Path, client, method.Access, method.IsOpenEnded),
                 Aborted = aborted,
                 Deadline = deadline?.Token ?? default,
             };
@@ -50,6 +55,12 @@ internal sealed class EtcdInvocation(
                     await streaming.Handle(call, requests);
                     break;
             }
+
+            call.Record?.End(AccessRecord.Ok);
+        }
+        catch (Exception failure) when (RecordAndPass(call?.Record, failure))
+        {
+            throw;
         }
         catch (LutraException refused)
         {
@@ -88,6 +99,16 @@ internal sealed class EtcdInvocation(
                 logger.EtcdCallFailed(path, failure);
                 return new GrpcException(GrpcStatusCode.Internal, "internal error: see the node's log");
         }
+    }
+
+    // An exception filter that never matches, because a second throw would double the cost of a refusal.
+    private static bool RecordAndPass(AccessRecord? record, Exception failure)
+    {
+        if (failure is GrpcException { Refusal: null } error)
+            record?.End(error.Code, error.Message);
+        else
+            record?.End((failure as GrpcException)?.Refusal ?? failure);
+        return false;
     }
 
     private LeaderTimeout? StartLeaderTimeout() => api.Node is { } node

@@ -1,3 +1,4 @@
+using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Etcd.Gateway;
@@ -21,6 +22,7 @@ internal sealed class RequestRouter(
         var match = routes.Find(http, mount: "");
         if (certificates?.Refusal(http, match.Audience) is { } refusal)
         {
+            Record(http, match, refusal);
             ProblemWriter.Write(http, refusal);
             return Task.CompletedTask;
         }
@@ -29,6 +31,10 @@ internal sealed class RequestRouter(
             ? ServeAfterCreationAsync(http, match, starting)
             : ServeAsync(http, match);
     }
+
+    private void Record(HttpContext http, in RouteMatch match, Problem refusal) => AccessRecords.Refuse(
+        rest.LocalNode(), match.Route?.Name ?? PrintableText.Shorten($"{http.Request.Method} /{match.Target.FirstSegment}"),
+        rest.Accounts.Of(http), refusal);
 
     private async Task ServeAfterCreationAsync(HttpContext http, RouteMatch match, LutraNode starting)
     {
@@ -39,8 +45,11 @@ internal sealed class RequestRouter(
     private Task ServeAsync(HttpContext http, in RouteMatch match)
     {
         connections.BeginRequest(http);
+        if (http.Request.Headers.Origin.Count > 0)
+            http.Features.Set(hosts);
         if (hosts.Refusal(http.Request) is { } refusal)
         {
+            Record(http, match, refusal);
             ProblemWriter.WriteForBrowser(http, refusal);
             return Task.CompletedTask;
         }

@@ -1,4 +1,3 @@
-using System.Text;
 using Lutra.Node.Admission;
 
 namespace Lutra.Server.Logging;
@@ -10,5 +9,5 @@ internal static class ClientText
         kind.Request.Replace("/etcdserverpb.", "", StringComparison.Ordinal)
         + (kind.Prefix.Length > 0 ? $" of prefix '{kind.Prefix}'" : "")
         + $" from {address}"
-        + (kind.User is { } user ? $" (user {PrintableText.Of(Encoding.UTF8.GetBytes(user))})" : "");
+        + (kind.User is { } user ? $" (user {PrintableText.Shorten(PrintableText.Of(user))})" : "");
 }

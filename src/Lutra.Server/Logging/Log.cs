@@ -51,6 +51,9 @@ internal static partial class Log
     [LoggerMessage(EventId = 140, Message = "{Line}")]
     public static partial void Compaction(this ILogger logger, LogLevel level, string line);
 
+    [LoggerMessage(EventId = 145, Message = "{Line}")]
+    public static partial void Audit(this ILogger logger, LogLevel level, string line);
+
     [LoggerMessage(150, LogLevel.Warning, "{Finding}")]
     public static partial void Begins(this ILogger logger, string finding);
 

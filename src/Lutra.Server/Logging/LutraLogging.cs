@@ -1,3 +1,4 @@
+using Lutra.Node.Api;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 
@@ -48,5 +49,6 @@ public static class LutraLogging
     /// that log is enabled, which costs 5 %; with a listener for traces it still does.
     /// </summary>
     internal static ILoggingBuilder SetLevels(this ILoggingBuilder logging, LogLevel minimum) =>
-        logging.SetMinimumLevel(minimum).AddFilter("Microsoft", LogLevel.Warning).AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
+        logging.SetMinimumLevel(minimum).AddFilter(AuditLog.Category, LogLevel.Information)
+            .AddFilter("Microsoft", LogLevel.Warning).AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
 }

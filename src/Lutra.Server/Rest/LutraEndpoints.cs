@@ -1,6 +1,8 @@
 using System.Buffers;
 using Lutra.Server.Auth;
+using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
+using Lutra.Server.Logging;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -27,12 +29,14 @@ public static class LutraEndpoints
         if (prefix.Length > 0 && (prefix[0] != '/' || prefix[^1] == '/' || prefix.AsSpan().ContainsAny(NotInPrefixes)))
             throw new ArgumentException($"The prefix '{prefix}' must start with a slash, must not end with one, and must not need escapes.", nameof(prefix));
         var services = endpoints.ServiceProvider;
-        var logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server");
+        var logger = new PrintableLogging.Logger(services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server"));
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
         var authenticator = new Authenticator(auth ?? new AuthOptions());
         stopping.Register(authenticator.Dispose);
         var api = new RestApi(node, () => node as LutraNode, authenticator, options ?? new RestFaceOptions(), logger, stopping);
 
+        var stopped = services.GetService<IHostApplicationLifetime>()?.ApplicationStopped ?? CancellationToken.None;
+        AccessRecords.Attach(api.LocalNode, services.GetRequiredService<ILoggerFactory>(), stopped);
         var group = endpoints.MapGroup(prefix);
         foreach (var path in RestRoutes.Table.Paths)
         {

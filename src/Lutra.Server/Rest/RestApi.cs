@@ -1,5 +1,6 @@
 using Lutra.Keyspace.Auth;
 using Lutra.Node.Admission;
+using Lutra.Node.Api;
 using Lutra.Protocol;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
@@ -109,22 +110,44 @@ internal sealed class RestApi
             return target.FirstSegment.Span is "v2" ? EtcdV2.Refuse(http.Response) : throw new RefusedException(Problem.NoSuchPath);
         if (route is null)
             throw new RefusedException(Problem.WrongMethod(http.Request.Method, path.Methods));
-        if (route.Access == RequiredAccess.None || LocalNode() is not { } local)
+        if (LocalNode() is not { } local)
             return new RestCall(http, this, route, values, target.Query, Node).HandleAsync();
-        return Authenticator.IsOpen(local)
+        var isOpenEnded = route is { IsLongRunning: true, Method: "GET" };
+        var record = AccessRecords.Begin(local, route.Name, Accounts.Of(http), route.Access, isOpenEnded);
+        return record is null && route.Access != RequiredAccess.None && Authenticator.IsOpen(local)
             ? new RestCall(http, this, route, values, target.Query, local.As(Caller.Nobody)).HandleAsync()
-            : AuthenticateAsync(http, route, values, target.Query, local);
+            : RecordAsync(http, match, local, record);
     }
 
-    private async Task AuthenticateAsync(HttpContext http, RestRoute route, PathValues values, ReadOnlyMemory<char> query, LutraNode local)
+    private async Task RecordAsync(HttpContext http, RouteMatch match, LutraNode local, AccessRecord? record)
     {
+        var (target, _, route, values) = match;
+        try
+        {
+            var caller = route!.Access == RequiredAccess.None ? Node : await AuthenticateAsync(http, route, local, record);
+            await new RestCall(http, this, route, values, target.Query, caller, record).HandleAsync();
+            record?.End(AccessRecord.Ok);
+        }
+        catch (Exception failure) when (record is not null)
+        {
+            record.End(failure);
+            throw;
+        }
+    }
+
+    private async ValueTask<CallerNode> AuthenticateAsync(HttpContext http, RestRoute route, LutraNode local, AccessRecord? record)
+    {
+        if (Authenticator.IsOpen(local))
+            return local.As(Caller.Nobody);
         var credentials = RequestCredentials.OfHeader(http.Request.Headers.Authorization, http.Features.Get<CallerCertificate>());
+        record?.Claim(credentials);
         var caller = await Authenticator.AuthenticateAsync(local, Accounts.Of(http), credentials, showsData: !route.IsNodeStatus, http.RequestAborted);
+        record?.Identify(caller.Caller.Name, caller.Credential.Kind);
         if (route.Access == RequiredAccess.Root)
             caller.CheckRoot();
         else
             caller.CheckUser();
-        await new RestCall(http, this, route, values, query, caller).HandleAsync();
+        return caller;
     }
 
     private async Task FinishAsync(HttpContext http, Task answer)

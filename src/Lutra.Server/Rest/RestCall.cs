@@ -1,9 +1,11 @@
 using System.Globalization;
 using Lutra.Node.Admission;
+using Lutra.Node.Api;
 using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Calls.Results;
+using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
 using Lutra.Server.Transport.Port;
 using Microsoft.AspNetCore.Http;
@@ -14,7 +16,9 @@ namespace Lutra.Server.Rest;
 /// <param name="path">The parameters in the path.</param>
 /// <param name="query">The query string, still encoded.</param>
 /// <param name="node">The store, limited to the caller's permissions.</param>
-internal sealed class RestCall(HttpContext http, RestApi api, RestRoute route, PathValues path, ReadOnlyMemory<char> query, ILutraClient node)
+internal sealed class RestCall(
+    HttpContext http, RestApi api, RestRoute route, PathValues path, ReadOnlyMemory<char> query, ILutraClient node,
+    AccessRecord? record = null)
 {
     private ClientLoad? load;
 
@@ -24,7 +28,9 @@ internal sealed class RestCall(HttpContext http, RestApi api, RestRoute route, P
 
     public PathValues Path { get; } = path;
 
-    public ILutraClient Node { get; } = node is CallerNode local ? local.On(api.Accounts.Of(http)) : node;
+    public ILutraClient Node { get; } = node is CallerNode local ? local.On(api.Accounts.Of(http), record) : node;
+
+    public AccessRecord? Record { get; } = record;
 
     /// <summary>The account of the caller's connection.</summary>
     public ClientAccount Client => Api.Accounts.Of(Http);
@@ -63,8 +69,11 @@ internal sealed class RestCall(HttpContext http, RestApi api, RestRoute route, P
     public void RequireNoQuery() => ParseQuery([]);
 
     /// <summary>Sends the revision of the store that was read or written.</summary>
-    public void SetRevision(Revision revision) =>
+    public void SetRevision(Revision revision)
+    {
+        Record?.Revision = revision;
         Http.Response.Headers[LutraHeaders.Revision] = revision.Value.ToString(CultureInfo.InvariantCulture);
+    }
 
     /// <summary>Sends the revision that wrote the key as its entity tag.</summary>
     public void SetEntityTag(Revision revision) =>
@@ -93,10 +102,17 @@ internal sealed class RestCall(HttpContext http, RestApi api, RestRoute route, P
 
     /// <summary>Reads text with which keys begin from the path, and checks its size.</summary>
     /// <param name="what">The start of a sentence, such as "The prefix".</param>
-    public string PrefixInPath(string what)
+    /// <param name="prefix">From the query, where no proxy merges its slashes. The path must be empty then.</param>
+    public string PrefixInPath(string what, byte[]? prefix = null)
     {
-        if (Path.First is not { IsEmpty: false } text || !PercentEncoding.TryDecode(text.Span, plusIsBlank: false, out var prefix)
-            || !System.Text.Unicode.Utf8.IsValid(prefix))
+        if (Path.First is { IsEmpty: false } text)
+        {
+            if (prefix is not null)
+                throw new RefusedException(Problem.Malformed($"{what} is both in the path and in the query. Specify only one."));
+            prefix = PercentEncoding.TryDecode(text.Span, plusIsBlank: false, out var decoded) ? decoded : null;
+        }
+
+        if (prefix is not [_, ..] || !System.Text.Unicode.Utf8.IsValid(prefix))
             throw new RefusedException(Problem.Malformed($"{what} must be in the path, as percent-encoded UTF-8."));
         CheckKeySize(prefix.Length);
         Count(prefix);
@@ -147,6 +163,13 @@ internal sealed class RestCall(HttpContext http, RestApi api, RestRoute route, P
         Body?.Release();
         SetRevision(result.Revision);
         return new ResultSender(result, reader, format, Client, Aborted);
+    }
+
+    /// <summary>Responds with a problem that is too frequent for an exception.</summary>
+    public void Refuse(Problem problem)
+    {
+        Record?.End(problem.Code);
+        ProblemWriter.Write(Http, problem);
     }
 
     public void Reply<T>(T value, System.Text.Json.Serialization.Metadata.JsonTypeInfo<T> shape)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Lutra.Keyspace.Auth;
+using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Rest;
 using Lutra.Server.Transport.Tls;
@@ -16,11 +17,13 @@ internal static class ConsoleCaller
         {
             var certificate = call.Http.Features.Get<CallerCertificate>();
             var credentials = RequestCredentials.OfHeader(call.Http.Request.Headers.Authorization, certificate);
+            call.Record?.Claim(credentials);
             var found = await call.Api.Authenticator.AuthenticateAsync(node, call.Client, credentials, showsData: false, call.Aborted);
             return node.Auth.CheckUser(found.Caller) is null ? found.Caller : null;
         }
         catch (LutraException refused) when (refused.Error is LutraError.InvalidToken or LutraError.LoginFailed or LutraError.AuthRevisionOld)
         {
+            call.Record?.End(refused);
             return null;
         }
     }

@@ -38,6 +38,19 @@ public sealed class HostFeatureTests : IDisposable
     }
 
     [Fact]
+    public async Task Requests_to_the_client_address_reach_the_access_log()
+    {
+        var (address, log) = ($"localhost:{LoopbackPorts.Next()}", Path.Combine(folder, "access.log"));
+        using var host = await StartAsync("logged", ("ClientAddress", address), ("AccessLog", log), ("AccessLogPrefixes", "a/,b/"));
+        await NodeOf(host).PutAsync("b/inside", "v");
+        using var http = new HttpClient();
+        await http.GetAsync($"http://{address}/key/c/other");
+        await http.GetAsync($"http://{address}/key/b/remote");
+        await Poll.UntilAsync(() => File.ReadAllText(log).Contains("b/remote", StringComparison.Ordinal));
+        Assert.Single(await File.ReadAllLinesAsync(log));
+    }
+
+    [Fact]
     public Task A_needed_replica_stops_when_the_shutdown_times_out() => StopNeededReplicaAsync(comesBack: false);
 
     [Fact]

@@ -75,7 +75,7 @@ public sealed class HeaviestClientTests(EtcdNode node) : IClassFixture<EtcdNode>
 
         Assert.Single(log);
         slow.Stop();
-        const string Request = "Slow request: GET /keys of prefix 'jobs/' from app:7 (user a�b) took";
+        const string Request = "Slow request: GET /keys of prefix 'jobs/' from app:7 (user a\\x0ab) took";
         Assert.Equal(
             [$"{Request} 5 s. It was the slowest of the last 10 s; 2 more took over 1 s.", $"{Request} 4 s. It was the slowest of the last 10 s; 0 more took over 1 s."], log);
     }

@@ -126,6 +126,12 @@ spec:
             {{- with .Values.quota }}
             - --quota={{ include "lutra.scalar" . }}
             {{- end }}
+            {{- if (.Values.accessLog).enabled }}
+            - {{ print "--access-log=" (.Values.accessLog.file | default "/dev/stdout") | quote }}
+            {{- with .Values.accessLog.prefixes }}
+            - {{ print "--access-log-prefixes=" (join "," . | replace "$" "$$") | quote }}
+            {{- end }}
+            {{- end }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

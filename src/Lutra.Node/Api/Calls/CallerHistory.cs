@@ -34,6 +34,7 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         async cursor =>
         {
             var page = cursor.ToPage();
+            path.Record?.Add("history", request.Range);
             RevertStep[] steps = [.. page.Items.Select(static item => item.Step)];
             if (!request.DryRun)
                 await new RevertWriter(store, request.DropEndedLeases).WriteAsync(steps, cancellationToken).ConfigureAwait(false);
@@ -99,7 +100,11 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         where TCursor : ResultCursor => path.RunAsync(RequestKind.Read(options), async (host, caller) =>
     {
         if (range is { } asked)
+        {
+            path.Record?.Add("history", asked);
             Refusal.ThrowIf(OperationRules.Check(new RangeOperation(asked)));
+        }
+
         if (options.Consistency == Consistency.Linearizable)
         {
             await host.UpToDateAsync(cancellationToken).ConfigureAwait(false);

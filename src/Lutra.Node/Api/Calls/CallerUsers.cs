@@ -9,14 +9,17 @@ internal sealed class CallerUsers(RequestPath path) : ILutraUsers
 {
     // Access is checked before the password is hashed, which is expensive, and again when the change is applied.
     public ValueTask<AuthChangeResult> ChangeAsync(AuthChange change, CancellationToken cancellationToken = default) => path.RunAsync(
-        RequestKind.Replicated(Access.Root), (host, caller) => host.Users.ChangeAsync(change, caller, path.Client, cancellationToken),
+        RequestKind.Replicated(Access.Root),
+        (host, caller) => path.AuditAsync([AuditText.Of(change)], host.Users.ChangeAsync(change, caller, path.Client, cancellationToken)),
         cancellationToken);
 
     /// <param name="changes">Describes the command for the audit log.</param>
     public async ValueTask ReplaceAsync(ReplaceAccountsCommand command, IEnumerable<string> changes, CancellationToken cancellationToken)
     {
         await path.RunAsync(
-            RequestKind.Replicated(Access.Root), (host, caller) => host.Users.ReplaceAsync(command, caller, cancellationToken),
+            RequestKind.Replicated(Access.Root),
+            (host, caller) => path.AuditAsync(
+                changes.Select(static change => $"apply: {change}"), host.Users.ReplaceAsync(command, caller, cancellationToken)),
             cancellationToken).ConfigureAwait(false);
     }
 
@@ -24,6 +27,8 @@ internal sealed class CallerUsers(RequestPath path) : ILutraUsers
     {
         var auth = await CurrentAsync(cancellationToken).ConfigureAwait(false);
         Refusal.ThrowIf(auth.CheckRoot(path.Caller));
+        if (revealsHashes)
+            path.Audit("export the password hashes");
         return auth;
     }
 

@@ -33,12 +33,19 @@ internal sealed class RequestPath(NodeLifecycle node, ClientAccount client, Call
 
     public Credential Credential { get; init; }
 
-    /// <summary>The same caller on another connection.</summary>
-    public RequestPath On(ClientAccount connection) => new(node, connection, caller, reauthenticate, waitsForStart) { Credential = Credential };
+    /// <summary>Null for the embedding program, and if nothing would be logged.</summary>
+    public AccessRecord? Record { get; private init; }
+
+    /// <summary>The same caller in one request of a connection.</summary>
+    public RequestPath On(ClientAccount connection, AccessRecord? record)
+    {
+        record?.Identify(caller.Name, Credential.Kind);
+        return new(node, connection, caller, reauthenticate, waitsForStart) { Credential = Credential, Record = record };
+    }
 
     /// <summary>The path for users and history, for which every caller inside the process waits for the start.</summary>
     public RequestPath WaitingIfInside() =>
-        new(node, client, caller, reauthenticate, waitsForStart: caller.Kind == CallerKind.Inside) { Credential = Credential };
+        new(node, client, caller, reauthenticate, waitsForStart: caller.Kind == CallerKind.Inside) { Credential = Credential, Record = Record };
 
     /// <summary>Runs a request. With a static handler, this allocates nothing once the node has started.</summary>
     public ValueTask<TResult> RunAsync<TRequest, TResult>(
@@ -68,6 +75,34 @@ internal sealed class RequestPath(NodeLifecycle node, ClientAccount client, Call
             access.Check();
             return item;
         });
+    }
+
+    /// <summary>Waits for an administrative action, and logs it unless it was certainly not done.</summary>
+    public async ValueTask<TResult> AuditAsync<TResult>(IEnumerable<string> actions, ValueTask<TResult> running)
+    {
+        try
+        {
+            var result = await running.ConfigureAwait(false);
+            Audit(actions);
+            return result;
+        }
+        catch (Exception failure) when (failure is not LutraException { CertainlyNotDone: true })
+        {
+            // Otherwise a client could avoid the record by disconnecting.
+            Audit(actions.Select(static action => $"{action} (outcome unknown)"));
+            throw;
+        }
+    }
+
+    /// <summary>Logs what the caller has done.</summary>
+    public void Audit(params IEnumerable<string> actions)
+    {
+        var who = caller.Kind == CallerKind.Inside ? "this process" : AuditText.Who(caller.Name, Credential.Kind, client.Address);
+        foreach (var action in actions)
+        {
+            Record?.AddAction(action);
+            node.Audit.Action(who, action);
+        }
     }
 
     /// <summary>Returns once this node has applied everything that was committed at the time of the call.</summary>

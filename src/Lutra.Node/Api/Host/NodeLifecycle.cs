@@ -21,6 +21,7 @@ internal sealed class NodeLifecycle
         Options = options;
         this.reporter = reporter;
         this.log = log;
+        Audit = new AuditLog(options, log);
         Startup = new StartupWait(this, options);
         Stopped = FollowAsync();
     }
@@ -28,6 +29,8 @@ internal sealed class NodeLifecycle
     public LutraNodeOptions Options { get; }
 
     public DateTimeOffset Now => (Options.Tuning.Time ?? TimeProvider.System).GetUtcNow();
+
+    public AuditLog Audit { get; }
 
     public StartupWait Startup { get; }
 
@@ -106,6 +109,7 @@ internal sealed class NodeLifecycle
         {
             if (stopping)
                 throw new LutraException(LutraError.Stopped, "The node has stopped and cannot start again. Create another one.");
+            Audit.Access?.Open();
             running ??= NodeHost.Start(Options, log, reporter);
             startedOrStopped.TrySetResult();
         }

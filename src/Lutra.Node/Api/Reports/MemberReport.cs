@@ -128,6 +128,9 @@ internal sealed record MemberReport
 
     public long Dropped { get; set; }
 
+    /// <summary>Null unless the access log has dropped lines in the last hour. Since 0.5.0.</summary>
+    public string? AccessLogLoss { get; set; }
+
     /// <summary>The heaviest and the most limited clients. Only for root.</summary>
     public ReportedClient[] Clients { get; set; } = [];
 

@@ -191,6 +191,22 @@ public sealed record LutraNodeOptions
     /// </summary>
     public int BcryptCost { get => Get(OptionTable.BcryptCost); init => Set(OptionTable.BcryptCost, value); }
 
+    /// <summary>A file that gets a line of JSON for each request over the network; null: none. Option: --access-log.</summary>
+    public string? AccessLog { get => Get(OptionTable.AccessLog); init => Set(OptionTable.AccessLog, value); }
+
+    /// <summary>Only requests for keys with these prefixes are logged. Empty: all requests. Option: --access-log-prefixes.</summary>
+    public IReadOnlyList<string> AccessLogPrefixes
+    {
+        get => Get(OptionTable.AccessLogPrefixes);
+        init => Set(OptionTable.AccessLogPrefixes, value);
+    }
+
+    /// <summary>The size at which the access log is rotated. Default: 64 MiB. Option: --access-log-max-bytes.</summary>
+    public long AccessLogMaxBytes { get => Get(OptionTable.AccessLogMaxBytes); init => Set(OptionTable.AccessLogMaxBytes, value); }
+
+    /// <summary>How many rotated access logs are kept. Default: 4. Option: --access-log-max-files.</summary>
+    public int AccessLogMaxFiles { get => Get(OptionTable.AccessLogMaxFiles); init => Set(OptionTable.AccessLogMaxFiles, value); }
+
     /// <summary>Seconds after which a token that was not used at this node expires there. Option: --auth-token-ttl.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public int TokenTtlSeconds { get => Get(OptionTable.AuthTokenTtl); init => Set(OptionTable.AuthTokenTtl, value); }

@@ -60,10 +60,14 @@ internal sealed class NodeOptionRules(LutraNodeOptions options)
         foreach (var option in OptionTable.All.Where(options.Values.Has))
         {
             Add(option.ErrorIn(options.Values, names));
-            if (option.Needs is { } needed && !options.Values.Has(needed))
+            if (option.Needs is { } needed && !options.Values.Has(needed) && !IsAssignedDefault(option))
                 errors.Add($"{options.OriginOf(option)} needs {names[needed]}.");
         }
     }
+
+    // The configuration binder assigns every property, also with the value that it has.
+    private bool IsAssignedDefault(OptionInfo option) =>
+        options.Values.OriginOf(option) is null && options.Values.Equals(options.Values.Without(option));
 
     private void CheckHeartbeatsPerElection()
     {

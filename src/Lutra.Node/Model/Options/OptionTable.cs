@@ -223,6 +223,18 @@ internal static class OptionTable
     public static readonly ListOption LogOutputs = new("log-outputs", "Where the log goes: stderr, stdout and files")
     { Default = ["stderr"] };
 
+    public static readonly TextOption AccessLog = new("access-log", "FILE", "Write a line of JSON for each request to this file")
+    { Property = nameof(LutraNodeOptions.AccessLog), DefaultText = "none", ExtendsEtcd = true };
+
+    public static readonly ListOption AccessLogPrefixes = new("access-log-prefixes", "Log only requests for keys with these prefixes")
+    { Property = nameof(LutraNodeOptions.AccessLogPrefixes), DefaultText = "all requests", Needs = AccessLog };
+
+    public static readonly NumberOption<long> AccessLogMaxBytes = new("access-log-max-bytes", "SIZE", "Rotate the access log at this size")
+    { Property = nameof(LutraNodeOptions.AccessLogMaxBytes), Bounds = new(1024, Unit: Bytes), Default = 64 << 20, Needs = AccessLog };
+
+    public static readonly NumberOption<int> AccessLogMaxFiles = new("access-log-max-files", "NUMBER", "Keep this many rotated access logs")
+    { Property = nameof(LutraNodeOptions.AccessLogMaxFiles), Bounds = new(1, 1000), Default = 4, Needs = AccessLog };
+
     // Continuous backup.
     public static readonly TextOption BackupTo = new(
         "backup-to", "DIR|s3://BUCKET/PREFIX", "Back up every write continuously to this destination, the same for all nodes")

@@ -19,11 +19,26 @@ internal sealed class MemberTasks(
     private readonly SortedDictionary<MemberId, string> told = [];
     private readonly MajorityProof proof = new(raft, peers);
     private int ticks;
+    private Configuration logged = raft.Configuration;
 
     public void Tick()
     {
+        if (!ReferenceEquals(raft.Configuration, logged) && raft.ConfigurationIndex <= raft.Commit)
+            LogMembers();
         if (!IsDue() || !TryChange())
             proof.Discard();
+    }
+
+    // On every node, and also for the changes that no client asked for.
+    private void LogMembers()
+    {
+        if (Describe(raft.Configuration) is var members && members != Describe(logged))
+            log(new NodeEvent(NodeEventLevel.Information, $"Audit: the members are now {members}") { IsAudit = true });
+        logged = raft.Configuration;
+
+        static string Describe(Configuration configuration) => string.Join(", ", configuration.Members.Select(member =>
+            $"{(member.Label.Length > 0 ? member.Label : member.Id)} at {member.PeerAddress}"
+            + (member.Role == MemberRole.Learner ? " (learner)" : "")));
     }
 
     private bool IsDue() => raft.Role == RoleName.Leader && (++ticks % TicksPerLook == 0 || proof.IsPending)

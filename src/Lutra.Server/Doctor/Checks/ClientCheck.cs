@@ -5,7 +5,7 @@ using Lutra.Server.Logging;
 
 namespace Lutra.Server.Doctor.Checks;
 
-/// <summary>Finds nodes that throttle their clients, and limits that are nearly reached.</summary>
+/// <summary>Finds nodes that throttle their clients or fail to log them, and limits that are nearly reached.</summary>
 internal static class ClientCheck
 {
     public static IEnumerable<Finding> Of(ClusterView cluster)
@@ -14,6 +14,8 @@ internal static class ClientCheck
         {
             if (node.Throttled + node.Dropped > 0)
                 yield return Throttling(cluster, node);
+            if (node.AccessLogLoss is not null)
+                yield return AccessLogLoss(cluster, node);
             foreach (var limit in node.Capacity ?? [])
             {
                 var level = limit.Reached ? FindingLevel.Problem : FindingLevel.Warning;
@@ -21,6 +23,10 @@ internal static class ClientCheck
             }
         }
     }
+
+    private static Finding AccessLogLoss(ClusterView cluster, MemberReport node) => new(
+        "access_log", node.Name, FindingLevel.Warning, $"The access log of node {node.Name} has dropped {node.AccessLogLoss}.",
+        $"Check the space and the speed of its disk, or log fewer requests with {cluster.Names[OptionTable.AccessLogPrefixes]}.");
 
     private static Finding Throttling(ClusterView cluster, MemberReport node)
     {

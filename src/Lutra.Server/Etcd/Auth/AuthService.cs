@@ -51,8 +51,9 @@ internal static class AuthService
     private static async ValueTask<IMessage> AuthenticateAsync(EtcdCall call, Pb.AuthenticateRequest request)
     {
         var node = call.Api.Node!;
+        call.Record?.AddLogin(request.Name);
         if (node.Auth is { IsEnabled: true } auth && auth.Users.TryGetValue(request.Name, out var user) && user.NoPassword)
-            throw new GrpcException(EtcdErrors.NoPasswordUser);
+            throw new GrpcException(EtcdErrors.NoPasswordUser) { Refusal = new(LutraError.LoginFailed, "This user has no password.") };
         var token = await call.Api.Authenticator.LoginAsync(node, call.Client, request.Name, request.Password, call.Cancellation);
         return new Pb.AuthenticateResponse { Header = call.Header().ToMessage(), Token = token };
     }

@@ -67,6 +67,7 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
         switch (failure)
         {
             case RefusedException { Problem: var problem }:
+                AccessRecords.Refuse(api.Node, route.MethodPath, api.Accounts.Of(http), problem);
                 Refuse(http.Response, problem.Status, GrpcStatusCode.PermissionDenied, problem.Detail ?? problem.Error, isStream: false);
                 return GrpcStatusCode.PermissionDenied;
             case BadHttpRequestException refused when !http.RequestAborted.IsCancellationRequested:

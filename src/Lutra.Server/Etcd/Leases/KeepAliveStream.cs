@@ -1,5 +1,7 @@
 using System.Threading.Channels;
+using Lutra.Node.Api;
 using Lutra.Protocol;
+using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
 
@@ -92,12 +94,20 @@ internal sealed class KeepAliveStream(EtcdCall call)
     // An expired lease is no error; its TTL is 0.
     private async Task<long> RenewAsync(long lease, int chargedBytes, CancellationToken stop)
     {
+        var record = call.BeginRecord();
         try
         {
-            return (await (await call.AuthenticateAsync()).KeepAliveAsync(lease, stop)).TtlSeconds;
+            var caller = await call.AuthenticateAsync(record);
+            record?.Identify(caller.Caller.Name, caller.Credential.Kind);
+            var status = await caller.KeepAliveAsync(lease, stop);
+            record?.End(AccessRecord.Ok);
+            return status.TtlSeconds;
         }
-        catch (LutraException gone) when (gone.Error == LutraError.LeaseNotFound)
+        catch (LutraException refused)
         {
+            record?.End(refused);
+            if (refused.Error != LutraError.LeaseNotFound)
+                throw;
             return 0;
         }
         finally

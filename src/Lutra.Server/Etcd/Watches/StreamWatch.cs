@@ -15,6 +15,8 @@ internal sealed class StreamWatch(long id, bool wantsProgress, bool isFragmented
 
     public WatchReader Reader => source!;
 
+    public AccessRecord? Record { get; private set; }
+
     public bool IsClosed { get; private set; }
 
     /// <summary>Whether events were sent since the last progress check.</summary>
@@ -22,7 +24,7 @@ internal sealed class StreamWatch(long id, bool wantsProgress, bool isFragmented
 
     /// <summary>Throws <see cref="LutraException"/> if the watch cannot start.</summary>
     /// <param name="open">Starts the watch, given a callback for new events.</param>
-    public void Open(Func<Action, WatchReader> open) => source = open(Signal);
+    public void Open(Func<Action, WatchReader> open, AccessRecord? record = null) => (source, Record) = (open(Signal), record);
 
     /// <summary>Queues the watch in its stream, once until <see cref="ClearSignal"/>. Thread-safe.</summary>
     public void Signal()

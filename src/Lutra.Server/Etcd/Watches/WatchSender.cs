@@ -1,6 +1,7 @@
 using System.Buffers;
 using Lutra.Node.Admission;
 using Lutra.Node.Watches;
+using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
 
@@ -83,6 +84,7 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
             worked = true;
             FlushPending(watch);
             Remove(watch.Id);
+            watch.Record?.End(compacted);
             SendCompacted(watch.Id, compacted);
         }
         catch (LutraException denied) when (denied.Error == LutraError.Denied && watches.Count > 1)
@@ -91,8 +93,14 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
             worked = true;
             FlushPending(watch);
             Remove(watch.Id);
+            watch.Record?.End(denied);
             var reason = GrpcException.Of(denied, writes: false).Reason;
             WatchResponseWriter.WriteStatus(reply, headerAt(Revision.None), watch.Id, canceled: true, reason: reason);
+        }
+        catch (LutraException ended)
+        {
+            watch.Record?.End(ended);
+            throw;
         }
 
         FlushPending(watch);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Lutra.Node.Platform;
 using Lutra.Protocol;
+using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
 using Pb = Lutra.Protocol.Etcd;
 
@@ -102,14 +103,16 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
     private async ValueTask CreateAsync(Pb.WatchCreateRequest request)
     {
         CallerNode node;
+        var record = call.BeginRecord();
         try
         {
-            node = await call.AuthenticateAsync();
+            node = (await call.AuthenticateAsync(record)).On(call.Client, record);
             call.Count(request.Key.Span, node);
             node.CheckWatch(WatchCreation.RangeOf(request));
         }
         catch (LutraException denied)
         {
+            record?.End(denied);
             Refuse(GrpcException.Of(denied, writes: false).Reason);
             return;
         }
@@ -118,6 +121,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         var refusal = creation.Refusal ?? (request.WatchId != 0 && sender.Has(request.WatchId) ? DuplicateId : null);
         if (refusal is not null)
         {
+            record?.End(ProblemCodes.InvalidArgument);
             Refuse(refusal);
             return;
         }
@@ -125,16 +129,18 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         var watch = new StreamWatch(request.WatchId != 0 ? request.WatchId : NextId(), request.ProgressNotify, request.Fragment, BecameReady);
         try
         {
-            watch.Open(signal => node.On(call.Client).OpenWatchReader(creation.Operation, signal));
+            watch.Open(signal => node.OpenWatchReader(creation.Operation, signal), record);
         }
         catch (LutraException compacted) when (compacted.Error == LutraError.Compacted)
         {
+            record?.End(compacted);
             SendStatus(watch.Id, created: true);
             sender.SendCompacted(watch.Id, compacted);
             return;
         }
         catch (LutraException refused) when (refused.Error is LutraError.Overloaded or LutraError.TooLarge)
         {
+            record?.End(refused);
             Refuse(GrpcException.Of(refused, writes: false).Message);
             return;
         }

@@ -1,5 +1,4 @@
 using Lutra.Server.Calls.Errors;
-using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
 
 namespace Lutra.Server.Rest.Keys;
@@ -27,7 +26,7 @@ internal static class ConditionalWrite
 
         var seen = (RangeResult)result.Results[0];
         call.SetRevision(result.Revision);
-        ProblemWriter.Write(call.Http, Problem.CompareFailed(seen.KeyValues.IsEmpty ? 0 : seen.KeyValues[0].ModRevision.Value));
+        call.Refuse(Problem.CompareFailed(seen.KeyValues.IsEmpty ? 0 : seen.KeyValues[0].ModRevision.Value));
         return null;
     }
 }

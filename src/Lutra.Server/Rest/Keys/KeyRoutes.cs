@@ -34,7 +34,7 @@ internal static class KeyRoutes
         await sender.MeasureAsync();
         if (sender.Root.Keys == 0)
         {
-            ProblemWriter.Write(call.Http, Problem.KeyNotFound);
+            call.Refuse(Problem.KeyNotFound);
             return;
         }
 
@@ -42,7 +42,7 @@ internal static class KeyRoutes
         var revision = sender.Root.LastModRevision;
         call.SetEntityTag(new Revision(revision));
         if (precondition.Match is { } match && !match.Has(revision))
-            ProblemWriter.Write(call.Http, Problem.CompareFailed(revision));
+            call.Refuse(Problem.CompareFailed(revision));
         else if (precondition.NoneMatch is { } none && none.Has(revision))
             response.StatusCode = StatusCodes.Status304NotModified;
         else

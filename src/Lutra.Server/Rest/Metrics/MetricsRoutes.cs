@@ -34,6 +34,9 @@ internal static class MetricsRoutes
         if (call.Api.LocalNode() is { } local)
             ClientMetrics.Write(text, local.Clients, call.Api.ConnectionsMax, showsPrefixes: !local.Auth.IsEnabled);
         CertificateMetrics.Write(text, call.Api.Certificates, call.Api.LocalNode()?.Lifecycle.Running?.Tls as PeerTls);
+        text.One(
+            "lutra_access_log_dropped_total", MetricKind.Counter, "Lines that could not be written to the access log.",
+            call.Api.LocalNode()?.Lifecycle.Audit.Access?.Dropped?.Count ?? 0);
         call.Api.HttpMetrics.Write(text);
         call.Api.ProcessMetrics.Write(text);
         var body = text.ToBytes();

@@ -43,6 +43,7 @@ internal static class AuthRoutes
     {
         call.RequireNoQuery();
         var body = await JsonBody.ReadAsync(call, static (body, _) => body, LutraJson.Strict.LoginBody);
+        call.Record?.AddLogin(body.Name);
         var token = call.Api.LocalNode() is { } local
             ? await call.Api.Authenticator.LoginAsync(local, call.Client, body.Name, body.Password, call.Aborted)
             : await call.Node.Users.LoginAsync(body.Name, body.Password, call.Aborted);

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Lutra.Node.Watches;
+using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Requests;
@@ -54,6 +55,7 @@ internal static class WatchRoutes
         }
         catch (LutraException ended) when (response.HasStarted)
         {
+            call.Record?.End(ended);
             await stream.EndAsync(ErrorMap.ToProblem(ended), call.Aborted);
         }
         catch (OperationCanceledException) when (response.HasStarted && !call.Aborted.IsCancellationRequested)

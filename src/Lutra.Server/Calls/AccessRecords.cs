@@ -1,0 +1,81 @@
+using System.Text.Json;
+using Lutra.Node;
+using Lutra.Node.Admission;
+using Lutra.Node.Api;
+using Lutra.Protocol;
+using Lutra.Server.Calls.Auth;
+using Lutra.Server.Calls.Errors;
+using Lutra.Server.Logging;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Lutra.Server.Calls;
+
+/// <summary>Begins and ends the <see cref="AccessRecord"/> of a request, in the same terms for all APIs.</summary>
+internal static class AccessRecords
+{
+    /// <summary>Lends the server's log to a node that has none, and writes pending lines when the server has stopped.</summary>
+    public static void Attach(Func<LutraNode?> node, ILoggerFactory logging, CancellationToken stopped)
+    {
+        var logger = new PrintableLogging.Logger(logging.CreateLogger(AuditLog.Category));
+        node()?.Lifecycle.Audit.Log ??= Write;
+        stopped.Register(() => node()?.Lifecycle.Audit.Flush());
+
+        void Write(NodeEvent happened)
+        {
+            var level = happened.Level == NodeEventLevel.Information ? LogLevel.Information : LogLevel.Warning;
+            logger.Audit(level, happened.Message);
+        }
+    }
+
+    /// <summary>Returns null if nothing would be logged: there is no access log, and nobody is denied.</summary>
+    public static AccessRecord? Begin(LutraNode node, string call, ClientAccount client, RequiredAccess access, bool isOpenEnded)
+    {
+        var audit = node.Lifecycle.Audit;
+        return audit.Access is null && !node.Auth.IsEnabled ? null : new AccessRecord(audit, call, client.Address)
+        {
+            IsOpenEnded = isOpenEnded,
+            IsSelected = access != RequiredAccess.None && audit.Access is { SelectsAll: true },
+        };
+    }
+
+    /// <summary>Records a request that was refused before it reached its API.</summary>
+    public static void Refuse(LutraNode? node, string call, ClientAccount client, Problem problem)
+    {
+        if (node is not null)
+            new AccessRecord(node.Lifecycle.Audit, call, client.Address).End(problem);
+    }
+
+    /// <summary>Notes who the caller claims to be, in case that authentication fails.</summary>
+    public static void Claim(this AccessRecord record, in RequestCredentials given) => record.Identify(
+        given.Name,
+        given.Token is not null ? CredentialKind.Token : given.Name is not null ? CredentialKind.Password : CredentialKind.None);
+
+    public static void End(this AccessRecord record, Exception failure)
+    {
+        switch (failure)
+        {
+            case LutraException refused:
+                record.End(ErrorMap.ToProblem(refused));
+                break;
+            case RefusedException refused:
+                record.End(refused.Problem);
+                break;
+            case BadHttpRequestException:
+                record.End(ProblemCodes.InvalidArgument);
+                break;
+            default:
+                record.End(failure is OperationCanceledException or IOException ? AccessRecord.Cancelled : ProblemCodes.InternalError);
+                break;
+        }
+    }
+
+    public static void End(this AccessRecord record, GrpcStatusCode status, string message) => record.End(
+        JsonNamingPolicy.SnakeCaseLower.ConvertName(status.ToString()),
+        status is GrpcStatusCode.PermissionDenied or GrpcStatusCode.Unauthenticated ? message : null);
+
+    // The details of other problems may quote a value.
+    private static void End(this AccessRecord record, Problem problem) => record.End(
+        problem.Code,
+        problem.Status == StatusCodes.Status401Unauthorized || problem.Code == ProblemCodes.Denied ? problem.Detail ?? "" : null);
+}

@@ -1,0 +1,27 @@
+using Microsoft.Extensions.Logging;
+
+namespace Lutra.Server.Logging;
+
+/// <summary>Makes every message one line of <see cref="PrintableText"/>, because many quote what clients and peers have sent.</summary>
+internal sealed class PrintableLogging(ILoggerFactory inner) : ILoggerFactory
+{
+    public static ILoggerFactory Create(Action<ILoggingBuilder> configure) => new PrintableLogging(LoggerFactory.Create(configure));
+
+    public ILogger CreateLogger(string categoryName) => new Logger(inner.CreateLogger(categoryName));
+
+    public void AddProvider(ILoggerProvider provider) => inner.AddProvider(provider);
+
+    public void Dispose() => inner.Dispose();
+
+    internal sealed class Logger(ILogger inner) : ILogger
+    {
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => inner.BeginScope(state);
+
+        public bool IsEnabled(LogLevel logLevel) => inner.IsEnabled(logLevel);
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            inner.Log(logLevel, eventId, state, exception, (fields, failure) => PrintableText.Of(formatter(fields, failure)));
+    }
+}
