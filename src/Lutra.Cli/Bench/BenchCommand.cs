@@ -104,7 +104,7 @@ internal sealed class BenchCommand : ClientCommand
     {
         if (!writer.IsTable)
             return await run((_, _, _) => { });
-        var errors = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(Console.Error) });
+        var errors = ErrorOutput.Styled;
         return await errors.Progress().AutoClear(true).StartAsync(async context =>
         {
             var task = context.AddTask("connecting");

@@ -62,6 +62,6 @@ internal sealed class DelCommand : ClientCommand
             return false;
         }
 
-        return AnsiConsole.Confirm($"Delete {keys}?", defaultValue: false);
+        return ResultWriter.Styled.Confirm($"Delete {keys}?", defaultValue: false);
     }
 }

@@ -84,6 +84,6 @@ internal static class DemoCommand
             : line.Contains("(lost)", StringComparison.Ordinal) ? "\e[31m"
             : line.StartsWith("  ", StringComparison.Ordinal) ? "\e[2m"
             : "";
-        Console.Out.WriteLine(colour.Length == 0 ? line : $"{colour}{line}\e[0m");
+        StandardStreams.RawOut.WriteLine(colour.Length == 0 ? line : $"{colour}{line}\e[0m");
     }
 }

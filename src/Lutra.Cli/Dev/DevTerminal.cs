@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Cli.Output;
 using Lutra.Cli.Shell.Editing;
 
 namespace Lutra.Cli.Dev;
@@ -36,13 +37,13 @@ internal sealed class DevTerminal : IDevStatusView, IShellTerminal
     public void Write(string text)
     {
         lock (gate)
-            Console.Out.Write(text);
+            StandardStreams.RawOut.Write(text);
     }
 
     public void Clear()
     {
         lock (gate)
-            Console.Out.Write($"\e[{fixedLines + 1};1H\e[J");
+            StandardStreams.RawOut.Write($"\e[{fixedLines + 1};1H\e[J");
     }
 
     public void Show(IReadOnlyList<DevNodeState> states)
@@ -80,12 +81,12 @@ internal sealed class DevTerminal : IDevStatusView, IShellTerminal
         var width = Math.Max(20, size.Width);
         for (var at = 0; at < states.Count; at++)
         {
-            var text = states[at].ToString();
+            var text = PrintableText.Of(states[at].ToString());
             drawn.Append($"\e[{at + 1};1H\e[2K{Colour(states[at])}{(text.Length < width ? text : text[..(width - 1)])}\e[0m");
         }
 
         drawn.Append($"\e[{fixedLines};1H\e[2K\e[2m{new string('─', width - 1)}\e[0m{RestoreCursor}");
-        Console.Out.Write(drawn);
+        StandardStreams.RawOut.Write(drawn);
     }
 
     /// <summary>Restores scrolling of the whole terminal. Nothing is drawn afterwards.</summary>
@@ -94,7 +95,7 @@ internal sealed class DevTerminal : IDevStatusView, IShellTerminal
         lock (gate)
         {
             isOver = true;
-            Console.Out.Write($"{SaveCursor}\e[r{RestoreCursor}");
+            StandardStreams.RawOut.Write($"{SaveCursor}\e[r{RestoreCursor}");
         }
     }
 

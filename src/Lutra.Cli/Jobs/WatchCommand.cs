@@ -99,7 +99,7 @@ internal sealed class WatchCommand : JobCommand
         var line = change.IsDelete ? $"\t{name}{before}" : $"\t{name}\t{ResultWriter.Text(change.Current.Value.Span)}{before}";
         var word = change.IsDelete ? "DELETE" : "PUT";
         if (writer.IsTable)
-            AnsiConsole.MarkupLineInterpolated($"[{(change.IsDelete ? "red" : "green")}]{word}[/]{line}");
+            ResultWriter.Styled.MarkupLineInterpolated($"[{(change.IsDelete ? "red" : "green")}]{word}[/]{line}");
         else
             Console.Out.WriteLine(word + line);
     }

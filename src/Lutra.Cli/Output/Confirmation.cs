@@ -8,7 +8,7 @@ internal static class Confirmation
     public static async Task<bool> AskAsync(string question, CancellationToken cancellationToken)
     {
         if (!Console.IsInputRedirected && !Console.IsOutputRedirected)
-            return await new ConfirmationPrompt(question) { DefaultValue = false }.ShowAsync(AnsiConsole.Console, cancellationToken);
+            return await new ConfirmationPrompt(question) { DefaultValue = false }.ShowAsync(ResultWriter.Styled, cancellationToken);
         ErrorOutput.Write("Nothing was changed. Confirm with --yes, because this is not a terminal.");
         return false;
     }

@@ -5,14 +5,14 @@ namespace Lutra.Cli.Output;
 /// <summary>Writes errors and hints to standard error, with colours on a terminal.</summary>
 internal static class ErrorOutput
 {
-    private static readonly IAnsiConsole Error = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(Console.Error) });
+    public static readonly IAnsiConsole Styled = AnsiConsole.Create(new() { Out = new AnsiConsoleOutput(StandardStreams.RawError) });
 
     public static void Write(string message)
     {
         if (Console.IsErrorRedirected)
             Console.Error.WriteLine($"Error: {message}");
         else
-            Error.MarkupLineInterpolated($"[red]Error:[/] {message}");
+            Styled.MarkupLineInterpolated($"[red]Error:[/] {PrintableText.Of(message, keepsLines: true)}");
     }
 
     /// <summary>Writes a warning.</summary>
@@ -23,7 +23,7 @@ internal static class ErrorOutput
         if (Console.IsErrorRedirected)
             Console.Error.WriteLine(message);
         else
-            Error.MarkupLineInterpolated($"[grey]{message}[/]");
+            Styled.MarkupLineInterpolated($"[grey]{PrintableText.Of(message, keepsLines: true)}[/]");
     }
 
     /// <summary>Writes the error and returns its exit code.</summary>

@@ -12,8 +12,9 @@ internal sealed class ResultWriter(OutputFormat asked)
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     // A pipe never receives escape codes.
-    private static readonly IAnsiConsole Out = AnsiConsole.Create(new AnsiConsoleSettings
+    public static readonly IAnsiConsole Styled = AnsiConsole.Create(new AnsiConsoleSettings
     {
+        Out = new AnsiConsoleOutput(StandardStreams.RawOut),
         Ansi = Console.IsOutputRedirected ? AnsiSupport.No : AnsiSupport.Detect,
         ColorSystem = Console.IsOutputRedirected ? ColorSystemSupport.NoColors : ColorSystemSupport.Detect,
     });
@@ -27,36 +28,27 @@ internal sealed class ResultWriter(OutputFormat asked)
 
     public static void Json(JsonNode node) => Console.Out.WriteLine(node.ToJsonString(Console.IsOutputRedirected ? null : Indented));
 
-    /// <summary>Writes a value unchanged. Adds a line end on a terminal, or if the format was chosen explicitly.</summary>
+    /// <summary>A terminal gets the value as text. A pipe gets its bytes, with a line end only if a format was chosen.</summary>
     public void WriteValue(ReadOnlySpan<byte> value)
     {
+        if (!Console.IsOutputRedirected)
+        {
+            Console.Out.WriteLine(PrintableText.Of(value, keepsLines: true));
+            return;
+        }
+
         Console.Out.Flush();
         StandardStreams.Output.Write(value);
-        if (!Console.IsOutputRedirected || asked != OutputFormat.Auto)
+        if (asked != OutputFormat.Auto)
             StandardStreams.Output.Write("\n"u8);
         StandardStreams.Output.Flush();
     }
 
     /// <summary>Returns keys and values as one line. Control characters and invalid UTF-8 become \xNN.</summary>
-    public static string Text(ReadOnlySpan<byte> bytes)
-    {
-        var text = new StringBuilder();
-        while (!bytes.IsEmpty)
-        {
-            var status = Rune.DecodeFromUtf8(bytes, out var rune, out var consumed);
-            if (status == System.Buffers.OperationStatus.Done && !Rune.IsControl(rune))
-                text.Append(rune.ToString());
-            else
-                foreach (var odd in bytes[..consumed])
-                    text.Append(System.Globalization.CultureInfo.InvariantCulture, $"\\x{odd:x2}");
-            bytes = bytes[consumed..];
-        }
-
-        return text.ToString();
-    }
+    public static string Text(ReadOnlySpan<byte> bytes) => PrintableText.Of(bytes);
 
     /// <summary>Returns a text as one line, with control characters as \xNN.</summary>
-    public static string Text(string name) => Text(Encoding.UTF8.GetBytes(name));
+    public static string Text(string name) => PrintableText.Of(name);
 
     /// <summary>Uses base64 for keys and values that are not UTF-8.</summary>
     public static JsonObject Json(KeyValue found, bool withValue = true)
@@ -85,8 +77,8 @@ internal sealed class ResultWriter(OutputFormat asked)
         foreach (var column in columns)
             table.AddColumn(new TableColumn(new Markup($"[bold]{Markup.Escape(column)}[/]")));
         foreach (var row in rows)
-            table.AddRow(row.Select(cell => new Markup(Markup.Escape(cell))).ToArray());
-        Out.Write(table);
+            table.AddRow(row.Select(cell => new Markup(Markup.Escape(PrintableText.Of(cell, keepsLines: true)))).ToArray());
+        Styled.Write(table);
     }
 
     /// <summary>Like <see cref="Rows"/>, for cells that must not be split, such as addresses.</summary>

@@ -4,6 +4,7 @@ namespace Lutra.Cli.Output;
 
 /// <summary>
 /// Replaces the console's output streams where they are redirected, so that text is UTF-8 in every locale and failed writes are noticed.
+/// No command can send control characters to a terminal or to standard error through <see cref="Console"/>.
 /// </summary>
 internal static class StandardStreams
 {
@@ -13,6 +14,12 @@ internal static class StandardStreams
     public static Stream Output { get; } =
         Console.IsOutputRedirected && !OperatingSystem.IsWindows() ? new StandardStream(OutputDescriptor) : Console.OpenStandardOutput();
 
+    /// <summary>Standard output for the program's own escape sequences. Text in them must be <see cref="PrintableText"/>.</summary>
+    public static TextWriter RawOut { get => field ?? Console.Out; private set; }
+
+    /// <summary>Like <see cref="RawOut"/>, for standard error.</summary>
+    public static TextWriter RawError { get => field ?? Console.Error; private set; }
+
     /// <summary>Call once at the start of the process.</summary>
     public static void Install()
     {
@@ -21,6 +28,11 @@ internal static class StandardStreams
             Console.SetOut(new StreamWriter(Output, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true });
         if (Console.IsErrorRedirected)
             Console.SetError(new StreamWriter(new ErrorStream(Console.OpenStandardError()), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true });
+
+        (RawOut, RawError) = (Console.Out, Console.Error);
+        Console.SetError(new PrintableWriter(RawError));
+        if (!Console.IsOutputRedirected)
+            Console.SetOut(new PrintableWriter(RawOut));
     }
 
     /// <summary>Standard error. A message that cannot be written must not end the process.</summary>

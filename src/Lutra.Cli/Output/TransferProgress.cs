@@ -33,7 +33,7 @@ internal sealed class TransferProgress
         if (Console.IsErrorRedirected || total <= 0)
             return await work(_ => { });
         var started = Stopwatch.GetTimestamp();
-        var progress = new TransferProgress(what, total, Console.Error.Write, () => Stopwatch.GetElapsedTime(started));
+        var progress = new TransferProgress(what, total, StandardStreams.RawError.Write, () => Stopwatch.GetElapsedTime(started));
         try
         {
             return await work(progress.Moved);

@@ -91,7 +91,7 @@ internal sealed class RecoverCommand : OfflineCommand
     private static bool Confirm(string question)
     {
         if (!Console.IsInputRedirected && !Console.IsOutputRedirected)
-            return AnsiConsole.Confirm(Markup.Escape(question), defaultValue: false);
+            return ResultWriter.Styled.Confirm(Markup.Escape(question), defaultValue: false);
         ErrorOutput.Write($"{question} Confirm with --yes, because standard input is not a terminal. Nothing was changed.");
         return false;
     }

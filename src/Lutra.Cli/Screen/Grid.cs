@@ -28,7 +28,7 @@ internal sealed class Grid
     public void Put(int x, int y, char letter, Style style)
     {
         if (x >= 0 && x < Width && y >= 0 && y < Height)
-            cells[(y * Width) + x] = new Cell(letter, style);
+            cells[(y * Width) + x] = new Cell(char.IsControl(letter) ? '·' : letter, style);
     }
 
     /// <summary>Returns the column after the text.</summary>

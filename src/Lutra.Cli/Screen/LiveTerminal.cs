@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Screen;
 
@@ -61,7 +62,7 @@ internal sealed class LiveTerminal : IDisposable
         lock (gate)
         {
             var next = draw(Console.WindowWidth, Console.WindowHeight);
-            Console.Out.Write(GridDiff.Between(shown, next, hasColour));
+            StandardStreams.RawOut.Write(GridDiff.Between(shown, next, hasColour));
             shown = next;
         }
     }
@@ -75,8 +76,8 @@ internal sealed class LiveTerminal : IDisposable
     {
         lock (gate)
         {
-            Console.Out.Write(text);
-            Console.Out.Flush();
+            StandardStreams.RawOut.Write(text);
+            StandardStreams.RawOut.Flush();
             shown = null;
         }
     }

@@ -33,11 +33,12 @@ internal sealed class EditorOutput(LineEditor editor) : IShellOutput
 {
     private readonly bool hasColour = string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
 
-    public void WriteLine(string line) => editor.Show(line);
+    public void WriteLine(string line) => editor.Show(PrintableText.Of(line, keepsLines: true));
 
     /// <summary>Prints the text up to the first colon in red, unless NO_COLOR is set.</summary>
     public void WriteError(string line)
     {
+        line = PrintableText.Of(line, keepsLines: true);
         var end = line.IndexOf(':', StringComparison.Ordinal) + 1;
         editor.Show(hasColour ? $"\e[31m{line[..end]}\e[0m{line[end..]}" : line);
     }

@@ -58,6 +58,8 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         {
             var bytes = 0L;
             var output = OutputFile.OpenStream(path);
+            if (output == StandardStreams.Output && !Console.IsOutputRedirected)
+                throw new LutraException(LutraError.InvalidArgument, "A terminal cannot show a snapshot. Redirect it, or name a file.");
             await foreach (var piece in pieces)
             {
                 await output.WriteAsync(piece);

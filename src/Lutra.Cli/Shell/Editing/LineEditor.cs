@@ -178,7 +178,7 @@ internal sealed class LineEditor
         var width = Math.Min(words.Max(LineRenderer.Cells) + 2, terminal.Width);
         var columns = Math.Max(1, (terminal.Width - 1) / width);
         renderer.Erase();
-        foreach (var row in words.Take(Most).Chunk(columns))
+        foreach (var row in words.Take(Most).Select(word => PrintableText.Of(word)).Chunk(columns))
             terminal.Write(string.Concat(row.Select(word => word + new string(' ', Math.Max(0, width - LineRenderer.Cells(word))))).TrimEnd() + "\n");
         if (words.Count > Most)
             terminal.Write($"and {words.Count - Most} more\n");

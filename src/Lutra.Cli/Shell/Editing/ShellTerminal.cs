@@ -1,3 +1,5 @@
+using Lutra.Cli.Output;
+
 namespace Lutra.Cli.Shell.Editing;
 
 /// <summary>The terminal functions that the line editor uses.</summary>
@@ -41,7 +43,7 @@ internal sealed class ConsoleTerminal : IShellTerminal
 
     public bool HasKey => Console.KeyAvailable;
 
-    public void Clear() => Console.Out.Write("\e[2J\e[H");
+    public void Clear() => StandardStreams.RawOut.Write("\e[2J\e[H");
 
-    public void Write(string text) => Console.Out.Write(text);
+    public void Write(string text) => StandardStreams.RawOut.Write(text);
 }
