@@ -28,7 +28,7 @@ internal sealed class ConsoleRoutes
         Routes =
         [
             RestRoute.Get("/", RequiredAccess.None, RedirectBrowserAsync),
-            RestRoute.Get("/console", RequiredAccess.None, call => RedirectAsync(call, "/console/")),
+            RestRoute.Get("/console", RequiredAccess.None, call => RedirectAsync(call, "console/")),
             RestRoute.Get("/console/me", RequiredAccess.None, SendCallerAsync),
             RestRoute.Get("/console/cluster", RequiredAccess.User, SendClusterAsync) with { IsNodeStatus = true },
             RestRoute.Get("/console/tree", RequiredAccess.Keys, SendTreeAsync),
@@ -41,7 +41,7 @@ internal sealed class ConsoleRoutes
 
     public IReadOnlyList<RestRoute> Routes { get; }
 
-    // Without a slash at the end, the browser would look for the page's files beside it.
+    // Without a slash at the end, the browser would look for the page's files beside it. The path is relative, for proxies.
     private static Task RedirectAsync(RestCall call, string path)
     {
         call.Http.Response.Redirect(path);
@@ -50,12 +50,12 @@ internal sealed class ConsoleRoutes
 
     // Who opens the address of a node in a browser finds the console. Programs learn that there is nothing.
     private static Task RedirectBrowserAsync(RestCall call) => call.Http.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.Ordinal)
-        ? RedirectAsync(call, "/console/")
+        ? RedirectAsync(call, "console/")
         : throw new RefusedException(Problem.NoSuchPath);
 
     private RestRoute[] LabRoutes(LabFiles lab) =>
     [
-        RestRoute.Get("/lab", RequiredAccess.None, call => RedirectAsync(call, "/lab/")),
+        RestRoute.Get("/lab", RequiredAccess.None, call => RedirectAsync(call, "lab/")),
         RestRoute.Get("/lab/{**file}", RequiredAccess.None, call =>
         {
             access.Check(call);

@@ -11,7 +11,7 @@ public sealed class ConsoleTests
     public async Task A_browser_at_the_address_of_a_node_finds_it()
     {
         await using var server = await RunningServer.StartAsync(options => options with { Console = true });
-        Assert.Equal("/console/", (await server.SendAsync("GET", "/", Browser)).Headers["Location"]);
+        Assert.Equal("console/", (await server.SendAsync("GET", "/", Browser)).Headers["Location"]);
         Assert.Equal(404, (await server.SendAsync("GET", "/")).Status);
     }
 

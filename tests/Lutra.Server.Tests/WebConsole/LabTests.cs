@@ -26,7 +26,7 @@ public sealed class LabTests : IDisposable
     {
         await using var server = await RunningServer.StartAsync(options => options with { LabDirectory = lab });
 
-        Assert.Equal("/lab/", (await server.SendAsync("GET", "/lab")).Headers["Location"]);
+        Assert.Equal("lab/", (await server.SendAsync("GET", "/lab")).Headers["Location"]);
         var page = await server.SendAsync("GET", "/lab/");
         Assert.Equal("the page", page.Text);
         Assert.Contains("script-src 'self' 'wasm-unsafe-eval';", page.Headers["Content-Security-Policy"], StringComparison.Ordinal);

@@ -16,9 +16,13 @@ internal static class CrossSite
         string? origin = request.Headers.Origin;
         if (string.IsNullOrEmpty(origin))
             return;
-        if (Uri.TryCreate(origin, UriKind.Absolute, out var from) && from.Authority.Equals(request.Host.Value, StringComparison.OrdinalIgnoreCase))
+        var hosts = request.HttpContext.Features.Get<HostCheck>();
+        if (Uri.TryCreate(origin, UriKind.Absolute, out var from)
+            && (from.Authority.Equals(request.Host.Value, StringComparison.OrdinalIgnoreCase) || hosts?.IsProxy(from, request) == true))
             return;
         throw new RefusedException(new Problem(
-            StatusCodes.Status403Forbidden, ProblemCodes.Denied, "Denied", $"The request comes from a web page of another origin ({Quoted.Of(origin)})."));
+            StatusCodes.Status403Forbidden, ProblemCodes.Denied, "Denied",
+            $"The request comes from a web page of another origin ({Quoted.Of(origin)})."
+            + (hosts is null ? "" : $" If that is a proxy for this node, add its name to {hosts.Option}.")));
     }
 }

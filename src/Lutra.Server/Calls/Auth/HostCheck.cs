@@ -15,19 +15,20 @@ internal sealed class HostCheck
     private readonly string[] allowed;
     private readonly bool allowsAny;
     private readonly Func<LutraNode?> node;
-    private readonly string option;
 
     /// <param name="node">Returns the node of this process, whose advertised names are allowed too, or null.</param>
     /// <exception cref="ArgumentException">An entry is not a host name.</exception>
     public HostCheck(IReadOnlyList<string> allowedHosts, Func<LutraNode?> node, OptionNames names)
     {
-        option = names[OptionTable.AllowedHosts];
-        if (AllowedHostList.Errors(allowedHosts, option).FirstOrDefault() is { } error)
+        Option = names[OptionTable.AllowedHosts];
+        if (AllowedHostList.Errors(allowedHosts, Option).FirstOrDefault() is { } error)
             throw new ArgumentException(error);
         allowed = [.. allowedHosts.Select(NameOf)];
         allowsAny = allowedHosts.Contains(AllowedHostList.Any);
         this.node = node;
     }
+
+    public string Option { get; }
 
     /// <summary>Returns null if the request may proceed.</summary>
     public Problem? Refusal(HttpRequest request)
@@ -37,11 +38,23 @@ internal sealed class HostCheck
 
         // HttpRequest.Host would decode punycode, and throw if it is invalid.
         var host = NameOf(request.Headers.Host.ToString());
-        return IsIndependentOfDns(host) || allowed.Contains(host) || IsAdvertised(host) ? null : new Problem(
+        return IsAllowed(host) ? null : new Problem(
             StatusCodes.Status403Forbidden, ProblemCodes.Denied, "Host not allowed",
             $"Browsers cannot use this node under the name {Quoted.Of(host)}, because a web site could have pointed that name here "
-            + $"(DNS rebinding). Use localhost or an IP address. If the name is yours, add it to {option}.");
+            + $"(DNS rebinding). Use localhost or an IP address. If the name is yours, add it to {Option}.");
     }
+
+    /// <summary>Whether a page whose origin differs from the <c>Host</c> header is this node's own, behind a proxy.</summary>
+    public bool IsProxy(Uri origin, HttpRequest request) => (string?)request.Headers["Sec-Fetch-Site"] switch
+    {
+        "same-origin" => allowsAny || IsAllowed(NameOf(origin.Authority)),
+
+        // Browsers do not send the header to http:// names, so only a name that the operator has listed will do.
+        null => allowed.Contains(NameOf(origin.Authority)),
+        _ => false,
+    };
+
+    private bool IsAllowed(string host) => IsIndependentOfDns(host) || allowed.Contains(host) || IsAdvertised(host);
 
     // RFC 6761 reserves localhost and the names below it for loopback.
     private static bool IsIndependentOfDns(string host) =>

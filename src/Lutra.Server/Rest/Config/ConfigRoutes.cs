@@ -27,8 +27,8 @@ internal static class ConfigRoutes
 
     private static async Task GetAsync(RestCall call)
     {
-        var query = call.ParseQuery(["revision", "at", "consistency"]);
-        using var documents = new DocumentCall(call);
+        var query = call.ParseQuery(["prefix", "revision", "at", "consistency"]);
+        using var documents = new DocumentCall(call, query);
 
         // The keys and their tree are garbage by the time the response waits for a slow client.
         if (await TryEncodeAsync(call, query, documents))
@@ -52,9 +52,9 @@ internal static class ConfigRoutes
 
     private static async Task PutAsync(RestCall call)
     {
-        var query = call.ParseQuery(["prune", "dry_run"]);
+        var query = call.ParseQuery(["prefix", "prune", "dry_run"]);
         call.RequireNoIdempotencyKey();
-        using var documents = new DocumentCall(call);
+        using var documents = new DocumentCall(call, query);
         await ApplyAsync(call, documents, query.Flag("prune"), query.Flag("dry_run"));
         await documents.SendAsync();
     }

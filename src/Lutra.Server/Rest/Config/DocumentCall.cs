@@ -14,7 +14,7 @@ namespace Lutra.Server.Rest.Config;
 /// Reads and sends documents within the node's memory limit. A document cannot be streamed, so its prefix is measured first. The memory
 /// comes from the pool for requests, because reading the keys and responding reserve from the later pools.
 /// </summary>
-internal sealed class DocumentCall(RestCall call) : IDisposable
+internal sealed class DocumentCall(RestCall call, QueryParameters query) : IDisposable
 {
     // What a name in a document counts beyond its text.
     private const int NameBytes = 32;
@@ -22,7 +22,7 @@ internal sealed class DocumentCall(RestCall call) : IDisposable
     // A document is in memory as keys, as a tree of strings and as JSON. The pool multiplies this once more.
     private const int Copies = 3;
 
-    private readonly string prefix = SettingNames.Folder(call.PrefixInPath("The prefix"));
+    private readonly string prefix = SettingNames.Folder(call.PrefixInPath("The prefix", query.Bytes("prefix", "prefix_base64")));
     private Reservation? memory;
     private long bodyBytes;
 

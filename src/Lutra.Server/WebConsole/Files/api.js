@@ -1,7 +1,8 @@
 // Requests to the node that served this page, with the token of the signed-in user. No cookies are used, so no other site can send them.
 
 const root = new URL('..', document.baseURI);
-const tokenName = 'lutra-token';
+// A proxy may serve several clusters at one origin.
+const tokenName = `lutra-token${root.pathname.slice(0, -1)}`;
 const listeners = [];
 
 /** An answer that is an error, with the text that the node gave. */

@@ -14,7 +14,8 @@ export const isDocumentPrefix = prefix => /[/:]$/.test(decode(prefix) ?? '');
 export class FolderPane {
   constructor(place, caller, prefix) {
     Object.assign(this, { place, caller, prefix, name: decode(prefix), ended: new AbortController() });
-    this.path = `config/${encodeURIComponent(this.name)}`;
+    // A proxy may merge the slashes of a path, and so name another folder.
+    this.path = `config/?prefix=${encodeURIComponent(this.name)}`;
     this.range = { prefix_base64: toUrl(prefix) };
     this.fault = h('p', { class: 'fault', role: 'alert' });
     this.input = h('textarea', { 'aria-label': 'The folder as JSON', spellcheck: 'false', rows: 20 });
@@ -34,7 +35,7 @@ export class FolderPane {
     this.input.readOnly = true;
     try {
       const answer = await send('GET', this.path, { signal: this.ended.signal });
-      this.stored = { text: (await answer.text()).replaceAll('\r\n', '\n'), tag: answer.headers.get('ETag') };
+      this.stored = { text: (await answer.text()).replaceAll('\r\n', '\n'), tag: tagOf(answer) };
       const masked = this.isRevealed ? null : maskDocument(this.name, this.stored.text);
       this.render(masked ?? this.stored.text, masked !== null);
     } catch (fault) {
@@ -105,7 +106,7 @@ export class FolderPane {
   async review() {
     const body = this.input.value;
     const planned = await send('PUT', this.path, { body, query: { prune: true, dry_run: true }, signal: this.ended.signal });
-    const tag = planned.headers.get('ETag');
+    const tag = tagOf(planned);
     const { changes, kept } = await planned.json();
     const leased = kept > 0 ? ` The folder keeps ${counted(kept, 'other key')} with a lease.` : '';
     if (this.input.value !== body)
@@ -181,4 +182,9 @@ export class FolderPane {
       },
     });
   }
+}
+
+/** A proxy that compresses a response marks its tag as weak, which If-Match would refuse. */
+function tagOf(answer) {
+  return answer.headers.get('ETag').replace(/^W\//, '');
 }
