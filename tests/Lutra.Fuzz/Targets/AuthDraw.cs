@@ -34,7 +34,7 @@ internal sealed class AuthDraw(Random random)
         });
     }
 
-    public Command Command() => random.Next(12) switch
+    public Command Command() => random.Next(13) switch
     {
         0 => new EnableAuthCommand(),
         1 => new DisableAuthCommand(),
@@ -47,8 +47,13 @@ internal sealed class AuthDraw(Random random)
         8 => new DeleteRoleCommand(Name()),
         9 => new GrantPermissionCommand(Name(), Permission()),
         10 => new RevokePermissionCommand(Name(), Permission().Range),
+        11 => new ReplaceAccountsCommand(1, [(Name(), User())], [(Name(), Role())], [("ci", Issuer()), ("old", null)]),
         _ => new GrantTokenCommand(Name(), "abcdefghABCDEFGH", (ulong)random.Next(1, 9)),
     };
+
+    public Caller Identity() => Caller.External("ci", Name(), Roles())!.Value;
+
+    private Issuer Issuer() => new("ci", new(Name(), Name()), [new((BindingKind)random.Next(3), Name(), Roles())]);
 
     private ImmutableArray<string> Roles() => [.. Enumerable.Range(0, random.Next(4)).Select(_ => Name()).Distinct().Order(NameOrder.Instance)];
 }

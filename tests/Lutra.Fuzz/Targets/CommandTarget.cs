@@ -13,7 +13,8 @@ internal sealed class CommandTarget : FuzzTarget
     {
         var draw = new RandomCommands(random);
         var key = draw.IdempotencyKey();
-        var envelope = new CommandEnvelope(new ProposalId(7, (ulong)random.Next()), 1_000_000, key);
+        var caller = random.Next(4) == 0 ? new AuthDraw(random).Identity() : default;
+        var envelope = new CommandEnvelope(new ProposalId(7, (ulong)random.Next()), 1_000_000, key, caller);
         var command = random.Next(4) == 0 ? new AuthDraw(random).Command() : draw.Command();
         return CommandCodec.Encode(envelope, command, KeyspaceLimits.FeatureLevel, out _);
     }
