@@ -16,7 +16,7 @@ internal static class SettingsSection
         nameof(LutraClientSettings.Endpoints), nameof(LutraClientSettings.Transport), nameof(LutraClientSettings.User),
         nameof(LutraClientSettings.Password), nameof(LutraClientSettings.CaFile), nameof(LutraClientSettings.Timeout),
         nameof(LutraClientSettings.AttemptTimeout), nameof(LutraClientSettings.ConnectTimeout),
-        nameof(LutraClientSettings.AddIdempotencyKeys),
+        nameof(LutraClientSettings.AddIdempotencyKeys), nameof(LutraClientSettings.TokenFile),
     };
 
     private static readonly string[] SignsOfNode =

@@ -92,9 +92,9 @@ internal abstract class ClientCommand : Command
     protected Tls.ClientTlsOptions? TlsOf(ParseResult parsed) => tls.Of(parsed);
 
     /// <summary>The user of the command, or null.</summary>
-    protected ClientCredentials? UserOf(ParseResult parsed) => user.Of(LoginOf(parsed));
+    protected ClientCredentials? UserOf(ParseResult parsed) => user.Of(parsed, LoginOf(parsed));
 
-    /// <summary>The name and password on the command line, or null.</summary>
+    /// <summary>The name and password that were given, or null.</summary>
     protected virtual string? LoginOf(ParseResult parsed) => user.TextOf(parsed);
 
     private static IReadOnlyList<string> Known(IReadOnlyList<string> to) =>

@@ -35,8 +35,7 @@ internal abstract class JobCommand(string name, string description) : ClientComm
     protected override string? LoginOf(ParseResult parsed)
     {
         var login = base.LoginOf(parsed);
-        readsPassword = HasCommand(parsed) && (login ?? Environment.GetEnvironmentVariable("LUTRA_USER")) is { Length: > 0 } user
-            && ClientCredentials.Parse(user) is (_, null);
+        readsPassword = HasCommand(parsed) && login is { Length: > 0 } && ClientCredentials.Parse(login) is (_, null);
         if (readsPassword && Console.IsInputRedirected)
             throw Usage("Standard input is left to the command, so the password cannot be read from it. Set LUTRA_USER=NAME:PASSWORD.");
 

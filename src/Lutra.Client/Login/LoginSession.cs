@@ -26,6 +26,8 @@ internal sealed class LoginSession(ClientCredentials credentials)
     /// <param name="login">Logs in and returns the token, or an empty string if authentication is disabled.</param>
     public async ValueTask<string?> TokenAsync(string server, Func<ClientCredentials, Task<string>> login, CancellationToken cancellationToken)
     {
+        if (credentials.TokenFile is { } file)
+            return file.Read();
         var token = tokens.GetOrAdd(server, _ => new Lazy<Task<string>>(() => CountAsync(login(credentials))));
         try
         {
@@ -47,6 +49,7 @@ internal sealed class LoginSession(ClientCredentials credentials)
     /// <param name="used">The result of <see cref="LoginAt"/> before the call.</param>
     public void Forget(Uri endpoint, Lazy<Task<string>>? used)
     {
+        credentials.TokenFile?.Invalidate();
         var server = ServerOf(endpoint);
         if (used is null && tokens.TryGetValue(server, out var begun) && begun is { IsValueCreated: true, Value.IsCompleted: true })
             used = begun;

@@ -25,7 +25,7 @@ internal sealed class TokenHandler(HttpMessageHandler inner, LoginSession sessio
     {
         if (IsPing(request.RequestUri!))
             return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-        if (request.Options.TryGetValue(RestEndpoint.IsLocal, out var isLocal) && isLocal)
+        if (request.Options.TryGetValue(RestEndpoint.IsLocal, out var isLocal) && isLocal && session.Credentials.TokenFile is null)
         {
             var (user, password) = session.Credentials;
             request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));

@@ -28,7 +28,7 @@ public sealed record LutraClientOptions
     /// <summary>TLS settings for https:// endpoints. Default: the system's trusted roots and no client certificate.</summary>
     public ClientTlsOptions? Tls { get; init; }
 
-    /// <summary>User name and password, if authentication is enabled. Default: none.</summary>
+    /// <summary>User name and password, or a token file, if authentication is enabled. Default: none.</summary>
     public ClientCredentials? Credentials { get; init; }
 
     /// <summary>The limit for a call with all its retries. Default: 10 seconds, longer than an election.</summary>

@@ -20,6 +20,9 @@ public sealed class LutraClientSettings
     /// <summary>The password of <see cref="User"/>.</summary>
     public string? Password { get; set; }
 
+    /// <summary>A file with the token of a workload, instead of <see cref="User"/>. It is read again when it is renewed.</summary>
+    public string? TokenFile { get; set; }
+
     /// <summary>The CAs of the servers, as a PEM file. Null: the machine's.</summary>
     public string? CaFile { get; set; }
 
@@ -52,13 +55,16 @@ public sealed class LutraClientSettings
             throw Invalid($"{nameof(Password)} is set, but {nameof(User)} is not.");
         if (User is not null && Password is null)
             throw Invalid($"{nameof(User)} is set, but {nameof(Password)} is not.");
+        if (User is not null && TokenFile is { Length: > 0 })
+            throw Invalid($"Set either {nameof(User)} or {nameof(TokenFile)}.");
         if (KeyFile is not null && CertFile is null)
             throw Invalid($"{nameof(KeyFile)} is set, but {nameof(CertFile)} is not.");
         var options = new LutraClientOptions
         {
             Endpoints = Client.Endpoints.ParseList(string.Join(',', Endpoints)),
             Transport = Transport,
-            Credentials = User is null ? null : new ClientCredentials(User, Password!),
+            Credentials = TokenFile is { Length: > 0 } ? ClientCredentials.FromTokenFile(TokenFile)
+                : User is null ? null : new ClientCredentials(User, Password!),
             Tls = CaFile is null && CertFile is null ? null : new ClientTlsOptions { Files = new TlsFiles(CertFile, KeyFile, CaFile) },
             TlsNames = new(nameof(CaFile), nameof(CertFile), nameof(KeyFile)),
             Timeout = Timeout,
