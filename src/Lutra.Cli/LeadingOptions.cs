@@ -7,7 +7,10 @@ namespace Lutra.Cli;
 /// </summary>
 internal static class LeadingOptions
 {
-    private static readonly HashSet<string> WithValue = new(StringComparer.Ordinal) { "--endpoints", "--server", "-s", "--output", "-o", "--timeout", "--cacert", "--cert", "--key" };
+    private static readonly HashSet<string> WithValue = new(StringComparer.Ordinal)
+    {
+        "--endpoints", "--server", "-s", "--output", "-o", "--timeout", "--cacert", "--cert", "--key", "--token-file",
+    };
 
     public static string[] Move(string[] args, Command root)
     {

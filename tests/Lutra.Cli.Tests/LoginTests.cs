@@ -35,6 +35,20 @@ public sealed class LoginTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_token_file_replaces_the_user_and_its_faults_are_named()
+    {
+        await served.Node.Users.ChangeAsync(new EnableAuth());
+        var file = Path.GetTempFileName();
+        Assert.Contains("must contain one token", (await RunAsync($"get a --token-file {file}")).Errors, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(file, await served.Node.Users.LoginAsync("root", "secret") + "\r\n");
+        foreach (var command in new[] { "put a 1", "get a --transport rest", "status" })
+            Assert.Equal(0, (await RunAsync($"{command} --token-file {file}")).Exit);
+        Assert.Contains("either --user", (await RunAsync($"get a --token-file {file} --user root:x")).Errors, StringComparison.Ordinal);
+        File.Delete(file);
+        Assert.Contains($"token file {file}", (await RunAsync($"put a 1 --token-file {file}")).Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_benchmark_needs_no_permission_to_read_the_status()
     {
         await using var store = await FaultyStore.StartAsync(served.Address);

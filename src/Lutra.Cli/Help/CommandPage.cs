@@ -13,7 +13,7 @@ internal static class CommandPage
     /// <summary>Options that most commands share. They are listed last.</summary>
     private static readonly HashSet<string> Shared = new(StringComparer.Ordinal)
     {
-        "--endpoints", "--output", "--timeout", "--cacert", "--cert", "--key", "--insecure-skip-tls-verify",
+        "--endpoints", "--output", "--timeout", "--cacert", "--cert", "--key", "--insecure-skip-tls-verify", "--token-file",
     };
 
     public static IEnumerable<string> Lines(Command command, int width)

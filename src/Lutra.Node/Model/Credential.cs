@@ -19,5 +19,5 @@ internal enum CredentialKind : byte
 }
 
 /// <summary>How a caller proved its identity.</summary>
-/// <param name="Expires">Null unless it is a token with a fixed expiry.</param>
+/// <param name="Expires">Null unless it is a workload's token.</param>
 internal readonly record struct Credential(CredentialKind Kind, DateTimeOffset? Expires = null);

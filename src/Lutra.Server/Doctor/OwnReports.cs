@@ -1,5 +1,6 @@
 using Lutra.Node;
 using Lutra.Node.Api;
+using Lutra.Server.Calls.Auth.Workloads;
 using Lutra.Server.Logging;
 using Lutra.Server.Options;
 using Lutra.Tls;
@@ -49,6 +50,7 @@ internal sealed class OwnReports(Func<LutraNode?> node, LutraServerOptions optio
         report.OpenPeers = node() is { } local ? OpenPeers.Of(local, options, clientTls()) : null;
         if (node()?.Lifecycle.Audit.Access?.Dropped is { } lost && report.Now - lost.Last < TimeSpan.FromHours(1))
             report.AccessLogLoss = Figures.Count(lost.Count, "line") + (isForRoot ? $" ({lost.Reason})" : "");
+        report.FailingIssuers = node() is { } own ? [.. WorkloadVerifier.Of(own, options.Auth.Time).Check(isForRoot)] : [];
         if (node()?.Clients is not { } clients)
             return;
         report.AddLimit(CapacityWarning.OfLimit(

@@ -31,15 +31,15 @@ internal static class ConsoleCaller
     public static void Write(Utf8JsonWriter json, LutraNode? node, Caller? caller, bool hasLab)
     {
         var auth = node?.Auth;
-        var user = auth is { IsEnabled: true } && caller?.Name is { } name ? auth.Users.GetValueOrDefault(name) : null;
-        var isRoot = auth is not { IsEnabled: true } || user is { IsRoot: true };
+        var roles = auth is { IsEnabled: true } && caller is { Name: not null } known ? auth.RolesOf(known) : [];
+        var isRoot = auth is not { IsEnabled: true } || roles.Contains(AuthState.Root);
         json.WriteStartObject();
         json.WriteBoolean("must_sign_in", auth is { IsEnabled: true } && caller is null);
         json.WriteString("node", node?.Options.Label);
-        json.WriteString("user", user?.Name);
+        json.WriteString("user", caller?.Name);
         json.WriteBoolean("is_root", isRoot);
         json.WriteBoolean("has_lab", hasLab);
-        var permissions = isRoot || user is null ? [] : user.Roles.SelectMany(role => auth!.Roles.GetValueOrDefault(role)?.Permissions ?? []).ToArray();
+        var permissions = isRoot ? [] : roles.SelectMany(role => auth!.Roles.GetValueOrDefault(role)?.Permissions ?? []).ToArray();
         json.WriteBoolean("may_write", isRoot || permissions.Any(permission => permission.Kind != PermissionKind.Read));
         if (!isRoot)
         {

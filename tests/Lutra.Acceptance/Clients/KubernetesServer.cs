@@ -32,7 +32,7 @@ internal sealed class KubernetesServer : IDisposable
         users: [{ name: admin, user: { token: {{Token}} } }]
         """;
 
-    public static KubernetesServer Start(string folder, IEnumerable<Uri> stores)
+    public static KubernetesServer Start(string folder, IEnumerable<Uri> stores, params string[] flags)
     {
         var (key, publicKey, tokens) = (Path.Combine(folder, "key.pem"), Path.Combine(folder, "public.pem"), Path.Combine(folder, "tokens.csv"));
         if (!File.Exists(key))
@@ -50,6 +50,7 @@ internal sealed class KubernetesServer : IDisposable
                 $"--etcd-servers={string.Join(',', stores)}", "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", $"--secure-port={port}",
                 "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16", $"--cert-dir={folder}", $"--token-auth-file={tokens}",
                 "--service-account-issuer=https://localhost", $"--service-account-key-file={publicKey}", $"--service-account-signing-key-file={key}",
+                .. flags,
             ])
         {
             RedirectStandardError = true,

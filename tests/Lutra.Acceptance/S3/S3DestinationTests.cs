@@ -1,6 +1,7 @@
 using Amazon.Runtime;
 using Amazon.SecurityToken;
 using Amazon.SecurityToken.Model;
+using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.S3;
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Web;
+using Lutra.Acceptance.Processes;
 using static Lutra.Acceptance.S3.FakeStore;
 
 namespace Lutra.Acceptance.S3;

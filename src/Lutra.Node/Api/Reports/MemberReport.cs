@@ -54,6 +54,9 @@ internal sealed record MemberReport
     /// <summary>The nodes that this one has recently refused, or was refused by. Since 0.4.0.</summary>
     public ReportedRefusal[] Refusals { get; set; } = [];
 
+    /// <summary>Since 0.5.0.</summary>
+    public ReportedIssuer[] FailingIssuers { get; set; } = [];
+
     /// <summary>The member's wall clock.</summary>
     public DateTimeOffset Now { get; set; }
 

@@ -35,6 +35,7 @@ internal sealed partial class MemberReportJson : JsonSerializerContext
     {
         object?[]?[] lists =
         [
+            report.FailingIssuers,
             report.Waiting, report.Alarms, report.Peers, report.Different, report.Capacity, report.Clients, report.Certificates,
             report.CertificateFaults, report.Refusals, report.StalledSnapshots, report.SavedCopies, report.Following?.Obstacles,
         ];

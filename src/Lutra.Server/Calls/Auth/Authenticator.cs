@@ -2,6 +2,9 @@ using Lutra.Keyspace.Auth;
 using Lutra.Node;
 using Lutra.Node.Admission;
 using Lutra.Server.Auth;
+using Lutra.Server.Calls.Auth.Workloads;
+using Lutra.Server.Transport.Tls;
+using Microsoft.IdentityModel.JsonWebTokens;
 
 namespace Lutra.Server.Calls.Auth;
 
@@ -56,9 +59,13 @@ internal sealed class Authenticator : IDisposable
         if (!node.Auth.IsEnabled)
             return new(node.As(Caller.Nobody));
         if (credentials.Token is { } token)
-            return jwt is not null ? new(FromSignedToken(node, token)) : FromSimpleTokenAsync(node, token, stop);
+            return FromTokenAsync(node, token, stop);
+        if (credentials.Password is { } password && WorkloadTokenIn(node, password) is { } workload)
+            return FromTokenAsync(node, workload.EncodedToken, stop);
         if (credentials.Name is not null)
             return FromPasswordAsync(node, client, credentials.Name, credentials.Password!, stop);
+        if (credentials.Certificate?.SpiffeId is { } id && FromSpiffeId(node.Auth, id) is { } identity)
+            return new(node.CreateCaller(identity, null, new(CredentialKind.Spiffe)));
         if (options.CertificatesNameUsers && credentials.Certificate?.User is { Length: > 0 } named)
             return new(node.CreateCaller(Now(), Now, new(CredentialKind.Certificate)));
         return new(node.As(Caller.Nobody));
@@ -66,9 +73,18 @@ internal sealed class Authenticator : IDisposable
         Caller Now() => node.Host.Users.CallerOf(named, node.Auth);
     }
 
-    /// <summary>Returns a token for a user with the right password.</summary>
+    /// <summary>Returns a token for a user with the right password. A workload's token is its own password, under any name.</summary>
     public async ValueTask<string> LoginAsync(LutraNode node, ClientAccount client, string name, string password, CancellationToken stop)
     {
+        // A restarted node may not know the issuer yet.
+        if (!node.HasCaughtUp && WorkloadToken.Parse(password) is not null)
+            await node.CatchUpAsync(showsData: true, stop);
+        if (node.Auth.IsEnabled && WorkloadTokenIn(node, password) is { } workload)
+        {
+            await WorkloadsOf(node).VerifyAsync(workload, LutraError.LoginFailed, stop);
+            return workload.EncodedToken;
+        }
+
         if (jwt is null)
             return await node.Host.Users.LoginAsync(name, password, client, stop);
         if (!node.Host.Users.LogsInLocally)
@@ -87,14 +103,39 @@ internal sealed class Authenticator : IDisposable
     private bool IsBootstrapping(LutraNode node) => options.Bootstrap is { IsCompleted: false }
         || (node.Options.Follower is { HasCredentials: true } && node.Lifecycle.Running is not { Following.AwaitsCopy: false });
 
-    private CallerNode FromSignedToken(LutraNode node, string token)
+    private WorkloadVerifier WorkloadsOf(LutraNode node) => WorkloadVerifier.Of(node, options.Time);
+
+    // Clients split NAME:PASSWORD at the first colon, and the name of a workload has several.
+    private JsonWebToken? WorkloadTokenIn(LutraNode node, string password) =>
+        !node.Auth.Issuers.IsEmpty && WorkloadToken.Parse(password[(password.LastIndexOf(':') + 1)..].Trim()) is { } token
+        && WorkloadsOf(node).IssuersOf(token).Length > 0
+            ? token
+            : null;
+
+    private static Caller? FromSpiffeId(AuthState auth, string id) =>
+        auth.Issuers.Values.FirstOrDefault(issuer => issuer.Settings.Url == SpiffeId.TrustDomainOf(id)) is { } trusted
+            ? Caller.External(trusted.Name, id, []) ?? throw new LutraException(LutraError.LoginFailed, "The SPIFFE ID is too long.")
+            : null;
+
+    private ValueTask<CallerNode> FromTokenAsync(LutraNode node, string token, CancellationToken stop)
     {
-        var (claims, auth) = (jwt!.Read(token) ?? throw InvalidToken(), node.Auth);
+        if (!node.Auth.Issuers.IsEmpty && WorkloadsOf(node).Find(token) is { } known)
+            return new(known);
+        if (jwt?.Read(token) is { } claims)
+            return new(FromSignedToken(node, claims));
+        if (WorkloadToken.Parse(token) is { } workload)
+            return WorkloadsOf(node).VerifyAsync(workload, LutraError.InvalidToken, stop);
+        return jwt is null ? FromSimpleTokenAsync(node, token, stop) : throw InvalidToken();
+    }
+
+    private static CallerNode FromSignedToken(LutraNode node, TokenClaims claims)
+    {
+        var auth = node.Auth;
 
         // Otherwise the token is outdated, or this node is, and the revision tells which.
         var isCurrent = claims.AuthRevision == auth.Revision || auth.HasPassword(claims.User, claims.PasswordStamp);
         var caller = isCurrent ? node.Host.Users.CallerOf(claims.User, auth) : Caller.User(claims.User, claims.AuthRevision);
-        return node.CreateCaller(caller, null, new(CredentialKind.Token, claims.Expires));
+        return node.CreateCaller(caller, null, new(CredentialKind.Token));
     }
 
     private static ValueTask<CallerNode> FromSimpleTokenAsync(LutraNode node, string token, CancellationToken stop)

@@ -112,7 +112,4 @@ internal sealed class Jwt(JwtOptions options, TimeProvider time) : IDisposable
 
 /// <param name="StartsAtSeconds">Unix time.</param>
 /// <param name="EndsAtSeconds">Unix time.</param>
-internal sealed record TokenClaims(string User, ulong AuthRevision, ulong PasswordStamp, double StartsAtSeconds, double EndsAtSeconds)
-{
-    public DateTimeOffset? Expires => EndsAtSeconds < uint.MaxValue ? DateTimeOffset.UnixEpoch.AddSeconds(EndsAtSeconds) : null;
-}
+internal sealed record TokenClaims(string User, ulong AuthRevision, ulong PasswordStamp, double StartsAtSeconds, double EndsAtSeconds);

@@ -19,6 +19,7 @@ internal static class ClusterCheck
             .. SpaceCheck.Of(cluster),
             .. CacheCheck.Of(cluster),
             .. TlsCheck.Of(cluster),
+            .. IssuerCheck.Of(cluster),
             .. DataCheck.Of(cluster),
             .. RevisionCheck.Of(cluster),
             .. SettingsCheck.Of(cluster),

@@ -1,12 +1,13 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
+using Lutra.Keyspace.Auth;
 
 namespace Lutra.Server.Transport.Tls;
 
 /// <summary>Reads the identity in an X.509 SVID: the only URI among the alternative names of a certificate that is no CA.</summary>
 internal static class SpiffeId
 {
-    public const string Scheme = "spiffe://";
+    private const string Scheme = IssuerSettings.SpiffeScheme;
 
     private static readonly Asn1Tag UriTag = new(TagClass.ContextSpecific, 6);
 

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using Xunit.Sdk;
 using Xunit.v3;
 
-namespace Lutra.Acceptance.S3;
+namespace Lutra.Acceptance.Processes;
 
 /// <summary>
 /// A test that exists only in a network namespace with nothing but loopback, where <see cref="LoopbackOnlyTests"/> runs it. With a wrong

@@ -1,0 +1,88 @@
+using System.Buffers.Text;
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+
+namespace Lutra.Server.Tests.Auth.Workloads;
+
+/// <summary>An OpenID Connect issuer on loopback, with one key.</summary>
+internal sealed class FakeIssuer : IAsyncDisposable
+{
+    private readonly WebApplication server;
+    private readonly ECDsa key = ECDsa.Create();
+    private readonly TimeProvider time;
+    private Guid keyId;
+
+    private FakeIssuer(TimeProvider time)
+    {
+        this.time = time;
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        server = builder.Build();
+        server.Run(http =>
+        {
+            Authorizations.Enqueue(http.Request.Headers.Authorization.ToString());
+            return http.Response.WriteAsync(
+                http.Request.Path == "/keys" ? Keys : $$"""{"issuer":"{{Url}}","jwks_uri":"{{KeysUrl ?? Url + "/keys"}}"}""");
+        });
+        Rotate();
+    }
+
+    public string Url => server.Urls.First();
+
+    /// <summary>The body of /keys.</summary>
+    public string Keys { get; set; } = "";
+
+    /// <summary>Replaces /keys in the discovery document.</summary>
+    public string? KeysUrl { get; set; }
+
+    /// <summary>The header of each request.</summary>
+    public ConcurrentQueue<string> Authorizations { get; } = new();
+
+    public static async Task<FakeIssuer> StartAsync(TimeProvider time)
+    {
+        var issuer = new FakeIssuer(time);
+        await issuer.server.StartAsync();
+        return issuer;
+    }
+
+    public void Rotate()
+    {
+        key.GenerateKey(ECCurve.NamedCurves.nistP256);
+        keyId = Guid.NewGuid();
+        var point = key.ExportParameters(includePrivateParameters: false).Q;
+        var (x, y) = (Base64Url.EncodeToString(point.X), Base64Url.EncodeToString(point.Y));
+        Keys = $$"""{"keys":[{"kty":"EC","crv":"P-256","kid":"{{keyId}}","x":"{{x}}","y":"{{y}}"}]}""";
+    }
+
+    /// <summary>A token of the subject "web" that lasts ten minutes.</summary>
+    /// <param name="changes">Claims to replace, or with null, to remove.</param>
+    public string Token(string changes = "{}", string? header = null)
+    {
+        var claims = new JsonObject
+        {
+            ["iss"] = Url, ["aud"] = "lutra", ["sub"] = "web", ["exp"] = time.GetUtcNow().ToUnixTimeSeconds() + 600,
+        };
+        foreach (var (name, value) in JsonNode.Parse(changes)!.AsObject())
+        {
+            claims.Remove(name);
+            if (value is not null)
+                claims[name] = value.DeepClone();
+        }
+
+        var signed = $"{Part(header ?? $$"""{"alg":"ES256","kid":"{{keyId}}"}""")}.{Part(claims.ToJsonString())}";
+        return $"{signed}.{Base64Url.EncodeToString(key.SignData(Encoding.ASCII.GetBytes(signed), HashAlgorithmName.SHA256))}";
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        key.Dispose();
+        return server.DisposeAsync();
+    }
+
+    private static string Part(string json) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(json));
+}
