@@ -23,6 +23,44 @@ public sealed class FlushTests
         fixture.AssertShown(random);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_memory_of_flushed_values_is_reused_only_after_their_last_reader(bool isApplier)
+    {
+        using var fixture = new TableFixture(options: new TableOptions());
+        var store = fixture.Open();
+        Fill(1);
+        fixture.Publish();
+        using var view = isApplier ? null : store.Pin();
+        var value = Find(view);
+        fixture.FlushAll();
+        if (!isApplier)
+            fixture.Publish();
+        Fill(2);
+        Assert.False(value.Span.ContainsAnyExcept((byte)1));
+
+        view?.Dispose();
+        fixture.Publish();
+        Fill(3);
+        Assert.False(value.Span.ContainsAnyExcept((byte)3));
+
+        void Fill(byte content)
+        {
+            for (var put = 0; put < 15; put++)
+                fixture.Put([1], [.. Enumerable.Repeat(content, 100_000)]);
+        }
+
+        ReadOnlyMemory<byte> Find(TableView? from)
+        {
+            ReadOnlyMemory<byte> found;
+            Assert.True(from is null
+                ? store.TryGet([1], ulong.MaxValue, out _, out found)
+                : from.TryGet([1], ulong.MaxValue, out _, out found));
+            return found;
+        }
+    }
+
     [Fact]
     public void A_full_memtable_is_flushed_automatically()
     {

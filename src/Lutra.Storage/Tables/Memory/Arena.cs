@@ -9,9 +9,10 @@ namespace Lutra.Storage.Tables;
 /// readers may follow references that they got by an acquiring read.
 /// </summary>
 /// <remarks>A reference is a chunk number (15 bits) and an offset in units of 8 bytes (17 bits). 0 is null.</remarks>
-internal sealed class Arena
+internal sealed class Arena(ChunkPool? pool = null)
 {
-    private const int ChunkBytesMax = 1 << 20;
+    public const int ChunkBytesMax = 1 << 20;
+
     private const int FirstChunkBytes = 1 << 16;
     private const int OffsetBits = 17;
     private const int ChunksMax = 1 << (32 - OffsetBits);
@@ -53,6 +54,13 @@ internal sealed class Arena
 
     public ReadOnlyMemory<byte> Memory(uint reference, int lengthBytes) => new(ChunkOf(reference), OffsetOf(reference), lengthBytes);
 
+    /// <summary>Returns the memory to the pool. No reference may be followed afterwards.</summary>
+    public void Free()
+    {
+        foreach (var chunk in chunks.AsSpan(0, chunkCount))
+            pool?.Return(chunk);
+    }
+
     // Volatile, so that the compiler does not read the field once for a whole loop: a later reference may need a newer array.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private byte[] ChunkOf(uint reference) => Volatile.Read(ref chunks)[reference >> OffsetBits];
@@ -64,7 +72,7 @@ internal sealed class Arena
     {
         if (chunkCount == ChunksMax)
             throw new InvalidOperationException($"The memtable reached its limit of {ChunksMax} chunks without being flushed.");
-        var chunk = GC.AllocateUninitializedArray<byte>(sizeBytes);
+        var chunk = pool?.Rent(sizeBytes) ?? GC.AllocateUninitializedArray<byte>(sizeBytes);
         if (chunkCount == chunks.Length)
         {
             var grown = new byte[chunkCount * 2][];

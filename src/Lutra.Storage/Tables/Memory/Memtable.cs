@@ -26,7 +26,7 @@ internal sealed class Memtable
     private readonly Arena arena = new();
 
     // Apart from the nodes, so that a search touches few pages.
-    private readonly Arena values = new();
+    private readonly Arena values;
     private readonly uint head;
 
     // The last node of each level; null unless keys are expected in ascending order.
@@ -36,12 +36,16 @@ internal sealed class Memtable
     private readonly uint[] recent = new uint[byte.MaxValue + 1];
     private int levels = 1;
 
+    // The versions that contain it, and its flush. A memtable that is never flushed is left to the garbage collector.
+    private int holders = 1;
+
     // Deterministic: the same puts build the same list in every run.
     private uint heightState = 0x9E3779B9;
 
     /// <param name="expectsAscending">Puts try the end of the list before they search.</param>
-    public Memtable(bool expectsAscending = false)
+    public Memtable(bool expectsAscending = false, ChunkPool? pool = null)
     {
+        values = new Arena(pool);
         head = arena.Allocate(LinksAt + (HeightMax * sizeof(uint)));
         ref var node = ref arena.At(head);
         Unsafe.WriteUnaligned(ref Unsafe.Add(ref node, HeightAt), HeightMax);
@@ -64,6 +68,14 @@ internal sealed class Memtable
 
     /// <summary>This memtable and all older data contain the log up to this position; set before the flush.</summary>
     public LogPosition Applied { get; set; }
+
+    public void Hold() => Interlocked.Increment(ref holders);
+
+    public void Release()
+    {
+        if (Interlocked.Decrement(ref holders) == 0)
+            values.Free();
+    }
 
     public void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
     {

@@ -13,6 +13,7 @@ internal sealed class CurrentTableVersion
 
     private readonly TableOptions options;
     private readonly Lock swap = new();
+    private readonly ChunkPool chunks = new();
     private Published published;
     private bool batchIsOpen;
     private bool flushIsRequested;
@@ -26,7 +27,7 @@ internal sealed class CurrentTableVersion
     public CurrentTableVersion(TableOptions options, Table[] tables, LogPosition durable)
     {
         this.options = options;
-        published = new Published(new TableVersion(new Memtable(), [], tables, durable), 0, durable);
+        published = new Published(new TableVersion(NewMemtable(), [], tables, durable), 0, durable);
     }
 
     public Published Latest => Volatile.Read(ref published);
@@ -106,6 +107,7 @@ internal sealed class CurrentTableVersion
     /// <returns>True if a memtable now waits for a flush.</returns>
     public bool Publish(LogPosition applied)
     {
+        chunks.Recycle();
         lock (swap)
         {
             RequireNoInstallation();
@@ -146,6 +148,7 @@ internal sealed class CurrentTableVersion
             Table[] tables = table is null ? older : [table, .. older];
             tables = blobs is null ? tables : [.. tables, blobs];
             Replace(new TableVersion(version.Active, version.Waiting[..^1], tables, flushed.Applied));
+            flushed.Release();
             var hadRoom = hasRoom;
             RotateWhereDue();
             return hasRoom && !hadRoom;
@@ -190,7 +193,7 @@ internal sealed class CurrentTableVersion
             isInstalling = false;
             var old = published.TableVersion;
             Interlocked.Increment(ref installationSteps);
-            Volatile.Write(ref published, new Published(new TableVersion(new Memtable(), [], tables, applied), 0, applied));
+            Volatile.Write(ref published, new Published(new TableVersion(NewMemtable(), [], tables, applied), 0, applied));
             Interlocked.Increment(ref installationSteps);
             old.Release();
             flushIsRequested = false;
@@ -217,7 +220,7 @@ internal sealed class CurrentTableVersion
     {
         var old = published.TableVersion;
         (Successor, successor.Applied) = (null, applied);
-        var version = new TableVersion(new Memtable(), [successor, .. old.Waiting], old.Tables, old.Durable);
+        var version = new TableVersion(NewMemtable(), [successor, .. old.Waiting], old.Tables, old.Durable);
         Interlocked.Increment(ref installationSteps);
         Volatile.Write(ref published, new Published(version, 0, applied));
         Interlocked.Increment(ref installationSteps);
@@ -231,13 +234,16 @@ internal sealed class CurrentTableVersion
         if (!batch.IsDurable)
             throw new InvalidOperationException("A spilled batch is published only after it is durable.");
         var old = published.TableVersion;
-        Volatile.Write(ref published, new Published(new TableVersion(new Memtable(), [], [.. batch.Tables(), .. old.Tables], applied), 0, applied));
+        var version = new TableVersion(NewMemtable(), [], [.. batch.Tables(), .. old.Tables], applied);
+        Volatile.Write(ref published, new Published(version, 0, applied));
         old.Release();
         batch.Dispose();
         spilled = null;
         // Flushing the empty memtable writes nothing, and reports the new durable position.
         flushIsRequested = true;
     }
+
+    private Memtable NewMemtable() => new(pool: chunks);
 
     private void RequireNoInstallation()
     {
@@ -264,7 +270,7 @@ internal sealed class CurrentTableVersion
             return false;
         flushIsRequested = false;
         version.Active.Applied = applied;
-        var rotated = new TableVersion(new Memtable(), [version.Active, .. version.Waiting], version.Tables, version.Durable);
+        var rotated = new TableVersion(NewMemtable(), [version.Active, .. version.Waiting], version.Tables, version.Durable);
         Volatile.Write(ref published, new Published(rotated, 0, applied));
         version.Release();
         return true;

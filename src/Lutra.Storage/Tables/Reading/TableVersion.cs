@@ -5,7 +5,7 @@ namespace Lutra.Storage.Tables;
 
 /// <summary>
 /// An immutable set of sources for reads, newest first: the active memtable, those that wait for a flush, the tables. Every rotation,
-/// flush, merge and installation creates a new version. Reference-counted, so that the last reader releases the tables.
+/// flush, merge and installation creates a new version. Reference-counted, so that the last reader releases its sources.
 /// </summary>
 internal sealed class TableVersion
 {
@@ -31,6 +31,9 @@ internal sealed class TableVersion
         (readableWaiting, readableRuns) = cleared < 0 ? (waiting, Runs) : (waiting[..(cleared + 1)], []);
         foreach (var table in tables)
             table.Hold();
+        active.Hold();
+        foreach (var memtable in waiting)
+            memtable.Hold();
     }
 
     public Memtable Active { get; }
@@ -68,6 +71,9 @@ internal sealed class TableVersion
             return;
         foreach (var table in Tables)
             table.Release();
+        Active.Release();
+        foreach (var memtable in Waiting)
+            memtable.Release();
     }
 
     /// <summary>
