@@ -113,7 +113,7 @@ internal sealed class LogTakeover(BackupContext context, Archive archive, Upload
             $"The backup in {archive.Location} cannot be continued from this node's log. It has a gap until a new base copy is complete.");
     }
 
-    /// <summary>Uploads a start marker, unless the entry that it needs is not durable here yet.</summary>
+    /// <summary>Uploads a start marker, unless the entry that it needs cannot be read.</summary>
     /// <param name="after">Where the log of the timeline ends; -1 if it has none.</param>
     private void Start(TimelineName timeline, BackupPoint applied, long after, string? warning)
     {

@@ -77,6 +77,10 @@ internal sealed record NodeTuning
         Tables with { MemtableBytes = options.MemtableBytes, TableBytes = Math.Min(Tables.TableBytes, options.MemtableBytes) };
 
     /// <summary>The member that receives a request applies its own limits, so a leader takes what any member may accept.</summary>
-    internal RaftOptions RaftOf(LutraNodeOptions options) =>
-        Raft with { ElectionTicks = options.ElectionTicks, EntryBytesMax = KeyspaceLimits.LargeCommandBytesMax, AppliesBeforeDurable = true };
+    internal RaftOptions RaftOf(LutraNodeOptions options) => Raft with
+    {
+        ElectionTicks = options.ElectionTicks,
+        EntryBytesMax = KeyspaceLimits.LargeCommandBytesMax,
+        AppliesBeforeDurable = true,
+    };
 }

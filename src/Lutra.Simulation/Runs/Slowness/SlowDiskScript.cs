@@ -5,7 +5,7 @@ using Lutra.Simulation.Scheduling;
 
 namespace Lutra.Simulation.Runs.Slowness;
 
-/// <summary>The disks of a minority stay slow. Their nodes must serve as fast as before, and then crash while ahead of their logs.</summary>
+/// <summary>The disks of a minority stay slow. Their nodes must serve as fast as before, then crash while ahead of their logs.</summary>
 internal static class SlowDiskScript
 {
     public const string Title = "lasting-slow-disk";
