@@ -78,6 +78,33 @@ public sealed class EndingAccessTests(AuthNode auth) : IClassFixture<AuthNode>
         Assert.Equal((await auth.Node.PutAsync(name, "1")).Revision, (await login).Revision);
     }
 
+    [Theory]
+    [InlineData("binding", LutraError.Denied)]
+    [InlineData("issuer", LutraError.Denied)]
+    [InlineData("audience", LutraError.InvalidToken)]
+    public async Task The_watch_of_a_workload_ends_with_what_admitted_it(string lost, LutraError expected)
+    {
+        await AddUserAsync();
+        var issuer = new Issuer(name, new("https://127.0.0.1", "lutra", KeysFile: "/none"), [new(BindingKind.Group, "web", [name])]);
+        await StoreAsync(issuer);
+        var workload = auth.Node.CreateCaller(Caller.External(name, "pod", ["web"])!.Value, null, new(CredentialKind.WorkloadToken));
+        var next = await WatchAsync(workload);
+        await StoreAsync(issuer with { Settings = issuer.Settings with { }, Bindings = [new(BindingKind.Subject, "pod", [name])] });
+        Assert.Equal((await auth.Node.PutAsync(name, "1")).Revision, (await next).Revision);
+
+        next = await WatchAsync(workload);
+        await StoreAsync(lost switch
+        {
+            "binding" => issuer with { Bindings = [] },
+            "audience" => issuer with { Settings = issuer.Settings with { Audience = "other" } },
+            _ => null,
+        });
+        Assert.Equal(expected, await ErrorAsync(next));
+
+        ValueTask<OperationResult> StoreAsync(Issuer? stored) =>
+            auth.Node.Host.Users.ReplaceAsync(new(auth.Node.Auth.Revision, [], [], [(name, stored)]), Caller.Inside, default);
+    }
+
     [Fact]
     public async Task A_stream_loses_only_the_denied_watch_and_ends_retryably_with_its_last()
     {

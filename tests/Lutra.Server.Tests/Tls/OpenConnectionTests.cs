@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Lutra.Client;
 using Lutra.Server.Tls;
+using Lutra.Server.Transport.Tls;
 using Lutra.Tls;
 using Lutra.Tls.Tests;
 
@@ -99,6 +100,16 @@ public sealed class OpenConnectionTests : IDisposable
         http.DefaultRequestHeaders.ConnectionClose = true;
         for (var connection = 0; connection < 4; connection++)
             Assert.True((await http.GetAsync($"https://localhost:{server.Address.Port}/keys")).IsSuccessStatusCode);
+    }
+
+    [Theory]
+    [InlineData("node", "CN=peer")]
+    [InlineData("elsewhere", "CN=node")]
+    public void Peers_see_the_peer_certificate_if_it_covers_the_shared_address(string host, string expected)
+    {
+        var options = new ServerTlsOptions { Files = files, Peers = new() { Files = Save(ca.Issue("peer", host), "peer") } };
+        var tls = new ServerTls(options, Node.OptionNames.Embedded, TimeProvider.System, _ => { });
+        Assert.Equal(expected, tls.ForPeer(_ => { }).ServerCertificateContext!.TargetCertificate.Subject);
     }
 
     private static async Task ClosedAsync(StreamReader connection) =>

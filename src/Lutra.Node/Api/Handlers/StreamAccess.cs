@@ -4,7 +4,7 @@ using Lutra.Keyspace.Auth;
 namespace Lutra.Node.Api;
 
 /// <summary>
-/// Whether the caller of a stream still has access. A stream ends with its permission, or with the password that it was opened with. It
+/// Whether the caller of a stream still has access. A stream ends with its permission, or when its password or issuer changes. It
 /// outlasts the token of a login, which clients cannot replace on an open stream, but not that of an issuer, which can revoke access only
 /// by not renewing it. Not thread-safe.
 /// </summary>
@@ -17,7 +17,7 @@ internal sealed class StreamAccess(
 
     private readonly DateTimeOffset? expires =
         credential.Kind == CredentialKind.WorkloadToken && range is not null ? credential.Expires : null;
-    private readonly string? password = PasswordOf(granted, caller, credential);
+    private readonly object? verifier = VerifierOf(granted, caller, credential);
     private AuthState checkedIn = granted;
     private Refusal? refusal;
 
@@ -36,10 +36,11 @@ internal sealed class StreamAccess(
         ? time.CreateTimer(static wake => ((Action)wake!)(), wake, left > TimeSpan.Zero ? left : TimeSpan.Zero, TimeSpan.FromSeconds(1))
         : null;
 
-    private static string? PasswordOf(AuthState auth, Caller caller, Credential credential) =>
-        credential.Kind is CredentialKind.Password or CredentialKind.Token
-            ? auth.Users.GetValueOrDefault(caller.Name!)?.PasswordHash
-            : null;
+    /// <summary>What the caller's credential was verified with.</summary>
+    private static object? VerifierOf(AuthState auth, Caller caller, Credential credential) =>
+        caller.Identity is { } external ? auth.Issuers.GetValueOrDefault(external.Issuer)?.Settings
+        : credential.Kind is CredentialKind.Password or CredentialKind.Token ? auth.Users.GetValueOrDefault(caller.Name!)?.PasswordHash
+        : null;
 
     private Refusal? RefusalIn(AuthState auth)
     {
@@ -47,8 +48,8 @@ internal sealed class StreamAccess(
         var current = caller with { AuthRevision = auth.Revision };
         if ((range is { } keys ? auth.CheckRead(current, keys) : auth.CheckRoot(current)) is { } denied)
             return denied;
-        return auth.IsEnabled && PasswordOf(auth, caller, credential) != password
-            ? new Refusal(LutraError.InvalidToken, "The user's password was changed. Log in again.")
+        return auth.IsEnabled && !Equals(VerifierOf(auth, caller, credential), verifier)
+            ? new Refusal(LutraError.InvalidToken, $"The {(caller.Identity is null ? "password" : "issuer")} was changed. Log in again.")
             : null;
     }
 }

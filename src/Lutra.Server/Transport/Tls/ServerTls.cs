@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Lutra.Node;
 using Lutra.Server.Calls.Auth;
+using Lutra.Server.Logging;
 using Lutra.Server.Tls;
 using Lutra.Tls;
 using Microsoft.AspNetCore.Connections;
@@ -29,12 +30,15 @@ internal sealed class ServerTls
     private readonly Credentials own;
     private readonly PeerTls? peers;
     private readonly Action<string> warn;
+    private readonly LogInterval repeats;
+    private string? lastDisconnected;
 
     /// <exception cref="TlsException">A file is missing or invalid.</exception>
     public ServerTls(ServerTlsOptions options, OptionNames names, TimeProvider time, Action<string> warn)
     {
         (this.options, this.warn) = (options, warn);
         this.names = names;
+        repeats = new LogInterval(time);
         own = Credentials.Open(options.Files, time, warn);
         if (own.Current.Own is null)
             throw new TlsException($"TLS needs a certificate and key: {names[OptionTable.CertFile]} and {names[OptionTable.KeyFile]}.");
@@ -83,8 +87,11 @@ internal sealed class ServerTls
         TrustMonitor.Remove(peer);
         if (!serving.IsCompleted)
         {
-            var who = standing.SpiffeId ?? standing.User ?? "a caller";
-            warn($"Disconnecting {who} at {connection.RemoteEndPoint}: {await untrusted.Task}.");
+            // kube-apiserver has dozens of connections with one certificate.
+            var (who, fault) = (standing.SpiffeId ?? standing.User ?? "a caller", await untrusted.Task);
+            var isNew = Interlocked.Exchange(ref lastDisconnected, who + fault) != who + fault;
+            if (repeats.TryBegin() || isNew)
+                warn($"Disconnecting {who} at {connection.RemoteEndPoint}: {fault}.");
             connection.Features.Get<IConnectionLifetimeNotificationFeature>()!.RequestClose();
             if (await Task.WhenAny(serving, Task.Delay(CloseTimeout)) != serving)
                 connection.Abort();
@@ -94,16 +101,24 @@ internal sealed class ServerTls
     };
 
     /// <summary>
-    /// The options for a connection that announced itself as a peer. It gets the certificate of this address if peers can verify that, and
-    /// otherwise the peer certificate.
+    /// The options for a connection that announced itself as a peer. It gets the peer certificate, so that revoking that disconnects this
+    /// node, unless peers may be able to verify only the certificate of this address.
     /// </summary>
     public SslServerAuthenticationOptions ForPeer(Action<PeerProof> judged)
     {
         var how = peers!.Answer(judged);
-        if (own.Current.Own is { } certificate && peers.TrustsServer(certificate))
-            how.ServerCertificateContext = certificate;
+        var address = own.Current.Own!;
+        var suffices = how.ServerCertificateContext is { } peer && peers.TrustsServer(peer)
+            && !HostsOf(address).Except(HostsOf(peer)).Any();
+        if (!suffices && peers.TrustsServer(address))
+            how.ServerCertificateContext = address;
         return options.Protocols.ApplyTo(how);
     }
+
+    private static IEnumerable<string> HostsOf(SslStreamCertificateContext certificate) =>
+        certificate.TargetCertificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+            .SelectMany(all => all.EnumerateDnsNames().Concat(all.EnumerateIPAddresses().Select(ip => ip.ToString())))
+            .DefaultIfEmpty(certificate.TargetCertificate.Subject);
 
     private string? FaultOfHosts(X509Certificate2 shown) =>
         options.AllowedClientHosts.Count == 0 || options.AllowedClientHosts.Any(host => shown.MatchesHostname(host, allowWildcards: true, allowCommonName: false))
