@@ -64,6 +64,8 @@ internal sealed class DevCluster : IAsyncDisposable
     /// <summary>Blocks all traffic between this node and its peers. Clients can still reach it.</summary>
     public void Cut(DevNode node) => proxies.Cut(node.Number);
 
+    public void Slow(DevNode node, int millis) => proxies.Slow(node.Number, millis);
+
     public void Heal(DevNode node) => proxies.Heal(node.Number);
 
     /// <summary>Shuts a node down gracefully, so it transfers leadership first.</summary>
@@ -104,7 +106,7 @@ internal sealed class DevCluster : IAsyncDisposable
             return new DevNodeState(node, isCut, null);
         try
         {
-            return new DevNodeState(node, isCut, await client.StatusAsync(cancellationToken));
+            return new DevNodeState(node, isCut, await client.StatusAsync(cancellationToken), proxies.DelayOf(node.Number) > 0);
         }
         catch (LutraException)
         {

@@ -29,15 +29,15 @@ internal interface IDevStatusView : IDisposable
 }
 
 /// <summary>A node and its last status, or null if it does not answer.</summary>
-internal sealed record DevNodeState(DevNode Node, bool IsCut, NodeStatus? Status)
+internal sealed record DevNodeState(DevNode Node, bool IsCut, NodeStatus? Status, bool IsSlow = false)
 {
     /// <summary>Changes when the status line should be printed again.</summary>
-    public string ComparisonKey => $"{Node.IsRunning} {IsCut} {Status?.Role} {Status?.Term} {Status?.Health}";
+    public string ComparisonKey => $"{Node.IsRunning} {IsCut} {IsSlow} {Status?.Role} {Status?.Term} {Status?.Health}";
 
     public override string ToString()
     {
         var place = $"node {Node.Number}  {Node.Address}  ";
-        var health = IsCut ? $"CUT OFF (heal {Node.Number})" : Status?.Health;
+        var health = IsCut ? $"CUT OFF (heal {Node.Number})" : IsSlow ? $"SLOW (heal {Node.Number})" : Status?.Health;
         return !Node.IsRunning ? $"{place}stopped (start {Node.Number}){(IsCut ? "  CUT OFF" : "")}"
             : Status is null ? $"{place}starting{(IsCut ? "  CUT OFF" : "")}"
             : $"{place}{Status.Role,-12}  term {Status.Term,-4} applied {Status.AppliedIndex,-7} {health}";

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Lutra.Cli.Output;
 using Lutra.Cli.Shell;
 using Lutra.Cli.Shell.Verbs;
@@ -18,7 +19,16 @@ internal sealed class DevVerbs(DevCluster cluster)
         new(["stop"], "stop <n>", "stops a node after it transferred leadership", (shell, words, _) => OnNode(shell, words, StopAsync)) { Details = "  stop 1" },
         new(["start"], "start <n>", "starts a stopped node", (shell, words, _) => OnNode(shell, words, Start)) { Details = "After kill or stop.\n  start 1" },
         new(["cut"], "cut <n>", "cuts a node off from its peers", (shell, words, _) => OnNode(shell, words, Cut)) { Details = "Clients can still reach it. A leader that is cut off steps down, and the others\nelect a new one.\n  cut 1" },
-        new(["heal"], "heal <n>", "reconnects a node that was cut off", (shell, words, _) => OnNode(shell, words, Heal)) { Details = "  heal 1" },
+        new(["slow"], "slow <n> [<ms>]", "delays a node's links to its peers", (shell, words, _) => words switch
+        {
+            [var number] => OnNode(shell, [number], (asked, node) => Slow(asked, node, "100")),
+            [var number, var millis] => OnNode(shell, [number], (asked, node) => Slow(asked, node, millis)),
+            _ => null,
+        })
+        {
+            Details = "By 100 ms each way, or as given. A slow leader hands over within ten seconds.\n  slow 1\n  slow 1 30",
+        },
+        new(["heal"], "heal <n>", "undoes cut and slow", (shell, words, _) => OnNode(shell, words, Heal)) { Details = "  heal 1" },
         new(["add"], "add", "starts a new node that joins the cluster", (shell, words, stop) => words.Count switch
         {
             0 => Add(shell),
@@ -63,6 +73,14 @@ internal sealed class DevVerbs(DevCluster cluster)
     {
         cluster.Cut(node);
         return Print(shell, $"Node {node.Number} is cut off from its peers. Clients can still reach it at {node.Address}.");
+    }
+
+    private Task<ExitCode> Slow(ShellContext shell, DevNode node, string delay)
+    {
+        if (!int.TryParse(delay, CultureInfo.InvariantCulture, out var millis) || millis is < 1 or > 10_000)
+            return Task.FromResult(shell.Fail(ExitCode.Error, $"the delay must be 1 to 10000 milliseconds, not {delay}"));
+        cluster.Slow(node, millis);
+        return Print(shell, $"The links of node {node.Number} add {millis} ms each way. Undo it with: heal {node.Number}");
     }
 
     private Task<ExitCode> Heal(ShellContext shell, DevNode node)

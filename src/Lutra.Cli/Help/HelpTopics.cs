@@ -48,7 +48,8 @@ internal static class HelpTopics
                 "printf 'put a b\\nget a\\n' | lutra dev",
             ],
             "that of the first failed command if the commands come from a pipe.",
-            "The shell has the commands of lutra shell, and kill, stop, start, cut, heal, add and remove for the nodes. The first node uses localhost:2379 or the next free "
+            "The shell has the commands of lutra shell, and kill, stop, start, cut, slow, heal, add and remove for the nodes. "
+            + "The first node uses localhost:2379 or the next free "
             + "port. exit or Ctrl+D stops the nodes. The next lutra dev continues with their data."),
         ["demo"] = new(["lutra demo election"]),
         ["demo election"] = new(

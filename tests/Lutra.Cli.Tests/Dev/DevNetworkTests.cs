@@ -66,6 +66,20 @@ public sealed class DevNetworkTests : IDisposable
         Assert.True(await AnswersAsync(healed));
     }
 
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 1)]
+    public async Task A_slow_node_has_both_directions_delayed_until_it_is_healed(int from, int to)
+    {
+        using var link = await DialAsync(from, to);
+        network.Slow(1, millis: 100);
+        var clock = System.Diagnostics.Stopwatch.StartNew();
+        Assert.True(await AnswersAsync(link));
+        Assert.True(clock.ElapsedMilliseconds >= 150);
+        network.Heal(1);
+        Assert.Equal(0, network.DelayOf(1));
+    }
+
     [Fact]
     public void A_port_in_use_is_an_error()
     {

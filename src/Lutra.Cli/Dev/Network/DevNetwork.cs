@@ -8,15 +8,22 @@ internal sealed class DevNetwork : IDisposable
     private readonly Lock gate = new();
     private ImmutableSortedDictionary<int, PeerProxy> proxies = ImmutableSortedDictionary<int, PeerProxy>.Empty;
     private ImmutableSortedSet<int> cut = [];
+    private ImmutableDictionary<int, int> delays = ImmutableDictionary<int, int>.Empty;
 
     public bool IsCut(int number) => cut.Contains(number);
+
+    /// <summary>The milliseconds that the links of a node add in each direction.</summary>
+    public int DelayOf(int? number) => number is { } known ? delays.GetValueOrDefault(known) : 0;
 
     /// <summary>Starts a node's proxy.</summary>
     /// <exception cref="IOException">The node's peer port is in use.</exception>
     public void Connect(DevMember member)
     {
+        var to = member.Number;
+        var proxy = new PeerProxy(
+            member.PeerPort, member.ClientPort, from => MayPass(from, to), from => DelayOf(from) + DelayOf(to), NumberOf);
         lock (gate)
-            proxies = proxies.Add(member.Number, new PeerProxy(member.PeerPort, member.ClientPort, from => MayPass(from, member.Number), NumberOf));
+            proxies = proxies.Add(to, proxy);
     }
 
     public void Disconnect(int number)
@@ -41,10 +48,16 @@ internal sealed class DevNetwork : IDisposable
         }
     }
 
+    public void Slow(int number, int millis)
+    {
+        lock (gate)
+            delays = delays.SetItem(number, millis);
+    }
+
     public void Heal(int number)
     {
         lock (gate)
-            cut = cut.Remove(number);
+            (cut, delays) = (cut.Remove(number), delays.Remove(number));
     }
 
     public void Dispose()

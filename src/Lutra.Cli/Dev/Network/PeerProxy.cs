@@ -3,29 +3,33 @@ using System.Net.Sockets;
 
 namespace Lutra.Cli.Dev.Network;
 
-/// <summary>Forwards a node's peer port to its client port, so that the connections of its peers can be cut.</summary>
+/// <summary>Forwards a node's peer port to its client port, so that the connections of its peers can be cut or delayed.</summary>
 internal sealed class PeerProxy : IDisposable
 {
     /// <summary>Far more than nine nodes need.</summary>
     private const int ConnectionsMax = 256;
     private const int PieceBytes = 64 * 1024;
+    private const int PiecesMax = 1024;
 
     private readonly Lock gate = new();
     private readonly List<TcpListener> listeners = [];
     private readonly Dictionary<TcpClient, int?> open = [];
     private readonly int target;
     private readonly Func<int?, bool> mayPass;
+    private readonly Func<int?, int> delayOf;
     private readonly Func<int, int?> numberOf;
 
     /// <param name="port">The port that peers connect to.</param>
     /// <param name="target">The port that connections are forwarded to.</param>
     /// <param name="mayPass">Whether a node's connections are allowed. Null stands for a dialer that is not known yet.</param>
+    /// <param name="delayOf">The milliseconds by which a node's connections are delayed in each direction.</param>
     /// <param name="numberOf">Maps a peer port to its node, or to null.</param>
     /// <exception cref="IOException">The port is in use.</exception>
-    public PeerProxy(int port, int target, Func<int?, bool> mayPass, Func<int, int?> numberOf)
+    public PeerProxy(int port, int target, Func<int?, bool> mayPass, Func<int?, int> delayOf, Func<int, int?> numberOf)
     {
         this.target = target;
         this.mayPass = mayPass;
+        this.delayOf = delayOf;
         this.numberOf = numberOf;
         Port = port;
         foreach (var loopback in (IPAddress[])[IPAddress.Loopback, IPAddress.IPv6Loopback])
@@ -102,7 +106,7 @@ internal sealed class PeerProxy : IDisposable
                 return;
             await to.ConnectAsync(IPAddress.Loopback, target);
             from.NoDelay = to.NoDelay = true;
-            await Task.WhenAny(PassOnAsync(from, to), to.GetStream().CopyToAsync(from.GetStream()));
+            await PassOnAsync(from, to);
         }
         catch (Exception fault) when (fault is IOException or SocketException or ObjectDisposedException or InvalidOperationException)
         {
@@ -116,17 +120,35 @@ internal sealed class PeerProxy : IDisposable
         }
     }
 
-    /// <summary>Forwards the dialer's data, and stops if it turns out to be a node that is cut off.</summary>
+    /// <summary>Forwards both directions, and stops if the dialer turns out to be a node that is cut off.</summary>
     private async Task PassOnAsync(TcpClient from, TcpClient to)
     {
         var detector = new DialerDetector(numberOf);
-        var piece = new byte[PieceBytes];
-        int count;
-        while ((count = await from.GetStream().ReadAsync(piece)) > 0)
+        int? dialer = null;
+        await Task.WhenAny(
+            CopyAsync(from, to, () => delayOf(dialer), piece => detector.Read(piece) is not { } number || Keep(from, dialer = number)),
+            CopyAsync(to, from, () => delayOf(dialer), _ => true));
+    }
+
+    /// <summary>Keeps reading while earlier pieces wait, so that their delays do not add up.</summary>
+    private static async Task CopyAsync(TcpClient from, TcpClient to, Func<int> delayMillis, Func<byte[], bool> isAllowed)
+    {
+        var buffer = new byte[PieceBytes];
+        var writes = new Queue<Task>();
+        var last = Task.CompletedTask;
+        while (buffer[..await from.GetStream().ReadAsync(buffer)] is [_, ..] piece && isAllowed(piece))
         {
-            if (detector.Read(piece.AsSpan(0, count)) is { } number && !Keep(from, number))
-                return;
-            await to.GetStream().WriteAsync(piece.AsMemory(0, count));
+            writes.Enqueue(last = WriteAsync(piece, Task.WhenAll(last, Task.Delay(delayMillis()))));
+            if (writes.Count > PiecesMax)
+                await writes.Dequeue();
+        }
+
+        await last;
+
+        async Task WriteAsync(byte[] piece, Task due)
+        {
+            await due;
+            await to.GetStream().WriteAsync(piece);
         }
     }
 
