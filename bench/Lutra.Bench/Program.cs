@@ -3,6 +3,7 @@ using Lutra.Bench.Compare;
 using Lutra.Bench.Following;
 using Lutra.Bench.Load;
 using Lutra.Bench.Neighbours;
+using Lutra.Bench.Slow;
 
 // Each benchmark measures Lutra beside a peer or a stated limit in the same run, and prints the ratio. See docs/reference/performance.md.
 return args switch
@@ -19,6 +20,7 @@ return args switch
     ["compare", var lutra, .. var rest] => await CompareBench.RunAsync(lutra, rest),
     ["kubernetes", var lutra, ("etcd" or "lutra") and var store, .. var rest] => await KubernetesBench.RunAsync(lutra, store, rest),
     ["recovery", var lutra, .. var rest] => await RecoveryBench.RunAsync(lutra, LoadOptions.Parse(rest)),
+    ["slow", var lutra, .. var rest] => await SlowBench.RunAsync(lutra, rest),
     ["scale", var lutra, .. var rest] => await ScaleBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["backup", var lutra, .. var rest] => await BackupBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["follow", var lutra, "lag", .. var rest] => await LagBench.RunAsync(lutra, LoadOptions.Parse(rest)),
@@ -34,7 +36,7 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine("bench/run compare | kubernetes etcd | kubernetes lutra | recovery | scale | backup | noisy-neighbours | "
-        + "access-log | "
+        + "access-log | slow | "
         + "follow lag | follow cost | follow large | follow back | commit | caches | rest | lock | idle | watchers | leases | users");
     return 2;
 }

@@ -8,6 +8,10 @@ internal static class Stores
 
     public static string[] EtcdFlags => ["--log-level=error", "--quota-backend-bytes=17179869184"];
 
+    /// <summary>With TLS, etcd uses its faster gRPC server only if HTTP has a port of its own.</summary>
+    public static string[] HttpPortOf(RealCluster cluster) =>
+        cluster.Program[0] == EtcdProgram ? [$"--listen-client-http-urls=https://{cluster.Options.Host}:{LoopbackPorts.Next()}"] : [];
+
     /// <param name="folder">Null for a temporary one.</param>
     public static RealCluster Lutra(string lutra, string? folder, int nodes, params string[] more) =>
         new(new(nodes) { Program = LutraProcess.CommandOf(lutra), Folder = folder, More = ["--until-input-ends", .. more] });

@@ -26,7 +26,7 @@ import (
 )
 
 var (
-	op        = flag.String("op", "put", "put|range|scan|txn-cas|mixed|kube-fill|kube|preload|watch|lease-grant|lease-keepalive|first-read|failover|leader|wait|delay")
+	op        = flag.String("op", "put", "put|range|scan|txn-cas|mixed|kube-fill|kube|preload|watch|lease-grant|lease-keepalive|first-read|failover|leader|wait|delay|slow-sync")
 	endpoints = flag.String("endpoints", "127.0.0.1:2379", "comma separated host:port")
 	conns     = flag.Int("conns", 1, "TCP connections (spread over the endpoints)")
 	clients   = flag.Int("clients", 1, "concurrent closed-loop clients (spread over the connections)")
@@ -254,6 +254,8 @@ func main() {
 		runFailover(ctx)
 	case "leader":
 		runLeader(ctx)
+	case "slow-sync":
+		slowSyncs()
 	case "delay":
 		delayLinks()
 	default:

@@ -38,9 +38,6 @@ internal sealed record Deployment(int Nodes, int RoundTripMillis)
             proxy?.Dispose();
         }
 
-        // With TLS, etcd uses its faster gRPC server only if HTTP has a port of its own.
-        protected override string[] CommandOf(int node) => Program[0] == Stores.EtcdProgram
-            ? [.. base.CommandOf(node), $"--listen-client-http-urls=https://{Options.Host}:{LoopbackPorts.Next()}"]
-            : base.CommandOf(node);
+        protected override string[] CommandOf(int node) => [.. base.CommandOf(node), .. Stores.HttpPortOf(this)];
     }
 }

@@ -21,6 +21,9 @@ internal static class LoadGenerator
     public static LutraProcess Start(string endpoints, string flags) =>
         LutraProcess.Run([Program, $"-endpoints={endpoints}", .. flags.Split(' ')]);
 
+    /// <summary>Put before a command, this delays each of its syncs.</summary>
+    public static string[] SlowSyncs(int millis) => [Program, "-op=slow-sync", $"-sync-delay={millis}ms"];
+
     /// <summary>The position of the leader among the nodes, and the endpoints of the others.</summary>
     public static async Task<(int Leader, string Followers)> FindLeaderAsync(RealCluster cluster)
     {
