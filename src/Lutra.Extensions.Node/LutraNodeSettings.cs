@@ -101,6 +101,9 @@ public sealed class LutraNodeSettings
     /// <inheritdoc cref="LutraNodeOptions.LeaderPriority"/>
     public int LeaderPriority { get => node.LeaderPriority; set => node = node with { LeaderPriority = value }; }
 
+    /// <inheritdoc cref="LutraNodeOptions.AvoidSlowNodes"/>
+    public bool AvoidSlowNodes { get => node.AvoidSlowNodes; set => node = node with { AvoidSlowNodes = value }; }
+
     /// <inheritdoc cref="LutraNodeOptions.HeartbeatIntervalMillis"/>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public int HeartbeatIntervalMillis { get => node.HeartbeatIntervalMillis; set => node = node with { HeartbeatIntervalMillis = value }; }

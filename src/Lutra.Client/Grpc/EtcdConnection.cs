@@ -40,6 +40,8 @@ internal sealed class EtcdConnection(GrpcChannel channel, string name)
         return Parse(reply, read, isWrite: true);
     }
 
+    public bool IsDegraded => channel.IsDegraded;
+
     public bool HasAnsweredAsEtcd => channel.IsLutra == false;
 
     /// <summary>

@@ -52,6 +52,9 @@ public sealed class GrpcChannel : IDisposable
         var known => known > 0,
     };
 
+    /// <inheritdoc cref="IPingable.IsDegraded"/>
+    internal bool IsDegraded { get; private set; }
+
     /// <summary>Calls a unary method. Throws <see cref="GrpcException"/> if it fails.</summary>
     /// <param name="method">Such as "etcdserverpb.KV/Put".</param>
     public ValueTask<TReply> CallAsync<TReply>(string method, IMessage request, MessageParser<TReply> parser, CancellationToken cancellationToken)
@@ -145,6 +148,7 @@ public sealed class GrpcChannel : IDisposable
             var response = await http.SendAsync(request, cancellationToken).ConfigureAwait(false);
             if (sendsLutraHeaders)
                 Volatile.Write(ref serverKind, GrpcStatus.IsLutra(response) ? 1 : -1);
+            IsDegraded = response.Headers.Contains(LutraHeaders.Degraded);
             await HttpErrorResponse.RefuseAsync(response, cancellationToken).ConfigureAwait(false);
             return response;
         }

@@ -18,6 +18,8 @@ internal sealed class GrpcEndpoint(EtcdConnection server, RestEndpoint rest, boo
 
     private readonly EtcdMembers etcd = new(server);
 
+    public bool IsDegraded => server.IsDegraded;
+
     public bool HasAnsweredAsEtcd => server.HasAnsweredAsEtcd;
 
     public ILutraUsers Users { get; } = new GrpcUsers(server);

@@ -29,6 +29,8 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
 
     public ILutraHistory History => new RestHistory(this, static _ => ValueTask.CompletedTask);
 
+    public bool IsDegraded { get; private set; }
+
     public async ValueTask PingAsync(CancellationToken cancellationToken) => await SendAsync(HttpMethod.Get, Version, null, null, isWrite: false, cancellationToken).ConfigureAwait(false);
 
     public ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default) =>
@@ -204,6 +206,7 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         try
         {
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseContentRead, cancellationToken).ConfigureAwait(false);
+            IsDegraded = response.Headers.Contains(LutraHeaders.Degraded);
             return new Answer(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false), RevisionOf(response));
         }
         catch (HttpRequestException failure) when (HttpConnections.IsBeforeSending(failure))

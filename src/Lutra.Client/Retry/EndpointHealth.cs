@@ -18,15 +18,18 @@ internal sealed class EndpointHealth(IReadOnlyList<ILutraClient> endpoints, Lutr
     private static readonly TimeSpan Recently = TimeSpan.FromSeconds(10);
 
     private readonly long[] answeredAt = new long[endpoints.Count];
+    private readonly Detour detour = new(endpoints, options.Time, options.AttemptTimeout / PingsPerAttempt);
     private int preferred;
     private volatile bool hasAnswered;
 
-    /// <summary>The index of the server that answered last.</summary>
-    public int Preferred => Volatile.Read(ref preferred);
+    /// <summary>The index of the server that answered last, or of a healthy one while that is degraded.</summary>
+    public int Preferred => detour.Around(Volatile.Read(ref preferred));
 
     public void Succeeded(int index)
     {
-        Volatile.Write(ref preferred, index);
+        // Calls return from a detour, because the server that they have left may be the nearest.
+        if (!detour.LeadsTo(index))
+            Volatile.Write(ref preferred, index);
         Answered(index);
     }
 
@@ -41,12 +44,14 @@ internal sealed class EndpointHealth(IReadOnlyList<ILutraClient> endpoints, Lutr
     public void Failed(int index, int next)
     {
         Volatile.Write(ref answeredAt[index], NoAnswer);
-        Interlocked.CompareExchange(ref preferred, next, index);
+        detour.Failed(index);
+        if (detour.Around(index) == index)
+            Interlocked.CompareExchange(ref preferred, next, index);
     }
 
     /// <summary>
     /// Pings a server before a call, if the call would otherwise be lost on a hanging one. Throws <see cref="LutraException"/>
-    /// (<see cref="LutraError.Unavailable"/>) if it does not answer in time.
+    /// (<see cref="LutraError.Unavailable"/>) if it does not answer in time, or is degraded while another is healthy.
     /// </summary>
     /// <param name="round">How often all servers have failed: slow ones get more time in each round.</param>
     public async ValueTask CheckAsync(int index, CallSafety safety, int round, CancellationToken cancellationToken)
@@ -67,6 +72,9 @@ internal sealed class EndpointHealth(IReadOnlyList<ILutraClient> endpoints, Lutr
             throw new LutraException(
                 LutraError.Unavailable, string.Create(CultureInfo.InvariantCulture, $"{name} did not respond within {patience.TotalSeconds:0.##} seconds."), silent);
         }
+
+        if (round == 0 && await detour.AroundAsync(index, cancellationToken).ConfigureAwait(false) != index)
+            throw new LutraException(LutraError.Unavailable, $"{Endpoints.Name(options.Endpoints[index])} is slow or has no leader.");
     }
 
     /// <summary>

@@ -55,6 +55,9 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     [EditorBrowsable(EditorBrowsableState.Never)]
     public LeaderHint? LeaderElsewhere => Running?.LeaderElsewhere;
 
+    /// <inheritdoc cref="Node.Latency.LatencyMonitor.IsDegraded"/>
+    internal bool IsDegraded => Running is { IsDegraded: true };
+
     /// <summary>How long there has been no known leader; zero if there is one or there is no cluster.</summary>
     public TimeSpan TimeWithoutLeader => Lifecycle.TimeWithoutLeader;
 

@@ -48,10 +48,9 @@ internal static class CoveragePoints
     public static readonly Mark RemovedNodeStops = new(MarkClass.Rare);
     public static readonly Mark StaleRequestToJoinRefused = new(MarkClass.Rare);
     public static readonly Mark InstalledStateResetsLog = new(MarkClass.Rare);
-    public static readonly Mark StuckDiskHandsOver = new(MarkClass.Rare);
+    public static readonly Mark ImpairedLeaderHandsOver = new(MarkClass.Rare);
     public static readonly Mark StuckDiskEndsLeadership = new(MarkClass.Rare);
     public static readonly Mark StuckDiskStopsNode = new(MarkClass.Rare);
-    public static readonly Mark FullLeaderHandsOver = new(MarkClass.Rare);
     public static readonly Mark WriteRefusedForSpace = new(MarkClass.Rare);
     public static readonly Mark ApplierPaused = new(MarkClass.Rare);
     public static readonly Mark TransferHasEverything = new(MarkClass.Rare);
@@ -75,8 +74,6 @@ internal static class CoveragePoints
     public static readonly Mark DamageFoundWhileServing = new(MarkClass.Rare);
     public static readonly Mark TablesRepaired = new(MarkClass.Rare);
     public static readonly Mark DifferentDataFound = new(MarkClass.Rare);
-    public static readonly Mark DifferentLeaderHandsOver = new(MarkClass.VeryRare);
-    public static readonly Mark DamagedLeaderHandsOver = new(MarkClass.VeryRare);
     public static readonly Mark YieldedToCluster = new(MarkClass.VeryRare);
     public static readonly Mark TransferAskedAfterItsEnd = new(MarkClass.VeryRare);
     public static readonly Mark TransferBegunAnew = new(MarkClass.VeryRare);
@@ -86,6 +83,5 @@ internal static class CoveragePoints
     public static readonly Mark TransferNotNeededAnyMore = new(MarkClass.VeryRare);
     public static readonly Mark MalformedFrame = new(MarkClass.VeryRare);
     public static readonly Mark DialledItself = new(MarkClass.VeryRare);
-    public static readonly Mark StalledApplierHandsOver = new(MarkClass.VeryRare);
     public static readonly Mark ManyLeasesEndAtOnce = new(MarkClass.VeryRare);
 }

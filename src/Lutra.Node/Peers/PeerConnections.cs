@@ -36,7 +36,7 @@ internal sealed class PeerConnections
     public IReadOnlyList<PeerStatus> Status =>
         [.. links.Peers.Select(peer => peer.Preferred!).Select(link => new PeerStatus(
             link.Hello!.Node, link.Hello.Label, link.Remote, link.IsDialled, link.RoundTripMs, link.Outgoing.SentBytes, link.ReceivedBytes,
-            link.Outgoing.QueuedBytes, link.Outgoing.DroppedFrames))];
+            link.Outgoing.QueuedBytes, link.Outgoing.DroppedFrames, links.NowMs - link.LastReceivedMs))];
 
     /// <summary>The traffic with a peer since this node's start.</summary>
     public PeerTraffic TrafficOf(NodeId peer)

@@ -9,14 +9,14 @@ internal sealed class Ticker : IDisposable
     private readonly ManualResetEvent stopped = new(false);
     private readonly Thread thread;
 
-    public Ticker(int intervalMillis, Action tick)
+    public Ticker(string name, Func<int> intervalMillis, Action tick)
     {
         thread = new Thread(() =>
         {
-            while (!stopped.WaitOne(intervalMillis))
+            while (!stopped.WaitOne(intervalMillis()))
                 tick();
         })
-        { IsBackground = true, Name = "lutra ticks" };
+        { IsBackground = true, Name = name };
         thread.Start();
     }
 

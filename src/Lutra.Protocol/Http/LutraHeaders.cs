@@ -31,4 +31,7 @@ public static class LutraHeaders
 
     /// <summary>The value of <c>Upgrade</c> in a peer's <c>GET /raft/stream</c>.</summary>
     public const string PeerProtocol = "lutra-raft";
+
+    /// <summary>Response header of REST and gRPC: the node is slow or has no leader, so clients should prefer another.</summary>
+    internal const string Degraded = "lutra-degraded";
 }

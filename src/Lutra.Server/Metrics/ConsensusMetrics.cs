@@ -1,3 +1,5 @@
+using Lutra.Node;
+
 namespace Lutra.Server.Metrics;
 
 /// <summary>Metrics about leader, term, log and peers. docs/reference/metrics.md describes each.</summary>
@@ -53,6 +55,12 @@ internal static class ConsensusMetrics
 
         text.One("lutra_out_of_space", MetricKind.Gauge, "1 if the disk is full, otherwise 0.", now is null ? null : Flag(now.OutOfSpace));
         WritePeers(text, now);
+        text.Family("lutra_member_slow", MetricKind.Gauge, "1 if the member is much slower than the others for this cause, otherwise 0.");
+        foreach (var name in now?.Peers.Select(peer => peer.Label).Prepend(report.Label).Distinct() ?? [])
+        {
+            foreach (var cause in SlowMember.Causes)
+                text.Sample(Flag(now!.SlowMembers.Any(slow => slow.Name == name && slow.Cause == cause)), "member", name, "cause", cause);
+        }
     }
 
     private static void WritePeers(MetricsText text, ConsensusReport? now)

@@ -106,6 +106,8 @@ internal sealed class RestApi
     private Task CallAsync(HttpContext http, in RouteMatch match)
     {
         var (target, path, route, values) = match;
+        if (LocalNode() is { IsDegraded: true })
+            http.Response.Headers[Protocol.LutraHeaders.Degraded] = "1";
         if (path is null)
             return target.FirstSegment.Span is "v2" ? EtcdV2.Refuse(http.Response) : throw new RefusedException(Problem.NoSuchPath);
         if (route is null)

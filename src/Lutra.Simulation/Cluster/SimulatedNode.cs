@@ -133,6 +133,7 @@ public sealed class SimulatedNode : IDisposable
         network.Listen(ListenAddress ?? options.EffectivePeerAddress, () => loop.Peers.Accept());
         loop.Start();
         ScheduleTick(process, loop);
+        MeasurePauses(process, loop);
         Backup = options.Backup is null ? null : new SimulatedBackup(process, loop, context, options, scheduler.RandomFor($"backup of {Label}, start {starts}"));
         Recording?.Check(this, scheduler.Now);
     }
@@ -222,6 +223,12 @@ public sealed class SimulatedNode : IDisposable
     {
         ticked.Tick();
         ScheduleTick(of, ticked);
+    });
+
+    private static void MeasurePauses(SimulatedProcess of, NodeLoop at) => of.After(TimeSpan.FromMilliseconds(at.Pauses.Schedule()), () =>
+    {
+        at.Pauses.Fired();
+        MeasurePauses(of, at);
     });
 
     private void StartOver(Exception reason)

@@ -81,6 +81,8 @@ internal sealed class ScriptedTransport(params ScriptedTransport.Step[] script) 
 
     private sealed class Server(ScriptedTransport transport, Uri endpoint) : ILutraClient, IPingable
     {
+        public bool IsDegraded => false;
+
         public async ValueTask PingAsync(CancellationToken cancellationToken)
         {
             transport.Pinged.Add(endpoint.Host);

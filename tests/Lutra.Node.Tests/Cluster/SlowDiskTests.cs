@@ -49,6 +49,17 @@ public sealed class SlowDiskTests
     }
 
     [Fact]
+    public void A_leader_whose_disk_cannot_keep_up_hands_over()
+    {
+        var cluster = Started(5, 3, SmallWindows);
+        var slow = cluster.Leader!;
+        slow.Disk.LatencyMax = 2 * slowSync;
+        Load(cluster, cluster.Nodes.First(node => node != slow), writes: 1500);
+        Assert.Contains(slow.LogLines, line => line.Text.EndsWith("the disk of this node cannot keep up.", StringComparison.Ordinal));
+        Assert.NotSame(slow, cluster.Leader);
+    }
+
+    [Fact]
     public void A_leader_limits_what_waits_for_its_log()
     {
         var cluster = Started(3, 3, options => options with { ApplyBacklogBytesMax = 10_000, RequestBytesMax = 10_000 });

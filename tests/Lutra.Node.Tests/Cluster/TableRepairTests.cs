@@ -187,12 +187,20 @@ public sealed class TableRepairTests
     {
         var cluster = Filled(seed: 9);
         var node = cluster.Nodes.First(each => each != cluster.Leader);
-        node.Disk.Faults.MisreadIn = read;
-        for (var filler = 0; filler < 60; filler++)
-            cluster.MustPut(cluster.Leader!, "filler", Incompressible.Text(1000));
-        Assert.True(cluster.Converge(Long));
-        Assert.True(node.IsUp, $"{node.Failure}");
-        Assert.Contains(node.LogLines, line => line.Text.Contains("Reopening this node's tables", StringComparison.Ordinal));
+
+        // The fault may strike another read.
+        for (var attempt = 0; attempt < 5 && !HasReopened(); attempt++)
+        {
+            node.Disk.Faults.MisreadIn = read;
+            for (var filler = 0; filler < 60; filler++)
+                cluster.MustPut(cluster.Leader!, "filler", Incompressible.Text(1000));
+            Assert.True(cluster.Converge(Long));
+            Assert.True(node.IsUp, $"{node.Failure}");
+        }
+
+        Assert.True(HasReopened());
+
+        bool HasReopened() => node.LogLines.Any(line => line.Text.Contains("Reopening this node's tables", StringComparison.Ordinal));
     }
 
     private static SimulatedCluster Filled(ulong seed, int blockCacheBytes = 1024 * 1024)

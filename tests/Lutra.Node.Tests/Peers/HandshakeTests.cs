@@ -53,7 +53,7 @@ public sealed class HandshakeTests
     }
 
     [Theory]
-    [InlineData(5, 6)]
+    [InlineData(6, 7)]
     [InlineData(0, 0)]
     public void N01_a_node_that_speaks_no_common_protocol_is_refused(ushort min, ushort max)
     {
@@ -63,7 +63,7 @@ public sealed class HandshakeTests
         two.SetTargets(PeerWorld.To(1));
         world.RunFor(2);
         Assert.Equal(0, one.Count("heard"));
-        var refusal = $"supports peer protocol versions 1 to 4, not {min} to {max}";
+        var refusal = $"supports peer protocol versions 1 to 5, not {min} to {max}";
         Assert.Contains(two.Events, line => line.Contains(refusal, StringComparison.Ordinal));
     }
 

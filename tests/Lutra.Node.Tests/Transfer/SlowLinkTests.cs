@@ -14,7 +14,8 @@ public sealed class SlowLinkTests
     [InlineData(100, 2500)] // The log is truncated while an offer travels.
     public void A_follower_catches_up_with_each_byte_sent_about_once(int linkBytesPerMillisecond, int delayMillis)
     {
-        var cluster = Started(seed: 1, nodes: 3, options => options with { SegmentSizeBytes = 16 * 1024, MemtableBytes = 16 * 1024 });
+        var cluster = Started(
+            seed: 1, nodes: 3, options => options with { SegmentSizeBytes = 16 * 1024, MemtableBytes = 16 * 1024, AvoidSlowNodes = false });
         Assert.True(cluster.Converge(Long));
         var leader = cluster.Leader!;
         var follower = cluster.Nodes.First(node => node != leader);

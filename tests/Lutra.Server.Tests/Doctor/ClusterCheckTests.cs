@@ -145,6 +145,18 @@ public sealed class ClusterCheckTests
     public void A_refused_node_is_reported_once(string kind, string text) =>
         Assert.StartsWith(text, Assert.Single(Check(Refusing(kind), Healthy, Refusing(kind))).Text, StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("disk", "slow_disk")]
+    [InlineData("link", "slow_link")]
+    [InlineData("pauses", "pauses")]
+    public void A_member_that_is_slower_than_the_others_is_named_with_the_cause(string cause, string code)
+    {
+        var seen = $$"""{{Healthy}},"slow_members":[{"name":"2","cause":"{{cause}}","millis":200,"usual_millis":2}]""";
+        var finding = Assert.Single(Check(seen, seen, seen));
+        Assert.Equal((code, "2"), (finding.Code, finding.Subject));
+        Assert.Contains("200 ms, against 2 ms", finding.Advice, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_slow_member_is_told_from_one_that_is_down_or_cut_off()
     {

@@ -25,6 +25,7 @@ internal sealed class NodeHost : IDisposable
     private readonly NodeLoop loop;
     private readonly Action<NodeEvent> log;
     private readonly Ticker ticker;
+    private readonly Ticker pauseTimer;
     private readonly List<PeerListener> listeners = [];
     private readonly Lock making = new();
     private Exception? failure;
@@ -73,7 +74,8 @@ internal sealed class NodeHost : IDisposable
         Alarms = new AlarmHandler(loop, Writes);
         Members = new MemberHandler(loop, clock, options);
         Reports = new ReportExchange(this, loop, clock, reporter, Warn);
-        ticker = new Ticker(options.HeartbeatIntervalMillis, loop.Tick);
+        ticker = new Ticker("lutra ticks", () => options.HeartbeatIntervalMillis, loop.Tick);
+        pauseTimer = new Ticker("lutra pauses", loop.Pauses.Schedule, loop.Pauses.Fired);
         Backup = options.Backup is null ? null : new BackupHost(this, loop, clock, backupKey, this.log);
         loop.Start();
         lock (making)
@@ -143,6 +145,8 @@ internal sealed class NodeHost : IDisposable
     public NodeStanding? Standing => loop.Replica?.Standing;
 
     public LeaderHint? LeaderElsewhere => loop.Replica?.LeaderElsewhere;
+
+    public bool IsDegraded => loop.Replica is { Latency.IsDegraded: true };
 
     public TimeSpan TimeWithoutLeader =>
         Standing is { LeaderMember: 0 } leaderless ? TimeSpan.FromMilliseconds(clock.NowMillis - leaderless.LeaderlessSinceMillis) : TimeSpan.Zero;
@@ -331,6 +335,7 @@ internal sealed class NodeHost : IDisposable
     {
         Backup?.Dispose();
         ticker.Dispose();
+        pauseTimer.Dispose();
         listeners.ForEach(listener => listener.Dispose());
         scheduler.Dispose();
         loop.Dispose();

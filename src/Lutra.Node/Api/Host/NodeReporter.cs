@@ -73,6 +73,7 @@ internal static class NodeReporter
             IsQuotaReached = replica.Maintenance.Space.IsQuotaReached,
             IsDiskFull = !replica.Maintenance.Space.HasDiskRoom,
             DifferentMembers = [.. replica.Maintenance.DifferentMembers],
+            SlowMembers = [.. replica.Latency.SlowMembers],
             ApplyStalledFor = replica.State.Watchdog.StalledFor,
             PeakApplyDelay = replica.State.PeakApplyDelay,
             PacedExpiries = replica.State.Leases.PacedExpiries,

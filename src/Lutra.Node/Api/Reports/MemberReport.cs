@@ -51,6 +51,9 @@ internal sealed record MemberReport
 
     public ReportedPeer[] Peers { get; set; } = [];
 
+    /// <summary>May include this member. Since 0.5.0.</summary>
+    public SlowMember[] SlowMembers { get; set; } = [];
+
     /// <summary>The nodes that this one has recently refused, or was refused by. Since 0.4.0.</summary>
     public ReportedRefusal[] Refusals { get; set; } = [];
 

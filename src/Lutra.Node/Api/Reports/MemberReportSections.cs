@@ -73,6 +73,7 @@ internal static class MemberReportSections
         report.QuotaReached = consensus.IsQuotaReached;
         report.DiskFull = consensus.IsDiskFull;
         report.Different = [.. consensus.DifferentMembers];
+        report.SlowMembers = [.. consensus.SlowMembers];
         report.Peers = [.. consensus.Peers.Select(PeerOf)];
         foreach (var warning in consensus.Warnings)
             report.AddLimit(warning);

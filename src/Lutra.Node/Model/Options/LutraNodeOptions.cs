@@ -65,6 +65,12 @@ public sealed record LutraNodeOptions
     public int LeaderPriority { get => Get(OptionTable.LeaderPriority); init => Set(OptionTable.LeaderPriority, value); }
 
     /// <summary>
+    /// Whether this node gives up leadership, and tells clients to prefer another node, while it is much slower than the others or reaches
+    /// fewer members. Default: true. Option: --avoid-slow-nodes.
+    /// </summary>
+    public bool AvoidSlowNodes { get => Get(OptionTable.AvoidSlowNodes); init => Set(OptionTable.AvoidSlowNodes, value); }
+
+    /// <summary>
     /// Milliseconds between a leader's heartbeats; also the length of a tick. Lower detects failures sooner and costs more. Option:
     /// --heartbeat-interval.
     /// </summary>

@@ -62,7 +62,11 @@ internal static class OptionTable
 
     public static readonly NumberOption<int> LeaderPriority = new(
         "leader-priority", "NUMBER", "The healthy voter with the highest priority leads")
-    { Property = nameof(LutraNodeOptions.LeaderPriority), Bounds = new(-100, 100), Default = 0 };
+    { Property = nameof(LutraNodeOptions.LeaderPriority), Bounds = new(-100, 100), Default = 0, ExtendsEtcd = true };
+
+    public static readonly SwitchOption AvoidSlowNodes = new(
+        "avoid-slow-nodes", "Move leadership and clients away from a node that is much slower than the others, or reaches fewer")
+    { Property = nameof(LutraNodeOptions.AvoidSlowNodes), Default = true, ExtendsEtcd = true };
 
     public static readonly TextOption Cluster = new("cluster", "NAME", "The name of the cluster, the same for all nodes")
     { Etcd = "initial-cluster-token", Property = nameof(LutraNodeOptions.ClusterName), Bounds = new(1, 64, Characters), Default = "1" };

@@ -79,6 +79,8 @@ public sealed record ConsensusReport(
 
     internal bool IsDiskFull { get; init; }
 
+    internal ImmutableArray<SlowMember> SlowMembers { get; init; } = [];
+
     /// <summary>How long committed entries have waited without any progress of the applier.</summary>
     internal TimeSpan ApplyStalledFor { get; init; }
 

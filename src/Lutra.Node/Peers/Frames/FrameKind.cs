@@ -48,6 +48,7 @@ internal enum FrameKind : byte
     Quota = 58,
     Report = 59,
     Backup = 60,
+    Latency = 61,
 
     Evidence = 78,
 }

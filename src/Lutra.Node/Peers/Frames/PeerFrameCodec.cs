@@ -32,6 +32,7 @@ internal static class PeerFrameCodec
                 break;
             case ReportFrame report: ReportCodec.Write(writer, report); break;
             case BackupFrame backup: BackupCodec.Write(writer, backup); break;
+            case LatencyFrame latency: LatencyCodec.Write(writer, latency); break;
             case LagFrame lag:
                 writer.BeginFrame(FrameKind.Lag);
                 writer.Varint(lag.Applied.Value);
@@ -94,6 +95,7 @@ internal static class PeerFrameCodec
             FrameKind.Quota => new QuotaFrame(reader.Flag()),
             FrameKind.Report => ReportCodec.Read(ref reader),
             FrameKind.Backup => BackupCodec.Read(ref reader),
+            FrameKind.Latency => LatencyCodec.Read(ref reader),
             FrameKind.Lag => new LagFrame(new LogIndex(reader.Varint()), reader.VarintLong(), reader.VarintLong()),
             FrameKind.HistoryAges => HistoryAgesCodec.Read(ref reader),
             FrameKind.Evidence => new EvidenceFrame(EvidenceCodec.Read(ref reader)),

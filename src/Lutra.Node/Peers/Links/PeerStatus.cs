@@ -8,8 +8,10 @@ namespace Lutra.Node.Peers;
 /// <param name="RoundTripMs">Of the last ping; null before the first answer.</param>
 /// <param name="QueuedBytes">Waiting to be sent.</param>
 /// <param name="DroppedFrames">Frames dropped because the queue was full.</param>
+/// <param name="SilentMs">The time since anything was received.</param>
 internal sealed record PeerStatus(
-    NodeId Node, string Label, string Remote, bool Dialled, long? RoundTripMs, long BytesSent, long BytesReceived, long QueuedBytes, long DroppedFrames);
+    NodeId Node, string Label, string Remote, bool Dialled, long? RoundTripMs, long BytesSent, long BytesReceived, long QueuedBytes,
+    long DroppedFrames, long SilentMs);
 
 /// <param name="RoundTrips">Null: it was never connected.</param>
 /// <param name="QueuedBytes">Waiting to be sent.</param>

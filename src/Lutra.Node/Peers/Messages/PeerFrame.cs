@@ -128,6 +128,20 @@ internal sealed record ReportFrame(bool IsForRoot, ReadOnlyMemory<byte>? Json) :
     public const int JsonBytesMax = 1024 * 1024;
 }
 
+/// <summary>What a member has measured recently. Only for peers from <see cref="PeerProtocol.ReportsLatency"/> on.</summary>
+/// <param name="PauseMillis">How long work waits because the process does not run.</param>
+/// <param name="QueueMillis">How long work waits for the thread pool and the loop.</param>
+/// <param name="SyncMillis">How long a write to the log takes; null if there were too few.</param>
+/// <param name="RoundTrips">To the members that it hears.</param>
+internal sealed record LatencyFrame(int PauseMillis, int QueueMillis, int? SyncMillis, IReadOnlyList<RoundTrip> RoundTrips) : PeerFrame
+{
+    public const int MillisMax = 60_000;
+
+    public int? MillisTo(NodeId peer) => RoundTrips.FirstOrDefault(link => link.Peer == peer)?.Millis;
+}
+
+internal sealed record RoundTrip(NodeId Peer, int Millis);
+
 internal readonly record struct RevisionAge(long Revision, long AgeMillis);
 
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -5,7 +5,7 @@ internal static class PeerProtocol
 {
     public const ushort Min = 1;
 
-    public const ushort Max = 4;
+    public const ushort Max = 5;
 
     /// <summary>From this version on a node gives its state to another that asks for it (<see cref="StateWantedFrame"/>).</summary>
     public const ushort GivesState = 2;
@@ -39,6 +39,9 @@ internal static class PeerProtocol
 
     /// <summary>From this version on followers commit what their leader offers (<see cref="Raft.AppendRequest.Offer"/>).</summary>
     public const ushort SupportsOffers = 4;
+
+    /// <summary>From this version on members exchange their measurements (<see cref="LatencyFrame"/>).</summary>
+    public const ushort ReportsLatency = 5;
 
     /// <summary>Whether a peer with this range has a version in common with this build.</summary>
     public static bool IsSpoken(ushort offeredMin, ushort offeredMax) => offeredMin <= offeredMax && offeredMin <= Max && offeredMax >= Min;

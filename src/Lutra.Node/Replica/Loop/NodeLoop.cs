@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Lutra.Node.Context;
 using Lutra.Node.Formation;
 using Lutra.Node.Inputs;
+using Lutra.Node.Latency;
 using Lutra.Node.Leases;
 using Lutra.Node.Members;
 using Lutra.Node.Peers;
@@ -49,6 +50,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         this.options = options;
         this.origin = origin;
         Metrics = new NodeMetrics(context.Clock.Time);
+        Pauses = new PauseMeter(context.Clock);
         formation = FormationDriver.Open(context, options, origin, Post);
         peers = new PeerConnections(context.Network, formation.Hello, options.Tuning.Peers, this, context.Random, context.Clock.Time, Offer);
         peers.SetTargets(formation.Targets);
@@ -61,6 +63,8 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     public StageKind Kind => StageKind.Dedicated;
 
     public NodeMetrics Metrics { get; }
+
+    public PauseMeter Pauses { get; }
 
     public FormationDriver Formation => formation;
 
@@ -374,7 +378,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         Replica opened;
         try
         {
-            opened = new Replica(new ReplicaContext(context, options, identity, peers, Metrics, Post, Offer), formation, TryRepair);
+            opened = new Replica(new ReplicaContext(context, options, identity, peers, Metrics, Post, Offer), formation, Pauses, TryRepair);
         }
         catch (DamagedFileException damage) when (TableStore.Owns(damage) && (!IsAlone(begun) || NeedsOf(begun).HasWholeLog))
         {

@@ -2,9 +2,11 @@ using Lutra.Keyspace;
 using Lutra.Node.Agreement;
 using Lutra.Node.Apply;
 using Lutra.Node.Context;
+using Lutra.Node.Latency;
 using Lutra.Node.Maintenance;
 using Lutra.Node.Members;
 using Lutra.Node.Peers;
+using Lutra.Node.Placement;
 using Lutra.Node.Replication;
 using Lutra.Node.Requests;
 using Lutra.Node.State;
@@ -27,7 +29,7 @@ internal sealed class Replica : IDisposable
     private readonly ReplicaStatus status;
 
     /// <param name="repair">Has a corrupt table replaced; false if that is impossible.</param>
-    public Replica(ReplicaContext context, FormationDriver formation, Func<DamagedFileException, bool> repair)
+    public Replica(ReplicaContext context, FormationDriver formation, PauseMeter pauses, Func<DamagedFileException, bool> repair)
     {
         (this.context, this.formation) = (context, formation);
         Storage = OpenStorage(repair);
@@ -37,7 +39,8 @@ internal sealed class Replica : IDisposable
         State = new StateMachine(context, Storage, Raft, LevelReadByAll, new StateMachineEvents(Applied, Installed, Replication.ConfigurationApplied));
         Maintenance = new ReplicaMaintenance(context, Storage, Raft, Watches);
         AutoMembership = context.Options.AutoMembership ? new AutoMembership(context, Raft) : null;
-        Placement = new LeaderPlacement(context, Raft, (node, index) => !Maintenance.Space.IsFull(node) && State.MayHaveAppliedBeyond(node, index));
+        Latency = new LatencyMonitor(context, Raft, pauses);
+        Placement = new LeaderPlacement(context, Replication, State, Maintenance, Latency);
         Requests = new ReplicaRequests(context, Raft, Maintenance.Space, State, AutoMembership, () => formation.Hello);
         Requests.Applied(Keyspace.Applied.Index);
         status = new ReplicaStatus(Raft, Cluster, context.Node.Clock);
@@ -57,6 +60,8 @@ internal sealed class Replica : IDisposable
 
     /// <summary>Null without the option.</summary>
     public AutoMembership? AutoMembership { get; }
+
+    public LatencyMonitor Latency { get; }
 
     public LeaderPlacement Placement { get; }
 
@@ -97,6 +102,7 @@ internal sealed class Replica : IDisposable
         AutoMembership?.Tick();
         Requests.Tick(nowMillis, State.Watchdog.IsStalled);
         Maintenance.Tick(nowMillis);
+        Latency.Tick(nowMillis, Replication.SyncWaitMillis);
         Placement.Tick();
         Backup.Tick();
     }
@@ -107,6 +113,8 @@ internal sealed class Replica : IDisposable
             CoveragePoints.AppendNotTakenForWantOfRoom.Hit(); // The leader sends it again.
         else if (frame is LagFrame lag)
             State.Receive(from, lag, context.Node.Clock.NowMillis);
+        else if (frame is LatencyFrame latency)
+            Latency.Receive(from, latency);
         else if (frame is BackupFrame backup)
             Backup.Receive(from, backup);
         else if (frame is RaftFrame || !(Requests.Receive(from, frame) || Maintenance.Receive(from, frame)))

@@ -9,8 +9,8 @@ using Lutra.Storage.Files;
 namespace Lutra.Node.Maintenance;
 
 /// <summary>
-/// Looks after the stored data: monitors disk space, scrubs the files, compares the data with other members, and hands leadership over
-/// when this copy needs a repair. Loop only, unless noted.
+/// Looks after the stored data: monitors disk space, scrubs the files, and compares the data with other members.
+/// Loop only, unless noted.
 /// </summary>
 internal sealed class ReplicaMaintenance : IDisposable
 {
@@ -25,7 +25,6 @@ internal sealed class ReplicaMaintenance : IDisposable
     private readonly DataComparison comparison;
     private readonly ComparisonAnswers comparisonAnswers;
     private bool isUnderRepair;
-    private int handOversLeft = 3;
     private DifferentData? different;
     private long leadsUntilMillis;
 
@@ -62,6 +61,9 @@ internal sealed class ReplicaMaintenance : IDisposable
     /// <inheritdoc cref="DataComparison.Undecided"/>
     public IReadOnlyList<string> DifferentMembers => comparison.Undecided;
 
+    /// <summary>This copy of the data is corrupt, or differs from that of the majority.</summary>
+    public bool NeedsRepair => isUnderRepair || different is not null;
+
     /// <summary>The tables are going to be replaced: stops checking them, and lets another member lead.</summary>
     public void BeginRepair() => isUnderRepair = true;
 
@@ -75,9 +77,7 @@ internal sealed class ReplicaMaintenance : IDisposable
         storage.Tables.RetryWrites();
         if (different is not null)
             StopForRepair(different, nowMillis);
-        else if (isUnderRepair)
-            HandOver();
-        else
+        else if (!isUnderRepair)
         {
             scrubbing.Tick();
             comparison.Tick();
@@ -119,15 +119,6 @@ internal sealed class ReplicaMaintenance : IDisposable
         hashing.Dispose();
     }
 
-    /// <summary>A leader with a damaged table hands over. If the others cannot lead, it goes on after some attempts.</summary>
-    private void HandOver()
-    {
-        if (raft.Role != RoleName.Leader || raft.IsTransferring || handOversLeft == 0 || !raft.TransferLeadership(null))
-            return;
-        CoveragePoints.DamagedLeaderHandsOver.Hit();
-        handOversLeft--;
-    }
-
     private void Differs(DifferentData found)
     {
         if (different is not null || isUnderRepair)
@@ -141,11 +132,7 @@ internal sealed class ReplicaMaintenance : IDisposable
     private void StopForRepair(DifferentData found, long nowMillis)
     {
         if (raft.Role == RoleName.Leader && nowMillis < leadsUntilMillis)
-        {
-            if (!raft.IsTransferring && raft.TransferLeadership(null))
-                CoveragePoints.DifferentLeaderHandsOver.Hit();
             return;
-        }
 
         context.Failed(new RepairException("The data of this node differs from that of the majority, although its checksums are valid") { Different = found });
     }

@@ -6,8 +6,8 @@ using Lutra.Raft;
 namespace Lutra.Node.Maintenance;
 
 /// <summary>
-/// Reports to peers whether this node's disk and quota have space, delays or refuses writes if this node or a majority has none, and
-/// hands leadership from a full node to one with space. Loop only.
+/// Reports to peers whether this node's disk and quota have space, and delays or refuses writes if this node or a majority has none.
+/// Loop only.
 /// </summary>
 internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, GarbageCollection garbage, ReplicaContext context)
 {
@@ -17,7 +17,6 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, G
 
     private readonly PeerConnections peers = context.Peers;
 
-    // Sorted, so that a simulator seed always chooses the same peer.
     private readonly SortedDictionary<NodeId, bool> peersWithSpace = [];
     private readonly SortedDictionary<NodeId, bool> peersAtQuota = [];
     // The last values sent to each peer since its last hello.
@@ -105,7 +104,7 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, G
 
     public void HelloReceived(NodeId peer) => announced.Remove(peer);
 
-    public bool IsFull(NodeId peer) => !peersWithSpace.GetValueOrDefault(peer, true);
+    public bool HasAnnouncedRoom(NodeId peer) => peersWithSpace.GetValueOrDefault(peer);
 
     public void Lost(NodeId peer)
     {
@@ -122,16 +121,6 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, G
         CoveragePoints.RoomChanged.HitIf(now != before);
         before = now;
         Announce();
-        if (now || raft.Role != RoleName.Leader || raft.IsTransferring)
-            return;
-        foreach (var (peer, hasRoom) in peersWithSpace)
-        {
-            if (hasRoom && raft.Configuration.IsVoter(peer) && raft.TransferLeadership(peer))
-            {
-                CoveragePoints.FullLeaderHandsOver.Hit();
-                return;
-            }
-        }
     }
 
     private static ForwardResult Refusal(bool isCollecting, string reason) =>

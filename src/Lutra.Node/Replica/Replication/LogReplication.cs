@@ -58,6 +58,9 @@ internal sealed class LogReplication : IDisposable
     /// <inheritdoc cref="ReplicationLags.Of"/>
     public TimeSpan LagOf(NodeId follower) => lags.Of(follower);
 
+    /// <inheritdoc cref="StuckDiskDetector.WaitMillis"/>
+    public long SyncWaitMillis => stuckDisk.WaitMillis;
+
     public void HelloReceived(NodeId peer) => transfers.HelloReceived(peer);
 
     public void Lost(NodeId peer) => transfers.Lost(peer);

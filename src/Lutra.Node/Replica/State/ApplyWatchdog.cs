@@ -1,20 +1,17 @@
-using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Node.State;
 
 /// <summary>
-/// Detects an applier that has work and makes no progress. A leader then hands over to a member that has applied more; if there is none, the
-/// cause is the entry and an election would not help. Counts ticks, so that a paused process does not blame its applier. Loop only.
+/// Detects an applier that has work and makes no progress. Counts ticks, so that a paused process does not blame its applier. Loop only.
 /// </summary>
-internal sealed class ApplyWatchdog(RaftNode raft, MemberLags lags, TableStore tables, LutraNodeOptions options, Action<NodeEvent> log)
+internal sealed class ApplyWatchdog(TableStore tables, LutraNodeOptions options, Action<NodeEvent> log)
 {
     private const int StalledElectionTimeouts = 5;
 
     private long lastProgress;
     private long stalledTicks;
-    private long nextAttemptTick;
 
     /// <summary>How long committed entries have waited without any progress.</summary>
     public TimeSpan StalledFor => TimeSpan.FromMilliseconds(stalledTicks * options.HeartbeatIntervalMillis);
@@ -28,29 +25,17 @@ internal sealed class ApplyWatchdog(RaftNode raft, MemberLags lags, TableStore t
         : "Check the disk of the data directory.";
 
     /// <param name="progress">Changes whenever the applier advances, also within one entry.</param>
-    public void Tick(bool hasWork, long progress, LogIndex applied)
+    public void Tick(bool hasWork, long progress)
     {
         if (!hasWork || progress != lastProgress)
         {
             if (IsStalled)
                 log(new NodeEvent(NodeEventLevel.Information, "Committed entries are being applied again."));
-            (lastProgress, stalledTicks, nextAttemptTick) = (progress, 0, 0);
+            (lastProgress, stalledTicks) = (progress, 0);
             return;
         }
 
         if (++stalledTicks == LimitTicks)
             log(new NodeEvent(NodeEventLevel.Warning, $"No committed entry was applied for {StalledFor.TotalSeconds:F0} s. {Advice}"));
-        if (!IsStalled || raft.Role != RoleName.Leader || stalledTicks < nextAttemptTick)
-            return;
-        foreach (var follower in raft.Status.Followers.OrderByDescending(follower => follower.Matched.Value))
-        {
-            if (follower.RecentlyActive && lags.MayHaveAppliedBeyond(follower.Node, applied) && raft.TransferLeadership(follower.Node))
-            {
-                CoveragePoints.StalledApplierHandsOver.Hit();
-                // Writes are refused during each attempt.
-                nextAttemptTick = stalledTicks + LimitTicks;
-                return;
-            }
-        }
     }
 }

@@ -40,7 +40,7 @@ internal sealed class StateMachine
         pool = new PoolProbe(scheduler, options);
         lags = new MemberLags(raft, context.Peers, options);
         delay = new ApplyDelay(options.RequestTimeoutMillis);
-        Watchdog = new ApplyWatchdog(raft, lags, tables, options, context.Node.Tell);
+        Watchdog = new ApplyWatchdog(tables, options, context.Node.Tell);
 
         Tokens = new SimpleTokens(
             () => clock.NowMillis, options.TokenTtlSeconds * 1000L, clock.WallMillis - clock.NowMillis, context.Identity.Origin);
@@ -98,6 +98,8 @@ internal sealed class StateMachine
     /// <inheritdoc cref="MemberLags.MayHaveAppliedBeyond"/>
     public bool MayHaveAppliedBeyond(NodeId follower, LogIndex index) => lags.MayHaveAppliedBeyond(follower, index);
 
+    public bool MayHaveAppliedMore(NodeId follower) => lags.MayHaveAppliedBeyond(follower, keyspace.Applied.Index);
+
     /// <summary>Called before the writes that waited for a leader are proposed.</summary>
     public void LeaderChanged() => proposals.Tick();
 
@@ -109,7 +111,7 @@ internal sealed class StateMachine
         var delayMillis = delay.Tick(nowMillis, committed, applied, tables.IsFlushBehind);
         lags.Tick(nowMillis, new LagFrame(applied, pool.DelayMillis, raft.Configuration.IsVoter(raft.Id) ? delayMillis : 0));
         Leases.Tick(Math.Min(pool.DrainedUntilMillis, lags.DrainedUntilMillis));
-        Watchdog.Tick(hasWork: BacklogBytes > 0, applier.Progress, applied);
+        Watchdog.Tick(hasWork: BacklogBytes > 0, applier.Progress);
     }
 
     public void Stop() => Watches.End();

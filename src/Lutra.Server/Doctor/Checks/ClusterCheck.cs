@@ -14,6 +14,7 @@ internal static class ClusterCheck
             .. RefusalCheck.Of(cluster),
             .. MemberCheck.Of(cluster),
             .. AddressCheck.Of(cluster),
+            .. LatencyCheck.Of(cluster),
             .. ProgressCheck.Of(cluster),
             .. ClientCheck.Of(cluster),
             .. SpaceCheck.Of(cluster),

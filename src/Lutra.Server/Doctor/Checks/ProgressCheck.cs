@@ -4,13 +4,11 @@ using Lutra.Server.Logging;
 
 namespace Lutra.Server.Doctor.Checks;
 
-/// <summary>Finds a loop, disk, applier, lease expiries, followers or snapshot transfers that are slow or make no progress.</summary>
+/// <summary>Finds a loop, applier, lease expiries, followers or snapshot transfers that are slow or make no progress.</summary>
 internal static class ProgressCheck
 {
     private const int AttemptsMax = 2;
     private const long LagEntriesMax = 10_000;
-    private const double SlowSyncMillis = 100;
-    private const int SlowSamples = 6;
 
     private static readonly TimeSpan Stalled = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Slow = TimeSpan.FromSeconds(2);
@@ -28,16 +26,6 @@ internal static class ProgressCheck
                 $"Node {node.Name} is stalled.", "Its disk may be hanging. Check its log, then restart it.")
             {
                 Over = $"Node {node.Name} is no longer stalled.",
-            };
-        }
-
-        if (node.Samples.SyncSlowest.Recent().Count(millis => millis > SlowSyncMillis) >= SlowSamples)
-        {
-            yield return new Finding(
-                "slow_disk", node.Name, FindingLevel.Warning, $"The disk of node {node.Name} is slow, which can delay writes.",
-                $"The 99th percentile of sync latency exceeds {SlowSyncMillis} ms. Check for other load on the disk.")
-            {
-                Over = $"The disk latency of node {node.Name} is back to normal.",
             };
         }
 

@@ -19,6 +19,7 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
     ];
 
     private static readonly HeaderField[] lutraHeaders = [.. headers, new(LutraHeaders.GrpcServer, LutraVersion.Text) { IsShared = true }];
+    private static readonly HeaderField[] degradedHeaders = [.. lutraHeaders, new(LutraHeaders.Degraded, "1") { IsShared = true }];
     private static readonly HeaderField[] encodingHeaders = [.. headers, new("grpc-accept-encoding", "identity,gzip")];
 
     public static bool IsCall(RequestHead head) => head.Find("content-type")?.StartsWith(MediaType, StringComparison.OrdinalIgnoreCase) == true;
@@ -38,7 +39,8 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
         var began = counters?.Begin() ?? 0;
         var span = GrpcTrace.Begin(call);
         var isLutraClient = call.Find(LutraHeaders.GrpcClient) is not null;
-        var reply = new GrpcMessageWriter(call, isLutraClient ? lutraHeaders : headers, counters);
+        var replyHeaders = !isLutraClient ? headers : api.Node is { IsDegraded: true } ? degradedHeaders : lutraHeaders;
+        var reply = new GrpcMessageWriter(call, replyHeaders, counters);
         CancellationTokenSource? deadline = null;
         GrpcStatusCode? ended = GrpcStatusCode.Ok;
         try

@@ -19,6 +19,7 @@ internal static class MistakeCatalogue
         (SecondClusterMistakes.ReusedAddressTitle, SecondClusterMistakes.ReuseAddress),
         (SecondClusterMistakes.StalePeersTitle, SecondClusterMistakes.ListStalePeer),
         (UntimelyRemovalMistake.Title, UntimelyRemovalMistake.Make),
+        (SlowMemberScript.Title, SlowMemberScript.Run),
         (TakeoverScript.Title, TakeoverScript.Run),
         (SlowDiskScript.Title, SlowDiskScript.Run),
     ];

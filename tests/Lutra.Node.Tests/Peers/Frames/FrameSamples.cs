@@ -49,6 +49,9 @@ internal sealed class FrameSamples(Random random)
         yield return new DataDiffersFrame(Number(), Many(() => new NodeId(Number())));
         yield return new HistoryAgesFrame(new(random.NextInt64(), random.NextInt64()), new RevisionAge[] { new(random.NextInt64(), random.NextInt64()) });
         yield return new QuotaFrame(Flag());
+        yield return new LatencyFrame(
+            random.Next(1000), random.Next(1000), Flag() ? random.Next(1000) : null,
+            Many(() => new RoundTrip(new NodeId(Number()), random.Next(LatencyFrame.MillisMax + 1))));
         yield return new BackupFrame(null, BackupActivity.None, [], null, AcknowledgedDamage.None);
         yield return new BackupFrame(
             new(new(Number(), null), random.NextInt64()), (BackupActivity)random.Next(32), [Number()],

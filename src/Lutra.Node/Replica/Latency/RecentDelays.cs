@@ -1,0 +1,36 @@
+using Lutra.Node.Peers;
+
+namespace Lutra.Node.Latency;
+
+/// <summary>The samples of a delay from the last three seconds, in milliseconds. Thread-safe.</summary>
+internal sealed class RecentDelays(NodeClock clock)
+{
+    private const int WindowMillis = 3000;
+
+    private readonly Queue<(long AtMillis, int Millis)> samples = new();
+
+    public void Add(long millis)
+    {
+        lock (samples)
+        {
+            Expire();
+            samples.Enqueue((clock.NowMillis, (int)Math.Clamp(millis, 0, LatencyFrame.MillisMax)));
+        }
+    }
+
+    /// <summary>Leaves out the longest sample, so that a single stall counts for nothing. Null if no other remains.</summary>
+    public int? Mean()
+    {
+        lock (samples)
+        {
+            Expire();
+            return samples.Count < 2 ? null : (samples.Sum(one => one.Millis) - samples.Max(one => one.Millis)) / (samples.Count - 1);
+        }
+    }
+
+    private void Expire()
+    {
+        while (samples.TryPeek(out var oldest) && clock.NowMillis - oldest.AtMillis > WindowMillis)
+            samples.Dequeue();
+    }
+}
