@@ -56,7 +56,8 @@ internal static class UsersBench
         {
             using var authenticator = new Authenticator(new AuthOptions { Jwt = jwt });
             var began = Stopwatch.GetTimestamp();
-            var credentials = new RequestCredentials(await authenticator.LoginAsync(node, node.Clients.Embedded, "root", Password, CancellationToken.None), null, null, null);
+            var token = await authenticator.LoginAsync(node, node.Clients.Embedded, "root", Password, null, CancellationToken.None);
+            var credentials = new RequestCredentials(token, null, null, null);
             var login = Stopwatch.GetElapsedTime(began);
             var micros = new double[Rounds];
             for (var round = 0; round < Rounds; round++)

@@ -40,7 +40,8 @@ internal static class SimCommand
         else
         {
             ResultWriter.Styled.Progress()
-                .Columns(new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn(), new RemainingTimeColumn()).Start(progress =>
+                .Columns(new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn(), new RemainingTimeColumn())
+                .Start(progress =>
             {
                 var task = progress.AddTask(Plural.Of(plan.Count, "seed"), maxValue: plan.Count);
                 RunAll(plan, summary, () => task.Increment(1), cancellationToken);

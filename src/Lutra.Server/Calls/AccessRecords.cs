@@ -47,7 +47,7 @@ internal static class AccessRecords
     }
 
     /// <summary>Notes who the caller claims to be, in case that authentication fails.</summary>
-    public static void Claim(this AccessRecord record, in RequestCredentials given) => record.Identify(
+    public static void Claim(this AccessRecord record, in RequestCredentials given) => record.Claim(
         given.Name,
         given.Token is not null ? CredentialKind.Token : given.Name is not null ? CredentialKind.Password : CredentialKind.None);
 

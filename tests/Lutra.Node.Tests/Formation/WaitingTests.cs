@@ -13,7 +13,8 @@ public sealed class WaitingTests
         var one = new Subject(1, List);
         one.Formation.Unreachable("localhost:3003", "connection refused\u001b[2J");
         Assert.Equal(
-            ["Waiting for 2=localhost:3002: it has not responded.", "Waiting for 3=localhost:3003: it has not responded (connection refused\\x1b[2J)."],
+            ["Waiting for 2=localhost:3002: it has not responded.",
+                "Waiting for 3=localhost:3003: it has not responded (connection refused\\x1b[2J)."],
             one.Formation.Waiting);
     }
 

@@ -123,9 +123,21 @@ public sealed partial class AuditTests : IAsyncLifetime
     {
         await SendAsync("eve", "GET /key/a");
         Assert.Equal("eve password GET /key/{key} login_failed", await NextAsync());
+        await SendAsync($"eyJ.{Secret}.x", "GET /key/a");
+        Assert.Equal("eyJ… password GET /key/{key} login_failed", await NextAsync());
         await SendAsync("eve", "POST /v3/auth/authenticate", $"{{'name':'mallory','password':'{Secret}'}}");
         Assert.Equal("mallory password /etcdserverpb.Auth/Authenticate login_failed", await NextAsync());
         Assert.Contains("refused user \"mallory\" (password) from 127.0.0.1: login_failed", string.Concat(log), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_login_of_a_workload_has_its_own_name_whatever_it_claims()
+    {
+        await using var issuer = await Auth.Workloads.FakeIssuer.StartAsync(TimeProvider.System);
+        await SendAsync("root", "PUT /auth/accounts", $"{{'issuers':[{{'name':'ci','url':'{issuer.Url}','audience':'lutra'}}]}}");
+        await NextAsync();
+        await SendAsync("", "POST /auth/login", $"{{'name':'root','password':'{issuer.Token()}'}}");
+        Assert.Equal("ci:web workload_token POST /auth/login ok", await NextAsync());
     }
 
     [Fact]

@@ -48,7 +48,14 @@ internal sealed class AccessRecord(AuditLog audit, string call, string address)
 
     public void Identify(string? user, CredentialKind credential) => (User, Credential) = (user, credential);
 
-    public void AddLogin(string user) => (User, Credential, IsSelected) = (user, CredentialKind.Password, true);
+    /// <summary>Notes a name that is not verified yet. A JWT that was given in its place by mistake must stay secret.</summary>
+    public void Claim(string? user, CredentialKind credential) => Identify(user is ['e', 'y', 'J', ..] ? "eyJ…" : user, credential);
+
+    public void AddLogin(string user)
+    {
+        Claim(user, CredentialKind.Password);
+        IsSelected = true;
+    }
 
     /// <summary>The keys of the lease are listed or deleted. They may have any prefix.</summary>
     public void AddLease(long lease) => (Lease, IsSelected) = (lease, true);

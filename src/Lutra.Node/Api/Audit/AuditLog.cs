@@ -19,7 +19,8 @@ internal sealed class AuditLog
         faults = new RepeatedEvents(time, text => Write(NodeEventLevel.Warning, text));
         if (options.AccessLog is { Length: > 0 } path)
         {
-            var file = new RotatingFile(path, options.AccessLogMaxBytes, options.AccessLogMaxFiles, text => faults.Count($"{path}: {text}"));
+            var file = new RotatingFile(
+                path, options.AccessLogMaxBytes, options.AccessLogMaxFiles, text => faults.Count($"{path}: {text}"));
             Access = new AccessLog(options.AccessLogPrefixes, file.Append, time, text => faults.Count(text));
         }
     }

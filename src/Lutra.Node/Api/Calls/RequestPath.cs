@@ -45,7 +45,8 @@ internal sealed class RequestPath(NodeLifecycle node, ClientAccount client, Call
 
     /// <summary>The path for users and history, for which every caller inside the process waits for the start.</summary>
     public RequestPath WaitingIfInside() =>
-        new(node, client, caller, reauthenticate, waitsForStart: caller.Kind == CallerKind.Inside) { Credential = Credential, Record = Record };
+        new(node, client, caller, reauthenticate, waitsForStart: caller.Kind == CallerKind.Inside)
+        { Credential = Credential, Record = Record };
 
     /// <summary>Runs a request. With a static handler, this allocates nothing once the node has started.</summary>
     public ValueTask<TResult> RunAsync<TRequest, TResult>(

@@ -1,6 +1,7 @@
 using Lutra.Keyspace.Auth;
 using Lutra.Node;
 using Lutra.Node.Admission;
+using Lutra.Node.Api;
 using Lutra.Server.Auth;
 using Lutra.Server.Calls.Auth.Workloads;
 using Lutra.Server.Transport.Tls;
@@ -74,14 +75,17 @@ internal sealed class Authenticator : IDisposable
     }
 
     /// <summary>Returns a token for a user with the right password. A workload's token is its own password, under any name.</summary>
-    public async ValueTask<string> LoginAsync(LutraNode node, ClientAccount client, string name, string password, CancellationToken stop)
+    public async ValueTask<string> LoginAsync(
+        LutraNode node, ClientAccount client, string name, string password, AccessRecord? record, CancellationToken stop)
     {
         // A restarted node may not know the issuer yet.
         if (!node.HasCaughtUp && WorkloadToken.Parse(password) is not null)
             await node.CatchUpAsync(showsData: true, stop);
         if (node.Auth.IsEnabled && WorkloadTokenIn(node, password) is { } workload)
         {
-            await WorkloadsOf(node).VerifyAsync(workload, LutraError.LoginFailed, stop);
+            record?.Identify(null, CredentialKind.WorkloadToken);
+            var verified = await WorkloadsOf(node).VerifyAsync(workload, LutraError.LoginFailed, stop);
+            record?.Identify(verified.Caller.Name, CredentialKind.WorkloadToken);
             return workload.EncodedToken;
         }
 

@@ -45,7 +45,7 @@ internal static class AuthRoutes
         var body = await JsonBody.ReadAsync(call, static (body, _) => body, LutraJson.Strict.LoginBody);
         call.Record?.AddLogin(body.Name);
         var token = call.Api.LocalNode() is { } local
-            ? await call.Api.Authenticator.LoginAsync(local, call.Client, body.Name, body.Password, call.Aborted)
+            ? await call.Api.Authenticator.LoginAsync(local, call.Client, body.Name, body.Password, call.Record, call.Aborted)
             : await call.Node.Users.LoginAsync(body.Name, body.Password, call.Aborted);
         call.Http.Response.Headers.CacheControl = "no-store";
         call.Reply(new TokenReply(token), LutraJson.Lenient.TokenReply);
