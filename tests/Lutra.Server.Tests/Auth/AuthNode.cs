@@ -29,6 +29,11 @@ public sealed class AuthNode : IAsyncLifetime
         await served.StartAsync(folder, bcryptCost: 4);
         await served.Node.WaitUntilReadyAsync();
         client = new GrpcClient(served.Address);
+        await AddAccountsAsync(Node);
+    }
+
+    internal static async Task AddAccountsAsync(LutraNode node)
+    {
         var keys = KeyRange.Prefix("m/"u8.ToArray());
         AuthChange[] changes =
         [
@@ -40,8 +45,8 @@ public sealed class AuthNode : IAsyncLifetime
             new AddUser("certified", null),
         ];
         foreach (var change in changes)
-            await ChangeAsync(change);
-        await ChangeAsync(new EnableAuth());
+            await node.Users.ChangeAsync(change);
+        await node.Users.ChangeAsync(new EnableAuth());
     }
 
     public async ValueTask DisposeAsync()

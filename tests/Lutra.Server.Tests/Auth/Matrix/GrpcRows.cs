@@ -1,21 +1,15 @@
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Lutra.Server.Tests.Etcd;
+using static Lutra.Server.Tests.Auth.Matrix.MatrixCaller;
 using Pb = Lutra.Protocol.Etcd;
 
-namespace Lutra.Server.Tests.Auth;
+namespace Lutra.Server.Tests.Auth.Matrix;
 
-/// <summary>
-/// Every method of every gRPC service with every kind of caller. A method without a row fails, and so does a wrong row. (The compiler
-/// requires that each method states its access: <c>EtcdMethod.Access</c>.)
-/// </summary>
-public sealed class CallMatrixTests(AuthNode node) : IClassFixture<AuthNode>
+/// <summary>Who may call each method of gRPC, and an example request.</summary>
+internal static class GrpcRows
 {
-    private const string Anybody = "none bad expired nothing reader writer both root", User = "nothing reader writer both root", Root = "root";
-    private const string Read = "reader both root", Write = "writer both root", Both = "both root";
-
-    // The required access of each method, and an example request.
-    private static readonly SortedDictionary<string, (string LetIn, Func<AuthNode, Task<IMessage>> Request)> Rows = new(StringComparer.Ordinal)
+    public static readonly Dictionary<string, (string LetIn, Func<MatrixNode, Task<IMessage>> Request)> All = new()
     {
         ["/etcdserverpb.KV/Range"] = (Read, With(node => new Pb.RangeRequest { Key = Bytes("m/"), RangeEnd = Bytes("m0") })),
         ["/etcdserverpb.KV/RangeStream"] = (Read, With(node => new Pb.RangeRequest { Key = Bytes("m/"), RangeEnd = Bytes("m0") })),
@@ -51,7 +45,7 @@ public sealed class CallMatrixTests(AuthNode node) : IClassFixture<AuthNode>
         ["/etcdserverpb.Auth/AuthEnable"] = (Root, With(node => new Pb.AuthEnableRequest())),
         ["/etcdserverpb.Auth/AuthDisable"] = (Root, With(node => new Pb.AuthDisableRequest())),
         ["/etcdserverpb.Auth/UserAdd"] = (Root, With(node => new Pb.AuthUserAddRequest { Name = "root" })),
-        ["/etcdserverpb.Auth/UserGet"] = ("reader root", With(node => new Pb.AuthUserGetRequest { Name = "reader" })),
+        ["/etcdserverpb.Auth/UserGet"] = ("self root", With(node => new Pb.AuthUserGetRequest { Name = "reader" })),
         ["/etcdserverpb.Auth/UserList"] = (Root, With(node => new Pb.AuthUserListRequest())),
         ["/etcdserverpb.Auth/UserDelete"] = (Root, With(node => new Pb.AuthUserDeleteRequest { Name = "who" })),
         ["/etcdserverpb.Auth/UserChangePassword"] = (Root, With(node => new Pb.AuthUserChangePasswordRequest { Name = "who", Password = "x" })),
@@ -68,67 +62,24 @@ public sealed class CallMatrixTests(AuthNode node) : IClassFixture<AuthNode>
         ["/v3electionpb.Election/Campaign"] = (Both, With(node => new Pb.CampaignRequest { Name = Bytes(node.Name()) })),
         ["/v3electionpb.Election/Proclaim"] = (Both, With(node => new Pb.ProclaimRequest { Leader = new Pb.LeaderKey { Key = Bytes(node.Name()), Rev = 1 } })),
         ["/v3electionpb.Election/Leader"] = (Read, With(node => new Pb.LeaderRequest { Name = Bytes(node.Name()) })),
-        ["/v3electionpb.Election/Observe"] = (Read, With(node => new Pb.LeaderRequest { Name = Bytes(node.Name()) })),
+        ["/v3electionpb.Election/Observe"] = (Read, With(node => new Pb.LeaderRequest { Name = Bytes("m/elected") })),
         ["/v3electionpb.Election/Resign"] = (Both, With(node => new Pb.ResignRequest { Leader = new Pb.LeaderKey { Key = Bytes(node.Name()), Rev = 1 } })),
         ["/grpc.health.v1.Health/Check"] = (Anybody, With(node => new Pb.HealthCheckRequest())),
         ["/grpc.health.v1.Health/Watch"] = (Anybody, With(node => new Pb.HealthCheckRequest())),
         ["/grpc.reflection.v1.ServerReflection/ServerReflectionInfo"] = (Anybody, With(node => new Pb.ServerReflectionRequest { ListServices = "" })),
+        ["/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo"] =
+            (Anybody, With(node => new Pb.ServerReflectionRequest { ListServices = "" })),
     };
 
-    private static IEnumerable<MethodDescriptor> Described =>
+    public static IEnumerable<MethodDescriptor> Described =>
         new[] { Pb.RpcReflection.Descriptor, Pb.V3LockReflection.Descriptor, Pb.V3ElectionReflection.Descriptor, Pb.HealthReflection.Descriptor, Pb.ReflectionReflection.Descriptor }
             .SelectMany(file => file.Services).SelectMany(service => service.Methods);
 
-    public static TheoryData<string> Calls => [.. Described.Select(method => $"/{method.Service.FullName}/{method.Name}")];
+    private static Func<MatrixNode, Task<IMessage>> With(Func<MatrixNode, IMessage> request) => node => Task.FromResult(request(node));
 
-    [Fact]
-    public void Every_grpc_method_has_a_row() => Assert.Equal(Described.Select(method => $"/{method.Service.FullName}/{method.Name}").Order(StringComparer.Ordinal), Rows.Keys);
-
-    [Theory]
-    [MemberData(nameof(Calls))]
-    public async Task K06_each_method_admits_exactly_the_callers_of_its_row(string path)
+    public static async Task<long> LeasedAsync(MatrixNode node)
     {
-        Assert.True(Rows.TryGetValue(path, out var row), $"{path} has no row: say who may call it.");
-        await node.ChangeAsync(new EnableAuth());
-        var expired = await node.LoginAsync("expired");
-        await node.ChangeAsync(new SetPassword("expired", AuthNode.Password));
-        foreach (var caller in Anybody.Split(' '))
-        {
-            var token = caller switch
-            {
-                "none" => null,
-                "bad" => "abcdefghijklmnop.1",
-                "expired" => expired,
-                _ => await node.LoginAsync(caller),
-            };
-            var expected = row.LetIn.Split(' ').Contains(caller) ? "let in" : caller switch { "none" => "no user", "bad" or "expired" => "bad token", _ => "denied" };
-            Assert.Equal((caller, expected), (caller, await OutcomeAsync(token, path, await row.Request(node))));
-        }
-    }
-
-    private async Task<string> OutcomeAsync(string? token, string path, IMessage request)
-    {
-        // Calls that would go on for ever end with their deadline.
-        var isLongRunning = path.EndsWith("/Watch", StringComparison.Ordinal) || path.EndsWith("/Observe", StringComparison.Ordinal);
-        (string, string)[] headers = [.. token is null ? [] : new[] { ("token", token) }, .. isLongRunning ? new[] { ("grpc-timeout", "200m") } : []];
-        var end = await node.Client.TryAsync(path, request, headers);
-        var said = end.Message;
-        if (path == "/etcdserverpb.Watch/Watch" && end.Replies.Count > 0)
-            said = Pb.WatchResponse.Parser.ParseFrom(end.Replies[0]).CancelReason;
-        return said switch
-        {
-            "etcdserver: user name is empty" or "rpc error: code = InvalidArgument desc = etcdserver: user name is empty" => "no user",
-            "etcdserver: invalid auth token" or "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token" => "bad token",
-            "etcdserver: permission denied" or "rpc error: code = PermissionDenied desc = etcdserver: permission denied" => "denied",
-            _ => "let in",
-        };
-    }
-
-    private static Func<AuthNode, Task<IMessage>> With(Func<AuthNode, IMessage> request) => node => Task.FromResult(request(node));
-
-    private static async Task<long> LeasedAsync(AuthNode node)
-    {
-        var lease = (await node.Node.GrantLeaseAsync(60)).Lease;
+        var lease = (await node.Node.GrantLeaseAsync(3600)).Lease;
         await node.Node.PutAsync(new PutOperation(Bytes(node.Name()).Memory, default, lease));
         return lease;
     }
