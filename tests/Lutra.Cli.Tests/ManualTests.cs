@@ -13,25 +13,19 @@ public sealed partial class ManualTests
     [
         .. new[] { "README.md", "CHANGELOG.md", "CONTRIBUTING.md" }.Select(name => Path.Combine(root, name))
             .Concat(Directory.EnumerateFiles(Path.Combine(root, "docs"), "*.md", SearchOption.AllDirectories))
+            .Where(path => Path.GetFileName(path) != "command-reference.md") // HelpTests checks its examples.
             .Select(path => (path, File.ReadAllText(path))),
     ];
 
     [Fact]
-    public void Every_option_of_a_node_has_a_row_and_every_row_an_option()
+    public void Every_command_and_every_option_of_a_node_is_in_the_reference()
     {
-        var rows = new[] { "reference/configuration.md", "operating/tls.md", "operating/auth.md" }
-            .SelectMany(name => OptionRow().Matches(Page(name)))
-            .SelectMany(row => OptionName().Matches(row.Value)).Select(found => found.Value).Order(StringComparer.Ordinal);
-        var aliases = OptionTable.All.SelectMany(option => option.Aliases)
-            .Where(name => name.StartsWith("--", StringComparison.Ordinal) || name.Length == 2);
-        Assert.Equal(OptionTable.All.Select(option => option.Flag).Concat(aliases).Order(StringComparer.Ordinal), rows);
-    }
-
-    [Fact]
-    public void Every_command_is_listed()
-    {
-        var page = Page("reference/commands.md");
-        Assert.All(CommandLine.Root().Subcommands.Where(command => !command.Hidden), command => Assert.Matches($"(?m)^\\| .*`{command.Name}\\b", page));
+        var page = CommandReference.Render(CommandLine.Root());
+        var serve = page.Split("\n## ").Single(section => section.StartsWith("lutra serve\n", StringComparison.Ordinal));
+        Assert.All(OptionTable.All, option => Assert.Matches($@"\| `{option.Flag}[ ,`]", serve));
+        Assert.All(
+            CommandLine.Root().Subcommands.Where(command => !command.Hidden),
+            command => Assert.Contains($"\n## lutra {command.Name}\n", page, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -61,14 +55,8 @@ public sealed partial class ManualTests
 
     private static string Page(string name) => pages.Single(page => page.Path == Path.GetFullPath($"docs/{name}", root)).Text;
 
-    [GeneratedRegex(@"^\| (?:`-[^`]*`(?:, )?)+ \|", RegexOptions.Multiline)]
-    private static partial Regex OptionRow();
-
     [GeneratedRegex(@"\\\n +")]
     internal static partial Regex Continuation();
-
-    [GeneratedRegex("(?<=`)-[a-z-]+")]
-    private static partial Regex OptionName();
 
     [GeneratedRegex(@"^(?: *|\$ )(?:[A-Z_]+=\S+ |source <\()?(?:\./)?lutra (.+)$", RegexOptions.Multiline)]
     private static partial Regex CommandExample();

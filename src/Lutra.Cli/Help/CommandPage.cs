@@ -85,7 +85,7 @@ internal static class CommandPage
         }
     }
 
-    private static string Name(Argument argument)
+    public static string Name(Argument argument)
     {
         var name = argument.HelpName ?? argument.Name;
         if (IsAfterOptions(name))
@@ -94,7 +94,7 @@ internal static class CommandPage
         return argument.Arity.MaximumNumberOfValues > 1 && !name.Contains(' ', StringComparison.Ordinal) ? $"{name} ..." : argument.Arity.MinimumNumberOfValues == 0 ? $"[{name}]" : name;
     }
 
-    private static string Name(Option option)
+    public static string Name(Option option)
     {
         // Long names also work with a single dash, which the page does not repeat.
         var others = option.Aliases.Where(alias => alias.Length == 2 || alias.StartsWith("--", StringComparison.Ordinal));
@@ -114,9 +114,10 @@ internal static class CommandPage
         return option.Name.TrimStart('-').ToUpperInvariant();
     }
 
-    private static string Text(Argument argument) => argument.Description + (argument.HasDefaultValue ? Default(argument.GetDefaultValue()) : "");
+    public static string Text(Argument argument) =>
+        argument.Description + (argument.HasDefaultValue ? Default(argument.GetDefaultValue()) : "");
 
-    private static string Text(Option option) =>
+    public static string Text(Option option) =>
         option.Description + (option.HasDefaultValue && !(option.Description ?? "").Contains("[default", StringComparison.Ordinal) ? Default(option.GetDefaultValue()) : "");
 
     private static string Default(object? value) => value switch

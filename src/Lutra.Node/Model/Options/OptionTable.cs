@@ -254,12 +254,12 @@ internal static class OptionTable
 
     public static readonly DurationOption BackupVerifyInterval = new(
         "backup-verify-interval",
-        "The leader verifies the backup with a test restore this often, such as 1d. It needs disk space for two more copies of the store")
+        "Verify the backup with a test restore this often, such as 1d. Needs free disk space for twice the size of the store")
     { Property = "Backup.VerifyInterval", Bounds = new(1000, Unit: Duration), DefaultText = "never", Needs = BackupTo };
 
     // Following another store.
     public static readonly ListOption Follow = new(
-        "follow", "Be a read-only copy of the etcd at these endpoints, separated by commas, until 'lutra follow takeover'")
+        "follow", "Be a read-only standby of the etcd at these endpoints, separated by commas, until 'lutra follow takeover'")
     { Setting = "Follow.Endpoints", ExtendsEtcd = true };
 
     public static readonly TextOption FollowUser = new("follow-user", "NAME:PASSWORD", "A user of the source that has the role root")
