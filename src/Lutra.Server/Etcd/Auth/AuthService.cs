@@ -54,7 +54,8 @@ internal static class AuthService
         call.Record?.AddLogin(request.Name);
         if (node.Auth is { IsEnabled: true } auth && auth.Users.TryGetValue(request.Name, out var user) && user.NoPassword)
             throw new GrpcException(EtcdErrors.NoPasswordUser) { Refusal = new(LutraError.LoginFailed, "This user has no password.") };
-        var token = await call.Api.Authenticator.LoginAsync(node, call.Client, request.Name, request.Password, call.Record, call.Cancellation);
+        var token = await call.Api.Authenticator.LoginAsync(
+            node, call.Client, request.Name, request.Password, call.Record, call.Cancellation);
         return new Pb.AuthenticateResponse { Header = call.Header().ToMessage(), Token = token };
     }
 
