@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Lutra.Tls;
 
-/// <summary>Checks the certificates of the open connections of this process, on one thread because it reads files. Thread-safe.</summary>
+/// <summary>Checks the certificates of the open connections of this process, one at a time because it reads files. Thread-safe.</summary>
 internal static class TrustMonitor
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -13,7 +13,7 @@ internal static class TrustMonitor
     public static void Add(AcceptedCertificate? certificate, Action<string> close)
     {
         if (certificate is not null && open.TryAdd(certificate, close) && Interlocked.Exchange(ref isStarted, 1) == 0)
-            new Thread(Run) { IsBackground = true, Name = "lutra trust" }.UnsafeStart();
+            ThreadPool.UnsafeQueueUserWorkItem(state => _ = RunAsync(), null); // It must not keep the first caller's context.
     }
 
     public static void Remove(AcceptedCertificate? certificate)
@@ -22,11 +22,11 @@ internal static class TrustMonitor
             open.TryRemove(certificate, out _);
     }
 
-    private static void Run()
+    private static async Task RunAsync()
     {
-        while (true)
+        using var timer = new PeriodicTimer(Interval);
+        while (await timer.WaitForNextTickAsync().ConfigureAwait(false))
         {
-            Thread.Sleep(Interval);
             foreach (var (certificate, _) in open)
             {
                 if (certificate.Check() is { } fault && open.TryRemove(certificate, out var close))
