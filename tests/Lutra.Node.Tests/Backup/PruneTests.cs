@@ -151,11 +151,11 @@ public sealed class PruneTests
     }
 
     [Theory]
-    [InlineData(24)]
-    [InlineData(25)]
+    [InlineData(25)] // The least that always has room for a second base copy.
     [InlineData(26)]
     [InlineData(27)]
     [InlineData(28)]
+    [InlineData(29)]
     public void A_destination_that_the_backup_has_filled_recovers_without_breaking_the_retention(int objectsMax)
     {
         var backup = new BackedUpCluster(retention: 2 * Retention);

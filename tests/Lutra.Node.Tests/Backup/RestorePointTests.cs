@@ -59,7 +59,7 @@ public sealed class RestorePointTests
     {
         var backup = new BackedUpCluster(adjust: BackedUpCluster.FrequentBases);
         var old = backup.Put("n", "old");
-        backup.Count(1, 8);
+        backup.Count(1, 12);
         Assert.True(backup.Survey.Bases.Last().Point.Revision > old);
 
         // The result is stored with the idempotency key.

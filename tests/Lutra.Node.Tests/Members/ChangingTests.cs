@@ -148,7 +148,7 @@ public sealed class ChangingTests
     public void A_node_that_moved_finds_the_leader_that_began_anew_at_the_address_of_another_member()
     {
         // Found by seed 23200182: the leader keeps looking there for the old node.
-        var cluster = MemberWorld.Cluster(23200182, voters: 5, standby: 0);
+        var cluster = MemberWorld.Cluster(23200182, voters: 5, standby: 0, options => options with { AvoidSlowNodes = false });
         var (moved, renewed) = (cluster.Nodes.First(node => node != cluster.Leader), cluster.Nodes.Last(node => node != cluster.Leader));
         cluster.Network.Isolate(moved.Host);
         renewed.Kill();
