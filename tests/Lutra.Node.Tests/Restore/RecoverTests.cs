@@ -100,7 +100,8 @@ public sealed class RecoverTests
         SimulatedNode[] followers = [.. cluster.Nodes.Where(node => node != cluster.Leader)];
         var copy = followers[0].Disk.Save();
         cluster.MustPut(cluster.Leader!, "later", "1");
-        Assert.True(cluster.Converge(Long));
+        var raft = cluster.Leader!.Loop!.Replica!.Raft;
+        Assert.True(cluster.Scheduler.RunUntil(() => raft.Status.Followers.All(follower => follower.Matched == raft.Last.Index), Long));
         followers[0].PowerCut();
         followers[0].Disk.Restore(copy);
         followers[1].Kill();
