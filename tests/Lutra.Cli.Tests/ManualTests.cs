@@ -18,6 +18,16 @@ public sealed partial class ManualTests
     ];
 
     [Fact]
+    public void The_command_reference_matches_the_program()
+    {
+        var path = Path.Combine(root, "docs/reference/command-reference.md");
+        var expected = CommandReference.Render(CommandLine.Root());
+        if (Environment.GetEnvironmentVariable("LUTRA_REWRITE") == "1")
+            File.WriteAllText(path, expected);
+        Assert.True(File.ReadAllText(path) == expected, $"{path} is out of date. Write it with: {CommandReference.RewriteCommand}");
+    }
+
+    [Fact]
     public void Every_command_and_every_option_of_a_node_is_in_the_reference()
     {
         var page = CommandReference.Render(CommandLine.Root());
