@@ -1,0 +1,72 @@
+using Lutra.Acceptance.Processes;
+
+namespace Lutra.Acceptance.Pages;
+
+/// <summary>Runs the commands of the README and of every page in docs. The script <c>run-page</c> describes how.</summary>
+public sealed class PageTests
+{
+    /// <summary>The commands that are not run here: those of a page that begin with the given text.</summary>
+    private static readonly (string Page, string Start, string Reason)[] Exceptions =
+    [
+        ("docs/getting-started/tutorial.md", "", "TutorialTests runs them and compares their output."),
+        ("docs/getting-started/recipes.md", "", "RecipeTests runs them with the programs of the page."),
+        ("docs/getting-started/install.md", "", "They change the machine. See the tests in Packages and Deployments."),
+        ("docs/operating/kubernetes.md", "", "They need Kubernetes. The tests in Deployments run most of them."),
+        ("docs/operating/s3.md", "", "They need Amazon S3. The tests in S3 use compatible servers."),
+        ("docs/dotnet/aspire.md", "dotnet add", "They need the packages. See AspireTests."),
+        ("docs/dotnet/client.md", "", "They build and install the packages. See InstallTests."),
+        ("docs/dotnet/embedding.md", "", "They need an application built from the packages. See InstallTests and SampleTests."),
+        ("docs/internals/lab.md", "", "They need a build for WebAssembly."),
+        ("docs/internals/testing.md", "", "They run the tests."),
+        ("docs/formats.md", "", "Its blocks are layouts, not commands."),
+        ("docs/reference/command-reference.md", "", "Its examples are not a procedure. HelpTests parses them."),
+        ("docs/reference/commands.md", "lutra bench", "It takes 16 minutes. KubernetesBenchTests runs a small one."),
+        ("docs/reference/performance.md", "", "Benchmarks need an idle machine."),
+        ("README.md", "git clone", "It needs a remote repository."),
+        ("README.md", "dotnet test", "It runs the tests."),
+        ("README.md", "xdg-open", "It needs a desktop."),
+    ];
+
+    private static readonly string Root = Repository.Root();
+
+    public static TheoryData<string> PagesWithCommands() => new(
+        Directory.EnumerateFiles(Path.Combine(Root, "docs"), "*.md", SearchOption.AllDirectories)
+            .Select(path => Path.GetRelativePath(Root, path).Replace('\\', '/'))
+            .Append("README.md")
+            .Where(page => CommandsToRun(page).Any()));
+
+    [Theory]
+    [FullTier]
+    [MemberData(nameof(PagesWithCommands))]
+    public async Task The_commands_of_a_page_succeed(string page)
+    {
+        foreach (var tool in (string[])["ip", "curl", "openssl", "script", "etcd", "etcdctl"])
+            Tools.Require(tool);
+        if (Tool.Run("unshare", "--net", "--pid", "--fork", "--mount-proc", "true") is { ExitCode: not 0 } refused)
+            Tools.NotRun($"no namespaces can be made here: {refused.Output.Trim()}");
+        using var folder = new ProcessFolder();
+
+        await LutraProcess.SucceedAsync(
+        [
+            Path.Combine(Root, "tests/Lutra.Acceptance/Pages/run-page"), folder.Path, $"'{string.Join("' '", LutraProcess.Program)}'",
+            page, .. CommandsToRun(page),
+        ]);
+    }
+
+    [Fact]
+    public void Every_exception_applies_to_a_command() => Assert.All(
+        Exceptions, each => Assert.Contains(Commands(each.Page), command => command.StartsWith(each.Start, StringComparison.Ordinal)));
+
+    [Theory]
+    [InlineData("Text\n\n    a \\\n        b\n    c   a remark\n", "a b|c")]
+    [InlineData("1. Text\n\n       for n in 1; do\n         a\n       done\n", "for n in 1; do\n         a\n       done")]
+    [InlineData("```sh\na\n```\nText\n```text\n$ b\noutput\nlutra c\n```\n", "a|b|lutra c")]
+    [InlineData("```csharp\n\n    code\n```\n", "")]
+    public void Commands_are_found_in_every_kind_of_block(string page, string expected) =>
+        Assert.Equal(expected, string.Join('|', PageCommands.Parse(page)));
+
+    private static IEnumerable<string> Commands(string page) => PageCommands.Parse(File.ReadAllText(Path.Combine(Root, page)));
+
+    private static IEnumerable<string> CommandsToRun(string page) => Commands(page)
+        .Where(command => !Exceptions.Any(each => each.Page == page && command.StartsWith(each.Start, StringComparison.Ordinal)));
+}
