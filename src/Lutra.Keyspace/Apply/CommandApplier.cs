@@ -118,7 +118,7 @@ internal sealed class CommandApplier
     {
         var key = command.Envelope.IdempotencyKey!;
         var hash = IdempotencyTable.HashOf(command);
-        if (idempotency.Find(command.Envelope, hash, state) is { } known)
+        if (idempotency.Find(command, hash, state) is { } known)
         {
             CoveragePoints.IdempotencyKeyKnown.HitIf(known.RequestHash == hash);
             CoveragePoints.IdempotencyKeyReused.HitIf(known.RequestHash != hash);

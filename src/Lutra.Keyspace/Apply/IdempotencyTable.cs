@@ -16,15 +16,18 @@ internal sealed class IdempotencyTable(TableStore tables)
     private readonly ByteWriter value = new();
     private readonly ByteWriter outcomeBytes = new();
 
-    public IdempotencyRecord? Find(in CommandEnvelope envelope, UInt128 requestHash, in StateRecord state)
+    public IdempotencyRecord? Find(in DecodedCommand command, UInt128 requestHash, in StateRecord state)
     {
-        var user = UserOf(envelope, state);
-        if (Find(envelope.IdempotencyKey!, user, state) is { } own)
+        var (key, user) = (command.Envelope.IdempotencyKey!, UserOf(command.Envelope, state));
+        if (Find(key, user, state) is { } own)
             return own;
 
         // The first attempt of this very request may be from before keys had users, or before authentication was enabled.
-        var earlier = user is null ? null : Find(envelope.IdempotencyKey!, user: null, state);
-        return earlier?.RequestHash == requestHash ? earlier : null;
+        if (user is null || Find(key, user: null, state) is not { } earlier)
+            return null;
+
+        // That attempt may have derived another lease from the key, so a different hash does not prove a different request.
+        return earlier.RequestHash == requestHash || (command.Command is WriteCommand write && HasLease(write.Operation)) ? earlier : null;
     }
 
     public void Put(in CommandEnvelope envelope, UInt128 requestHash, in Outcome outcome, ref StateRecord state, ulong index)
@@ -47,6 +50,9 @@ internal sealed class IdempotencyTable(TableStore tables)
         hash.GetHashAndReset(digest);
         return BinaryPrimitives.ReadUInt128LittleEndian(digest);
     }
+
+    private static bool HasLease(Operation operation) => operation is PutOperation { Lease: not 0 }
+        || (operation is TransactionOperation transaction && transaction.Then.Concat(transaction.Else).Any(HasLease));
 
     private static string? UserOf(in CommandEnvelope envelope, in StateRecord state) =>
         state.FeatureLevel >= KeyspaceLimits.UserIdempotencyFeatureLevel ? envelope.Caller.Name : null;

@@ -224,6 +224,25 @@ public sealed class KeyspaceStore : IDisposable
     /// <summary>A view of the published state, unchanged until it is disposed. Thread-safe.</summary>
     public KeyspaceView Pin() => new(tables.Pin(), counter, pinNewest, Measures);
 
+    /// <summary>Whether an idempotency key belongs to no user: older members share all keys, or it is remembered without one.</summary>
+    internal bool IsShared(string idempotencyKey)
+    {
+        var current = Volatile.Read(ref published).State;
+        if (current.FeatureLevel < KeyspaceLimits.UserIdempotencyFeatureLevel)
+            return true;
+        try
+        {
+            using var view = tables.Pin();
+            return view.TryGet(IdempotencyRecord.KeyOf(idempotencyKey, user: null), ulong.MaxValue, out _, out var record)
+                && !IdempotencyRecord.Read(record).IsForgotten(current);
+        }
+        catch (Exception fault) when (fault is IOException or ObjectDisposedException)
+        {
+            // The write reads the same record, and reports the fault.
+            return false;
+        }
+    }
+
     /// <summary>For reads that pause. Take it before the view on which they begin. Thread-safe.</summary>
     internal HistoryHold Hold() => new(tables, held);
 

@@ -29,6 +29,15 @@ public sealed class UserRequestTests(AuthNode node) : IClassFixture<AuthNode>
     }
 
     [Fact]
+    public async Task A_retry_gets_the_result_and_the_lease_of_an_attempt_that_was_stored_without_a_user()
+    {
+        var (put, life, options) = (Do.Put("m/retried", "1"), TimeSpan.FromHours(1), new WriteOptions("retried"));
+        var first = await node.Node.PutExpiringAsync(put, life, options);
+        var retry = await node.Node.As(Caller.User("both", node.Node.Auth.Revision)).PutExpiringAsync(put, life, options);
+        Assert.Equal((first.Revision, first.Lease), (retry.Revision, retry.Lease));
+    }
+
+    [Fact]
     public async Task A_user_that_is_added_with_a_hash_has_that_password()
     {
         Assert.Equal(3, await AddAsync("no hash"));

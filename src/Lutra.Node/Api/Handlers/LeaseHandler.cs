@@ -1,4 +1,3 @@
-using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Inputs;
@@ -77,9 +76,9 @@ internal sealed class LeaseHandler(
         return ((PutResult)await write.ConfigureAwait(false)) with { Lease = lease };
     }
 
-    /// <summary>The lease of a put with an idempotency key, or 0. Until keys belong to users, it is that of older members.</summary>
+    /// <summary>The lease of a put with an idempotency key, or 0. A retry gets the lease of an attempt that had no user.</summary>
     public long LeaseOf(WriteOptions write, in Caller caller) =>
-        caller.Name is { } user && loop.Replica is { Keyspace.FeatureLevel: >= KeyspaceLimits.UserIdempotencyFeatureLevel }
+        caller.Name is { } user && write.IdempotencyKey is { } key && loop.Replica?.Keyspace.IsShared(key) == false
             ? ExpiringPut.LeaseOf(write, AuthRecords.ToBytes(user))
             : ExpiringPut.LeaseOf(write);
 
