@@ -15,7 +15,6 @@ internal sealed class FakeIssuer : IAsyncDisposable
     private readonly WebApplication server;
     private readonly ECDsa key = ECDsa.Create();
     private readonly TimeProvider time;
-    private Guid keyId;
 
     private FakeIssuer(TimeProvider time)
     {
@@ -26,6 +25,7 @@ internal sealed class FakeIssuer : IAsyncDisposable
         server.Run(http =>
         {
             Authorizations.Enqueue(http.Request.Headers.Authorization.ToString());
+            http.Response.ContentType = "application/json; charset=utf8";
             return http.Response.WriteAsync(
                 http.Request.Path == "/keys" ? Keys : $$"""{"issuer":"{{Url}}","jwks_uri":"{{KeysUrl ?? Url + "/keys"}}"}""");
         });
@@ -33,6 +33,8 @@ internal sealed class FakeIssuer : IAsyncDisposable
     }
 
     public string Url => server.Urls.First();
+
+    public Guid KeyId { get; private set; }
 
     /// <summary>The body of /keys.</summary>
     public string Keys { get; set; } = "";
@@ -53,10 +55,10 @@ internal sealed class FakeIssuer : IAsyncDisposable
     public void Rotate()
     {
         key.GenerateKey(ECCurve.NamedCurves.nistP256);
-        keyId = Guid.NewGuid();
+        KeyId = Guid.NewGuid();
         var point = key.ExportParameters(includePrivateParameters: false).Q;
         var (x, y) = (Base64Url.EncodeToString(point.X), Base64Url.EncodeToString(point.Y));
-        Keys = $$"""{"keys":[{"kty":"EC","crv":"P-256","kid":"{{keyId}}","x":"{{x}}","y":"{{y}}"}]}""";
+        Keys = $$"""{"keys":[{"kty":"EC","crv":"P-256","kid":"{{KeyId}}","x":"{{x}}","y":"{{y}}"}]}""";
     }
 
     /// <summary>A token of the subject "web" that lasts ten minutes.</summary>
@@ -74,7 +76,7 @@ internal sealed class FakeIssuer : IAsyncDisposable
                 claims[name] = value.DeepClone();
         }
 
-        var signed = $"{Part(header ?? $$"""{"alg":"ES256","kid":"{{keyId}}"}""")}.{Part(claims.ToJsonString())}";
+        var signed = $"{Part(header ?? $$"""{"alg":"ES256","kid":"{{KeyId}}"}""")}.{Part(claims.ToJsonString())}";
         return $"{signed}.{Base64Url.EncodeToString(key.SignData(Encoding.ASCII.GetBytes(signed), HashAlgorithmName.SHA256))}";
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Lutra.Client;
 using Lutra.Keyspace.Auth;
@@ -52,6 +53,7 @@ public sealed class WorkloadTokenTests : IAsyncLifetime
         (string Claims, string Expected)[] cases =
         [
             ("""{"aud":["other","lutra"]}""", Value), ("""{"aud":"lutra/"}""", "audience lutra"), ("""{"aud":null}""", "audience lutra"),
+            ("""{"aud":[1,{},null]}""", "invalid_token"), ("""{"aud":{}}""", "invalid_token"),
             ("""{"exp":null}""", "no expiry"), ("""{"exp":1700000000}""", "it expired"), ("""{"exp":"soon"}""", "invalid_token"),
             ("""{"nbf":1700000050}""", Value), ("""{"nbf":1700000500}""", "not valid before"), ("""{"exp":1e300}""", "invalid_token"),
             ("""{"iss":"other\u001b"}""", "no issuer has the URL other"), ("""{"iss":[1]}""", "invalid_token"),
@@ -99,6 +101,19 @@ public sealed class WorkloadTokenTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_rotation_is_logged_once()
+    {
+        var (log, oldKey, oldToken) = (new ConcurrentQueue<string>(), issuer.KeyId, issuer.Token());
+        served.Node.Lifecycle.Audit.Log = happened => log.Enqueue(happened.Message);
+        issuer.Rotate();
+        await ExpectAsync(Value, issuer.Token());
+        await ExpectAsync("no key of its issuer", oldToken);
+        Assert.Equal(
+            $"""Audit: issuer "ci": add keys ["{issuer.KeyId}"], withdraw keys ["{oldKey}"]""",
+            Assert.Single(log, line => line.Contains("add keys", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task Known_keys_outlast_a_failing_issuer_and_a_restart_and_the_doctor_reports_it()
     {
         var (token, root) = (issuer.Token(), await served.Node.Users.LoginAsync("root", "pw"));
@@ -129,6 +144,14 @@ public sealed class WorkloadTokenTests : IAsyncLifetime
         await TrustAsync("second", new(issuer.Url, "lutra", KeysFile: file));
         await ExpectAsync("\"second:web\"", second.Token($$"""{"iss":"{{issuer.Url}}"}"""), "/console/me");
         await ExpectAsync("\"ci:web\"", issuer.Token(), "/console/me");
+    }
+
+    [Fact]
+    public async Task A_new_key_works_at_once_if_one_URL_has_two_audiences()
+    {
+        await TrustAsync("second", new(issuer.Url, "other"));
+        issuer.Rotate();
+        await ExpectAsync(Value, issuer.Token());
     }
 
     [Fact]

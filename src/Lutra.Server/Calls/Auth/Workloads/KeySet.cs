@@ -47,6 +47,9 @@ internal sealed class KeySet
     /// <summary>Each successful refresh makes a new list.</summary>
     public IList<SecurityKey> Keys { get; private set; } = [];
 
+    /// <summary>Receives the ids of the added and of the withdrawn keys.</summary>
+    public Action<string[], string[]>? Changed { get; init; }
+
     /// <summary>Why the last refresh failed; null if it did not.</summary>
     public string? Fault { get; private set; }
 
@@ -83,7 +86,7 @@ internal sealed class KeySet
         try
         {
             var text = await KeySource.ReadAsync(issuer);
-            Keys = Parse(text);
+            Replace(Parse(text));
             if (path is not null && text != saved)
                 FileReplacement.WriteText(path, text);
             (saved, Fault) = (text, Keys.Count == 0 ? "It has no RSA or ECDSA signing key." : null);
@@ -95,6 +98,14 @@ internal sealed class KeySet
                 ? $"The TLS handshake failed; check ca_file: {failure.GetBaseException().Message}"
                 : failure.Message;
         }
+    }
+
+    private void Replace(IList<SecurityKey> keys)
+    {
+        var (before, after) = (Keys.Select(key => key.KeyId).ToHashSet(), keys.Select(key => key.KeyId).ToHashSet());
+        Keys = keys;
+        if (!before.SetEquals(after))
+            Changed?.Invoke([.. after.Except(before)], [.. before.Except(after)]);
     }
 
     private static IList<SecurityKey> Parse(string text)

@@ -54,6 +54,9 @@ internal static class KeySource
         using var response = await http.GetAsync(url);
         var status = (int)response.StatusCode;
         var advice = status is 401 or 403 ? " Set keys_url, and a token_file that this server accepts." : "";
+
+        // JSON is UTF-8, and .NET rejects some spellings of that.
+        response.Content.Headers.ContentType = null;
         return response.IsSuccessStatusCode
             ? await response.Content.ReadAsStringAsync()
             : throw new IOException($"{url} responded with status {status}.{advice}");

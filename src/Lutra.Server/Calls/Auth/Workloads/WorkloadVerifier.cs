@@ -35,11 +35,14 @@ internal sealed class WorkloadVerifier(LutraNode node, TimeProvider time)
     /// <summary>Throws <see cref="LutraException"/>: <paramref name="refusal"/>, or unavailable if the issuer's keys are.</summary>
     public async ValueTask<CallerNode> VerifyAsync(JsonWebToken token, LutraError refusal, CancellationToken stop)
     {
-        var issuers = IssuersOf(token);
-        if (issuers.Length == 0)
+        var named = IssuersOf(token);
+        if (named.Length == 0)
             throw Refused(refusal, $"no issuer has the URL {Printable(token.Issuer)}");
         if (WorkloadToken.FaultOf(token, time.GetUtcNow().UtcDateTime) is { } fault)
             throw Refused(refusal, fault);
+        var issuers = Array.FindAll(named, issuer => token.Audiences.Contains(issuer.Settings.Audience));
+        if (issuers.Length == 0)
+            throw Refused(refusal, $"it was not issued for the audience {named[0].Settings.Audience}");
         if (await TryKnownKeysAsync(token, issuers, refusal) is { } caller)
             return caller;
 
@@ -72,7 +75,6 @@ internal sealed class WorkloadVerifier(LutraNode node, TimeProvider time)
     /// <returns>Null if no known key has signed the token.</returns>
     private async Task<CallerNode?> TryKnownKeysAsync(JsonWebToken token, Issuer[] issuers, LutraError refusal)
     {
-        string? audience = null;
         foreach (var issuer in issuers)
         {
             var keys = KeysOf(issuer).Keys;
@@ -84,12 +86,9 @@ internal sealed class WorkloadVerifier(LutraNode node, TimeProvider time)
                 verified.Add(token.EncodedToken, new Verified(caller, issuer, keys));
                 return caller;
             }
-
-            if (result.Exception is SecurityTokenInvalidAudienceException)
-                audience = issuer.Settings.Audience;
         }
 
-        return audience is null ? null : throw Refused(refusal, $"it was not issued for the audience {audience}");
+        return null;
     }
 
     private KeySet KeysOf(Issuer issuer)
@@ -100,7 +99,14 @@ internal sealed class WorkloadVerifier(LutraNode node, TimeProvider time)
     }
 
     private KeySet Open(IssuerSettings source) =>
-        new(source, node.Options.InMemory ? null : Path.Combine(node.Options.Directory, Label.Parse(node.Options.Label).Text), time);
+        new(source, node.Options.InMemory ? null : Path.Combine(node.Options.Directory, Label.Parse(node.Options.Label).Text), time)
+        {
+            Changed = (added, withdrawn) => node.Lifecycle.Audit.Action(
+                $"issuer {Quote(Issuers.Where(issuer => SourceOf(issuer) == source).Select(issuer => issuer.Name))}",
+                $"add keys [{Quote(added)}], withdraw keys [{Quote(withdrawn)}]"),
+        };
+
+    private static string Quote(IEnumerable<string> names) => TextLimit.Shorten(string.Join(", ", names.Select(AuditText.Quote)), 2000);
 
     private static IssuerSettings SourceOf(Issuer issuer) => issuer.Settings with { Audience = null, GroupsClaim = null };
 
