@@ -57,7 +57,8 @@ internal static class NodeProcess
         foreach (var note in options.Notes)
             log.Said(note);
         var audit = logging.CreateLogger(AuditLog.Category);
-        await using var host = new LutraHost(options.Node, happened => (happened.IsAudit ? audit : log).Write(happened));
+        await using var host = new LutraHost(
+            AccessLogOutput.Attach(options.Node), happened => (happened.IsAudit ? audit : log).Write(happened));
         var node = host.Node;
         using var heap = HeapTrimmer.Start(node.Options.MemoryLimitBytes);
         node.Clients.Allocating = () => heap.CheckIfDue(GC.GetTotalAllocatedBytes());

@@ -51,7 +51,8 @@ internal sealed class KubernetesCluster : IAsyncDisposable
         await File.WriteAllTextAsync(Path.Combine(Home, "kubeconfig"), server.Kubeconfig);
         Directory.CreateSymbolicLink(Path.Combine(Home, "deploy"), Path.Combine(Repository.Root(), "deploy"));
         folder.Add(LutraProcess.Run(
-            ["kube-controller-manager", $"--kubeconfig={Home}/kubeconfig", "--secure-port=0", "--leader-elect=false", "--controllers=statefulset,serviceaccount,pvc-protection,disruption,garbagecollector"]));
+            ["kube-controller-manager", $"--kubeconfig={Home}/kubeconfig", "--secure-port=0", "--leader-elect=false",
+                "--controllers=statefulset,job,serviceaccount,pvc-protection,disruption,garbagecollector"]));
         await server.UntilAsync(async () => await Api.CoreV1.ReadNamespacedServiceAccountAsync("default", Namespace) is not null, "running its controllers");
         await ShellAsync($"kubectl label namespace {Namespace} pod-security.kubernetes.io/enforce=restricted");
         runner = new PodRunner(Api, network, Path.Combine(Home, "node"));

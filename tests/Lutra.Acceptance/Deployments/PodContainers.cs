@@ -85,14 +85,22 @@ internal sealed partial class PodContainers(IKubernetes api, string directory)
 
         var path = Directory.CreateDirectory(Path.Combine(directory, pod.Uid(), volume.Name)).FullName;
         if (volume.Secret is { } secret)
-        {
-            var files = (await api.CoreV1.ReadNamespacedSecretAsync(secret.SecretName, pod.Namespace())).Data;
-            foreach (var (name, content) in files)
-                await File.WriteAllBytesAsync(Path.Combine(path, name), content);
-            await LutraProcess.SucceedAsync("chmod", "-R", Convert.ToString(secret.DefaultMode!.Value, 8), path);
-        }
-
+            await WriteSecretAsync(secret.SecretName, secret.Items, secret.DefaultMode);
+        foreach (var source in volume.Projected?.Sources ?? [])
+            await WriteSecretAsync(source.Secret.Name, source.Secret.Items, volume.Projected!.DefaultMode);
         return (path, false);
+
+        async Task WriteSecretAsync(string name, IList<V1KeyToPath>? items, int? mode)
+        {
+            var data = (await api.CoreV1.ReadNamespacedSecretAsync(name, pod.Namespace())).Data;
+            foreach (var item in items ?? [.. data.Keys.Select(key => new V1KeyToPath { Key = key, Path = key })])
+            {
+                var file = Path.Combine(path, item.Path);
+                Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+                await File.WriteAllBytesAsync(file, data[item.Key]);
+                await LutraProcess.SucceedAsync("chmod", Convert.ToString(mode!.Value, 8), file);
+            }
+        }
     }
 
     [GeneratedRegex(@"\$\((\w+)\)")]

@@ -82,8 +82,11 @@ internal sealed class PodRunner : IAsyncDisposable
             if (pod?.DeletionTimestamp() is not null)
                 started.Terminate();
 
+            if (pod is not null && started is { IsJob: true, HasExited: true })
+                await ReportExitAsync(pod, started.ExitCode);
+
             // A pod that was deleted by force is killed.
-            if (pod is null || (pod.DeletionTimestamp() is not null && started.HasExited))
+            if (pod is null || HasEnded(pod) || (pod.DeletionTimestamp() is not null && started.HasExited))
             {
                 running.TryRemove(slot, out _);
                 await started.DisposeAsync();
@@ -99,9 +102,19 @@ internal sealed class PodRunner : IAsyncDisposable
                 await ReportAsync(pod, isReady.ToString());
             else if (pod.DeletionTimestamp() is not null)
                 await api.CoreV1.DeleteNamespacedPodAsync(pod.Name(), pod.Namespace(), new() { GracePeriodSeconds = 0, Preconditions = new() { Uid = uid } });
-            else
+            else if (!HasEnded(pod))
                 await StartAsync(pod);
         }
+    }
+
+    private static bool HasEnded(V1Pod pod) => pod.Status.Phase is "Succeeded" or "Failed";
+
+    private async Task ReportExitAsync(V1Pod pod, int exitCode)
+    {
+        var state = new V1ContainerState { Terminated = new() { ExitCode = exitCode } };
+        pod.Status.Phase = exitCode == 0 ? "Succeeded" : "Failed";
+        pod.Status.ContainerStatuses = [new() { Name = pod.Spec.Containers[0].Name, State = state }];
+        await api.CoreV1.ReplaceNamespacedPodStatusAsync(pod, pod.Name(), pod.Namespace());
     }
 
     private async Task StartAsync(V1Pod pod)

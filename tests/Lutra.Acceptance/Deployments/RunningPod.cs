@@ -23,7 +23,7 @@ internal sealed class RunningPod : IAsyncDisposable
     {
         (Pod, Container, Address, spec) = (pod, container, address, pod.Spec.Containers.Single());
         process = container.Start([.. spec.Args.Select(argument => PodContainers.Expand(argument, container.Variables))]);
-        probing = ProbeAsync();
+        probing = IsJob ? Task.CompletedTask : ProbeAsync();
     }
 
     public V1Pod Pod { get; }
@@ -46,9 +46,13 @@ internal sealed class RunningPod : IAsyncDisposable
 
     public bool HasExited => process.HasExited;
 
+    public int ExitCode => process.ExitCode;
+
+    public bool IsJob => Pod.Spec.RestartPolicy == "Never";
+
     public string Log => process.Output;
 
-    public string? Failure => terminating is null ? (HasExited ? $"exited with {process.ExitCode}" : failedProbe)
+    public string? Failure => terminating is null ? (HasExited && !IsJob ? $"exited with {process.ExitCode}" : failedProbe)
         : !HasExited && terminating.Elapsed.TotalSeconds > Pod.Spec.TerminationGracePeriodSeconds ? "outlived its grace period"
         : null;
 

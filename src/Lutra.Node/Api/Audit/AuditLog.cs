@@ -21,7 +21,8 @@ internal sealed class AuditLog
         {
             var file = new RotatingFile(
                 path, options.AccessLogMaxBytes, options.AccessLogMaxFiles, text => faults.Count($"{path}: {text}"));
-            Access = new AccessLog(options.AccessLogPrefixes, file.Append, time, text => faults.Count(text));
+            var append = options.Tuning.AccessLogWriter ?? file.Append;
+            Access = new AccessLog(options.AccessLogPrefixes, append, time, text => faults.Count(text));
         }
     }
 

@@ -31,6 +31,9 @@ internal sealed record NodeTuning
     /// <summary>The clock of a hosted node; null for that of the system.</summary>
     internal TimeProvider? Time { get; init; }
 
+    /// <summary>Writes the access log, or throws <see cref="IOException"/>; null for the file that the options name.</summary>
+    internal Action<ReadOnlySpan<byte>>? AccessLogWriter { get; init; }
+
     /// <summary>The directory of a hosted node; null for the one that the options name.</summary>
     internal IFiles? Files { get; init; }
 
