@@ -35,6 +35,25 @@ public sealed class CorruptNodeTests : IDisposable
     }
 
     [Fact]
+    public async Task A_snapshot_that_meets_damage_after_it_has_begun_names_the_table()
+    {
+        await FillAsync();
+        var table = Damage(Keys - 1);
+        await using var node = await StartAsync();
+        await using var server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = address });
+        var (file, value) = (Path.Combine(directory, "snapshot"), new byte[1 << 20]);
+        new Random(1).NextBytes(value);
+        for (byte key = 1; key <= 8; key++)
+            await node.PutAsync(new PutOperation(new[] { key }, value));
+
+        var save = await CommandRun.OfAsync(["snapshot", "save", file, "--endpoints", address, "--timeout", "60"]);
+
+        Assert.NotEqual(0, save.Exit);
+        Assert.Matches($"snapshot is incomplete.*{table}.*corrupt", save.Errors);
+        Assert.False(File.Exists(file));
+    }
+
+    [Fact]
     public async Task The_json_of_recover_says_what_is_left_out_only_if_something_is()
     {
         await FillAsync();
