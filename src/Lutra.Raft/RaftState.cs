@@ -184,7 +184,8 @@ internal sealed class RaftState
     public InvariantBrokenException CommittedEntryContradicted(LogIndex index) => new(
         $"The leader of term {Term} contradicts entry {index}, but everything up to {Commit} is committed here. "
         + "A majority has lost data, for example by starting from older copies of its directories. "
-        + "To keep that cluster, replace this member. To keep this node's writes instead, recover from its directory.");
+        + "To keep that cluster, replace this member. To keep this node's writes instead, recover from its directory.")
+    { IsCommittedEntryContradicted = true };
 
     /// <summary>Another leader's log differs from <paramref name="first"/> on.</summary>
     public void TruncateFrom(LogIndex first)

@@ -290,40 +290,6 @@ public sealed class OlderCopyTests
         }
     }
 
-    [Fact]
-    public void Copies_that_already_serve_are_not_stopped_by_a_newer_one_that_starts_late()
-    {
-        var (cluster, newest, _) = WithOlderCopy(11);
-        var copies = cluster.Nodes.Where(node => node != newest).ToDictionary(node => node, node => node.Disk.Save());
-        for (var key = 0; key < 20; key++)
-            cluster.MustPut(newest, "later", "1");
-        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(12));
-        newest.Kill();
-        foreach (var (node, copy) in copies)
-            PutBack(node, copy);
-        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(5));
-        newest.Start();
-        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(10));
-        Assert.All(copies.Keys, node => cluster.MustPut(node, "after", "1"));
-        Assert.True(HasLogged(newest, $"replace node {newest.Label}"));
-    }
-
-    [Fact]
-    public void A_newer_copy_that_the_leader_contradicts_stops_and_says_what_to_do()
-    {
-        var (cluster, newest, _) = WithOlderCopy(14);
-        var copies = cluster.Nodes.Where(node => node != newest).ToDictionary(node => node, node => node.Disk.Save());
-        cluster.MustPut(newest, "later", "1");
-        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(2));
-        newest.Kill();
-        foreach (var (node, copy) in copies)
-            PutBack(node, copy);
-        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(5));
-        newest.Start();
-        var failure = Record.Exception(() => cluster.Scheduler.RunUntil(() => !newest.IsUp, Long)) ?? newest.Failure;
-        Assert.Contains("replace this member", failure?.ToString(), StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -364,6 +330,25 @@ public sealed class OlderCopyTests
         Assert.True(IsWaiting(followers[0]));
         successor.Start();
         CatchesUp(cluster, followers[0]);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_copy_waits_for_a_removed_member_only_until_the_removal_is_committed(bool isCommitted)
+    {
+        var (cluster, follower, copy) = WithOlderCopy(17);
+        var (leader, removed) = (cluster.Leader!, Third(cluster, follower));
+        var raft = leader.Loop!.Replica!.Raft;
+        removed.Kill();
+        leader.Requests.ChangeMembers(new RemoveMember(removed.Label), _ => { });
+        Assert.True(cluster.Scheduler.RunUntil(
+            () => raft.Configuration.Members.Length == 2 && (raft.ConfigurationIndex <= raft.Commit) == isCommitted, Long));
+
+        PutBack(follower, copy);
+
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(12));
+        Assert.Equal((isCommitted, !isCommitted), (HasLogged(follower, "has caught up"), IsWaiting(follower)));
     }
 
     [Fact]

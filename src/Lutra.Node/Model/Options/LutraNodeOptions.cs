@@ -48,7 +48,8 @@ public sealed record LutraNodeOptions
 
     /// <summary>
     /// A node on an older copy of its directory does not wait for all other members. Acknowledged writes that no running member has are
-    /// lost, so set this only until the cluster serves again. Option: --accept-older-copy.
+    /// lost, so set this only until the cluster serves again. With automatic membership, a node with writes that the serving majority
+    /// lacks moves its data aside and joins again. Option: --accept-older-copy.
     /// </summary>
     public bool AcceptOlderCopy { get => Get(OptionTable.AcceptOlderCopy); init => Set(OptionTable.AcceptOlderCopy, value); }
 

@@ -22,6 +22,9 @@ internal enum RefusalCause : byte
 
     /// <summary>The same for a receiver that has said so, or whose release cannot check itself.</summary>
     ReceiverIsOlderCopy = 6,
+
+    /// <summary>The sender has a leader, although the receiver knows a state that the sender's directory lacks.</summary>
+    ReceiverIsNewerCopy = 7,
 }
 
 /// <param name="Text">The reason, for the logs of both ends.</param>

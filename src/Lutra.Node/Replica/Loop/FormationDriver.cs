@@ -306,6 +306,8 @@ internal sealed class FormationDriver : IDisposable
             formation.CalledByUnidentified(host);
         formation.Tick(nowMillis);
         LogWaiting(nowMillis);
+        if (Guard.Newer is { IsDetected: true, StartsOver: true })
+            Leave(Guard.Newer.Message);
     }
 
     /// <summary>Carries out the output of the cluster formation.</summary>

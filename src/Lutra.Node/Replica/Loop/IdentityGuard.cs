@@ -31,6 +31,7 @@ internal sealed class IdentityGuard
         var file = new EvidenceFile(context.Files, identity.Node, context.Scheduler, Warn);
         witness = new Witness(identity, run, members, file, onLoop);
         olderReleases = new OlderReleaseCheck(members);
+        Newer = new NewerCopy(options);
         refusals = new RecentRefusals(members, options.Names);
         if (witness.Own.IsClone && !options.AcceptOlderCopy)
             throw new LutraException(LutraError.Stopped, StopMessage);
@@ -40,12 +41,15 @@ internal sealed class IdentityGuard
             Warn($"With {AcceptOption} an older copy of a directory can cost acknowledged writes. Remove it once the cluster serves.");
     }
 
+    public NewerCopy Newer { get; }
+
     /// <summary>This node runs on a copy, and accepts neither peers nor requests.</summary>
-    public bool IsWithdrawn => witness.Own.Verdict is not null && (witness.Own.IsClone || readmission is not { IsCatchingUp: true });
+    public bool IsWithdrawn =>
+        Newer.IsDetected || (witness.Own.Verdict is not null && (witness.Own.IsClone || readmission is not { IsCatchingUp: true }));
 
     /// <summary>Why the node is withdrawn and what to do; empty if it is not.</summary>
-    public ImmutableArray<string> Waiting =>
-        IsWithdrawn ? [witness.Own.Verdict!, readmission?.Obstacle ?? "This node does not serve requests."] : [];
+    public ImmutableArray<string> Waiting => Newer.IsDetected ? [Newer.Message]
+        : IsWithdrawn ? [witness.Own.Verdict!, readmission?.Obstacle ?? "This node does not serve requests."] : [];
 
     /// <summary>The response to requests while the node is withdrawn.</summary>
     public string NotReady => $"{string.Join(' ', Waiting)} Nothing was changed.";
@@ -75,8 +79,8 @@ internal sealed class IdentityGuard
         + (raft is null || witness.Own.IsClone ? "" : " Stop the other members before that, and replace them afterwards.");
 
     // A clone is reported by the peer that has found it, so it turns the others away silently.
-    private PeerRefusal? Withdrawal =>
-        IsWithdrawn ? new(witness.Own.IsClone ? RefusalCause.Deferred : RefusalCause.SenderIsOlderCopy, witness.Own.Verdict!) : null;
+    private PeerRefusal? Withdrawal => Newer.IsDetected ? new(RefusalCause.Other, Newer.Message)
+        : IsWithdrawn ? new(witness.Own.IsClone ? RefusalCause.Deferred : RefusalCause.SenderIsOlderCopy, witness.Own.Verdict!) : null;
 
     public void LogOpened(RaftNode opened, Func<Term> durableTerm)
     {
@@ -88,11 +92,14 @@ internal sealed class IdentityGuard
     }
 
     /// <inheritdoc cref="VoteFloor.Admits"/>
-    public bool Admits(PeerFrame frame) => frame is not RaftFrame { Message: var message } || readmission?.Admits(message) != false;
+    public bool Admits(PeerFrame frame) =>
+        !Newer.IsDetected && (frame is not RaftFrame { Message: var message } || readmission?.Admits(message) != false);
 
     /// <summary>The reason why this node and the sender must not talk, or null.</summary>
     public PeerRefusal? Validate(Hello hello)
     {
+        if (Newer.IsDetected)
+            return Withdrawal;
         if (hello.Cluster == members.Cluster)
             readmission?.Survey?.Met(hello);
         if (hello.Summary is { } question)
@@ -121,6 +128,8 @@ internal sealed class IdentityGuard
     {
         if (byPeer && refusal.Cause == RefusalCause.ReceiverIsClone)
             witness.Own.FoundClone(refusal.Text);
+        if (byPeer && refusal.Cause == RefusalCause.ReceiverIsNewerCopy && raft is not null && witness.Own.Verdict is null)
+            Newer.Disputed(peer.Node, raft, context.Clock.NowMillis);
         if (byPeer && peer.Summary is { } answer && peer.Cluster == members.Cluster)
             readmission?.Survey?.Answered(peer, answer, context.Clock.NowMillis);
         refusals.Add(peer, refusal, byPeer, context.Clock.NowMillis);
@@ -164,7 +173,12 @@ internal sealed class IdentityGuard
         {
             CoveragePoints.CopyWithdraws.Hit();
             peers.RefuseAll(refusal);
-            if (CanCatchUp)
+            if (Newer.IsDetected)
+            {
+                peers.SetTargets([]);
+                Warn(refusal.Text);
+            }
+            else if (CanCatchUp)
                 Warn($"{refusal.Text} This node catches up once all other members have answered.");
         }
 
@@ -178,10 +192,9 @@ internal sealed class IdentityGuard
         };
 
     private PeerRefusal Dispute(Hello accuser) => new(
-        RefusalCause.Other,
+        RefusalCause.ReceiverIsNewerCopy,
         $"Node {accuser.Label} knows a state of node {options.Label} that the serving cluster does not have: one of them was started "
-        + $"from a copy. To keep the serving cluster, stop and replace node {accuser.Label} before another member restarts. "
-        + "To keep its writes instead, use 'lutra recover'.")
+        + $"from a copy. To keep the serving cluster, replace node {accuser.Label}. To keep its writes instead, use 'lutra recover'.")
     { ShowsEvidence = true };
 
     private void Warn(string line) => context.Log(NodeEventLevel.Warning, line);

@@ -282,7 +282,19 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         else if (frame is EvidenceFrame evidence)
             formation.Guard.Receive(evidence);
         else if (formation.Guard.Admits(frame) && repair?.Receive(from, frame) != true)
+            PassToReplica(from, frame);
+    }
+
+    private void PassToReplica(NodeId from, PeerFrame frame)
+    {
+        try
+        {
             replica?.Receive(from, frame);
+        }
+        catch (InvariantBrokenException broken) when (broken.IsCommittedEntryContradicted)
+        {
+            formation.Guard.Newer.Contradicted(broken);
+        }
     }
 
     void IPeerEvents.Lost(NodeId peer)
