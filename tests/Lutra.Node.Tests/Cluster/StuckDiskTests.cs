@@ -46,6 +46,24 @@ public sealed class StuckDiskTests
         Assert.True(cluster.Scheduler.RunUntil(() => cluster.Leader is null, 3 * electionTimeout), "It still leads.");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_stall_moves_leadership_unless_all_disks_share_it(bool isShared)
+    {
+        var cluster = Started(7, 3);
+        cluster.Scheduler.RunFor(3 * electionTimeout);
+        var leader = cluster.Leader!;
+        foreach (var node in cluster.Nodes)
+            node.Disk.Faults.StallSyncs = isShared || node == leader;
+        WriteTo(leader, "1");
+        cluster.Scheduler.RunFor(1.5 * electionTimeout);
+        foreach (var node in cluster.Nodes)
+            node.Disk.Faults.StallSyncs = false;
+        cluster.Scheduler.RunFor(3 * electionTimeout);
+        Assert.Equal(isShared, cluster.Leader == leader);
+    }
+
     [Fact]
     public void D10_a_follower_whose_disk_is_stuck_changes_nothing_for_the_others()
     {

@@ -26,6 +26,7 @@ internal sealed class LeaderPlacement(
     private readonly RaftNode raft = replication.Raft;
     private readonly SortedDictionary<NodeId, History> histories = [];
     private readonly Queue<LogIndex> recentCommits = new();
+    private readonly Queue<LogIndex> recentEnds = new();
     private LogIndex previousCommit;
     private NodeId? expectedLeader;
     private Term? handedOverIn;
@@ -58,6 +59,7 @@ internal sealed class LeaderPlacement(
     public void Tick()
     {
         ObservePeers();
+        ObserveAcknowledgements();
         recentCommits.Enqueue(raft.Commit);
         if (recentCommits.Count > ApplyLagElectionTimeouts * context.Options.ElectionTicks)
             recentCommits.Dequeue();
@@ -116,6 +118,14 @@ internal sealed class LeaderPlacement(
         expectedLeader = leader;
     }
 
+    private void ObserveAcknowledgements()
+    {
+        recentEnds.Enqueue(raft.Last.Index);
+        var due = recentEnds.Count > context.Options.ElectionTicks / 2 ? recentEnds.Dequeue() : LogIndex.Zero;
+        foreach (var follower in raft.Status.Followers.Where(follower => follower.Matched < due))
+            histories.GetValueOrDefault(follower.Node)?.LateUntil = Now + (2 * ElectionMillis);
+    }
+
     private bool Transfer(Succession? succession)
     {
         if (succession is not var (to, reason) || !raft.TransferLeadership(to))
@@ -134,6 +144,7 @@ internal sealed class LeaderPlacement(
         {
             IsCaughtUp = follower.Matched >= previousCommit,
             IsStable = IsStable(follower.Node),
+            IsLate = Now < histories.GetValueOrDefault(follower.Node)?.LateUntil,
             HasRoom = maintenance.Space.HasAnnouncedRoom(follower.Node),
             HasAppliedMore = state.MayHaveAppliedMore(follower.Node),
             IsSlow = IsSlow(follower.Node),
@@ -152,6 +163,8 @@ internal sealed class LeaderPlacement(
     private sealed class History
     {
         public long StableSince { get; set; }
+
+        public long LateUntil { get; set; }
 
         public long FailedAt { get; set; }
 

@@ -12,7 +12,7 @@ internal static class LeadershipPolicy
         var (able, reason) = impairment switch
         {
             Impairment.Stopping => (voters, "this node is stopping"),
-            Impairment.StuckDisk => (voters, "the disk of this node does not respond"),
+            Impairment.StuckDisk => (voters.Where(voter => !voter.IsLate), "the disk of this node does not respond"),
             Impairment.BadData => (voters, "the data of this node must be replaced"),
             Impairment.FullDisk => (voters.Where(voter => voter.HasRoom), "this node has no disk space"),
             Impairment.StalledApplier => (voters.Where(voter => voter.HasAppliedMore), "this node has stopped applying entries"),
@@ -71,6 +71,9 @@ internal sealed record Candidate(NodeId Node, int Priority, LogIndex Matched)
 
     /// <summary>It has been connected for long enough, and keeps up with applying.</summary>
     public bool IsStable { get; init; }
+
+    /// <summary>It has recently needed over half an election timeout to store an entry. An election takes two such writes.</summary>
+    public bool IsLate { get; init; }
 
     public bool HasRoom { get; init; }
 
