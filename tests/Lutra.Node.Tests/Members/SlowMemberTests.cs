@@ -37,6 +37,28 @@ public sealed class SlowMemberTests
     }
 
     [Fact]
+    public void A_leader_under_a_CPU_limit_hands_over_to_another_zone()
+    {
+        var cluster = Started(seed: 9, nodes: 3);
+        var term = TermOf(cluster);
+        foreach (var node in cluster.Nodes)
+            cluster.DelayLinks(node, Millis(5));
+        cluster.Starve(cluster.Leader!, Millis(80));
+        cluster.Scheduler.RunFor(Soon);
+        Assert.Equal(term + 1, TermOf(cluster));
+    }
+
+    [Fact]
+    public void A_follower_that_keeps_pausing_for_seconds_is_named()
+    {
+        var cluster = Started(seed: 10, nodes: 3);
+        var slow = FollowerOf(cluster);
+        cluster.Starve(slow, Millis(2000));
+        cluster.Scheduler.RunFor(2 * Soon);
+        Assert.Equal([$"{slow.Label} pauses"], NamedBy(cluster.Leader!));
+    }
+
+    [Fact]
     public void Of_five_voters_the_successor_is_not_one_that_is_only_less_slow()
     {
         var position = new Position(Reach: 4, Millis: 300, LoadMillis: 0);

@@ -13,8 +13,8 @@ internal sealed class LatencyMeter(ReplicaContext context, PauseMeter pauses) : 
     private const int BusyBytesPerMillisecond = 4000;
 
     private readonly NodeClock clock = context.Node.Clock;
-    private readonly RecentDelays syncs = new(context.Node.Clock);
-    private readonly RecentDelays queueing = new(context.Node.Clock);
+    private readonly RecentDelays syncs = new(() => context.Node.Clock.NowMillis);
+    private readonly RecentDelays queueing = new(() => context.Node.Clock.NowMillis);
     private Dictionary<NodeId, (int Millis, long Bytes)> links = [];
     private DurationCounts synced = context.Metrics.Log.Sync.Read();
     private long measuredMillis;

@@ -21,7 +21,10 @@ internal sealed class LatencyTable(IReadOnlySet<NodeId> voters, IReadOnlyDiction
         if (!reports.TryGetValue(node, out var report) || ToMajority(node, countsPauses: true) is not { } millis)
             return null;
         var reach = report.RoundTrips.Count(link => Between(node, link.Peer) is not null);
-        return new Position(reach, report.PauseMillis + millis, Math.Min(millis, WaitsPerRoundTrip * report.QueueMillis));
+        return new Position(reach, report.PauseMillis + millis, Math.Min(millis, WaitsPerRoundTrip * report.QueueMillis))
+        {
+            Pauses = Diagnose(node, name: "") is { Cause: SlowMember.Pauses },
+        };
     }
 
     /// <summary>Why a member is much slower than the median voter; null if it is not.</summary>
@@ -63,9 +66,16 @@ internal sealed class LatencyTable(IReadOnlySet<NodeId> voters, IReadOnlyDiction
 /// <param name="LoadMillis">The part of that which its load may explain. The load of a leader would move to the next one.</param>
 internal sealed record Position(int Reach, int Millis, int LoadMillis)
 {
-    public bool IsClearlyBetterThan(Position leader) =>
-        !IsWorseThan(leader) && (Reach > leader.Reach || LatencyTable.IsMuchSlower(leader.Millis - leader.LoadMillis, Millis));
+    /// <summary>It pauses much more than the median voter.</summary>
+    public bool Pauses { get; init; }
+
+    public bool IsClearlyBetterThan(Position leader) => !IsWorseThan(leader)
+        && (Reach > leader.Reach
+            || LatencyTable.IsMuchSlower(leader.Millis - leader.LoadMillis, Millis)
+            || (leader.Pauses && !Pauses && Millis < leader.Millis));
 
     /// <summary>Holds well before the leader is clearly better, so that leadership never goes to a member that would return it.</summary>
-    public bool IsWorseThan(Position leader) => Reach < leader.Reach || Millis > (2 * leader.Millis) + (LatencyTable.NoiseMillis * 2 / 3);
+    public bool IsWorseThan(Position leader) => Reach < leader.Reach
+        || Millis > (2 * leader.Millis) + (LatencyTable.NoiseMillis * 2 / 3)
+        || (Pauses && !leader.Pauses && Reach == leader.Reach && Millis > leader.Millis);
 }

@@ -3,7 +3,7 @@ using Lutra.Node.Peers;
 namespace Lutra.Node.Latency;
 
 /// <summary>The samples of a delay from the last three seconds, in milliseconds. Thread-safe.</summary>
-internal sealed class RecentDelays(NodeClock clock)
+internal sealed class RecentDelays(Func<long> nowMillis)
 {
     private const int WindowMillis = 3000;
 
@@ -14,7 +14,7 @@ internal sealed class RecentDelays(NodeClock clock)
         lock (samples)
         {
             Expire();
-            samples.Enqueue((clock.NowMillis, (int)Math.Clamp(millis, 0, LatencyFrame.MillisMax)));
+            samples.Enqueue((nowMillis(), (int)Math.Clamp(millis, 0, LatencyFrame.MillisMax)));
         }
     }
 
@@ -30,7 +30,7 @@ internal sealed class RecentDelays(NodeClock clock)
 
     private void Expire()
     {
-        while (samples.TryPeek(out var oldest) && clock.NowMillis - oldest.AtMillis > WindowMillis)
+        while (samples.TryPeek(out var oldest) && nowMillis() - oldest.AtMillis > WindowMillis)
             samples.Dequeue();
     }
 }
