@@ -9,7 +9,9 @@ internal static class TrustMonitor
     private static readonly ConcurrentDictionary<AcceptedCertificate, Action<string>> open = new();
     private static int isStarted;
 
-    /// <param name="close">Called once with the reason if the certificate loses its trust, possibly after the connection has ended.</param>
+    /// <param name="close">
+    /// Called once with the reason if the certificate loses its trust, possibly after the connection has ended. It must not throw.
+    /// </param>
     public static void Add(AcceptedCertificate? certificate, Action<string> close)
     {
         if (certificate is not null && open.TryAdd(certificate, close) && Interlocked.Exchange(ref isStarted, 1) == 0)
@@ -29,9 +31,22 @@ internal static class TrustMonitor
         {
             foreach (var (certificate, _) in open)
             {
-                if (certificate.Check() is { } fault && open.TryRemove(certificate, out var close))
+                if (FaultOf(certificate) is { } fault && open.TryRemove(certificate, out var close))
                     close(fault.TrimEnd('.'));
             }
+        }
+    }
+
+    private static string? FaultOf(AcceptedCertificate certificate)
+    {
+        try
+        {
+            return certificate.Check();
+        }
+        catch (Exception failure)
+        {
+            // The other connections must still be checked. For this one, the next handshake decides.
+            return $"its certificate cannot be checked: {failure.Message}";
         }
     }
 }

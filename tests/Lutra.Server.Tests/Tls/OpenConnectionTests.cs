@@ -62,6 +62,18 @@ public sealed class OpenConnectionTests : IDisposable
         Assert.Contains("expired", await closed.Task.WaitAsync(Patience), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_check_that_throws_closes_its_connection_and_later_ones_are_still_checked()
+    {
+        using var shown = ca.Issue("client");
+        for (var connection = 0; connection < 2; connection++)
+        {
+            var closed = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+            TrustMonitor.Add(new(shown, [], new(null, [ca.Certificate]), () => throw new IOException("broken")), closed.SetResult);
+            Assert.Equal("its certificate cannot be checked: broken", await closed.Task.WaitAsync(Patience));
+        }
+    }
+
     [Theory]
     [InlineData(LutraTransport.Grpc)]
     [InlineData(LutraTransport.Rest)]
