@@ -11,17 +11,17 @@ public sealed class Credentials
     private readonly TimeProvider time;
     private readonly Action<string> tell;
     private readonly Lock gate = new();
+    private readonly Dictionary<string, string> pipes = new(StringComparer.Ordinal);
     private TlsTexts texts;
     private LoadedCredentials loaded;
     private long lookedAt;
-    private string? told;
 
     private Credentials(TlsFiles files, TimeProvider time, Action<string> tell)
     {
         (this.files, this.time, this.tell) = (files, time, tell);
         if (files is { CertificateFile: null, KeyFile: not null })
             throw new TlsException($"{files.KeyFile} is a private key without a certificate. Specify the certificate's file, too.");
-        texts = TlsTexts.Read(files);
+        texts = TlsTexts.Read(files, pipes);
         loaded = LoadedCredentials.Parse(files, texts);
         lookedAt = time.GetTimestamp();
     }
@@ -58,30 +58,22 @@ public sealed class Credentials
         lookedAt = time.GetTimestamp();
         try
         {
-            var now = TlsTexts.Read(files);
+            var now = TlsTexts.Read(files, pipes);
             if (now != texts)
             {
                 loaded = LoadedCredentials.Parse(files, now);
                 texts = now;
-                TellOnce($"Loaded new certificates from {files.CertificateFile ?? files.TrustedCaFile}.");
+                tell($"Loaded new certificates from {files.CertificateFile ?? files.TrustedCaFile}.");
             }
 
             ReloadFault = null;
         }
         catch (TlsException fault)
         {
-            ReloadFault = fault.Message;
-
             // While files are being replaced they may not match for a moment.
-            TellOnce($"Changed certificates are invalid, so the previous ones stay in use: {fault.Message}");
+            if (ReloadFault != fault.Message)
+                tell($"Changed certificates are invalid, so the previous ones stay in use: {fault.Message}");
+            ReloadFault = fault.Message;
         }
-    }
-
-    private void TellOnce(string line)
-    {
-        if (line == told)
-            return;
-        told = line;
-        tell(line);
     }
 }

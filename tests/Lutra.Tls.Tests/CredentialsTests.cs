@@ -1,3 +1,4 @@
+using System.IO.Pipes;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -69,6 +70,26 @@ public sealed class CredentialsTests : IDisposable
         certificates.Peer("c.example");
         time.Now += TimeSpan.FromSeconds(1);
         Assert.NotSame(second, credentials.Current);
+    }
+
+    [Fact]
+    public void A_pipe_is_read_once_and_each_change_of_the_other_files_is_logged()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "There is no /dev/fd.");
+        var files = certificates.Peer("a.example");
+        var writer = new AnonymousPipeServerStream(PipeDirection.Out);
+        using var reader = writer.ClientSafePipeHandle;
+        using (writer)
+            writer.Write(File.ReadAllBytes(files.TrustedCaFile!));
+        var credentials = Credentials.Open(files with { TrustedCaFile = $"/dev/fd/{reader.DangerousGetHandle()}" }, time, told.Add);
+        for (var renewals = 1; renewals <= 2; renewals++)
+        {
+            var before = credentials.Current;
+            certificates.Peer("a.example");
+            time.Now += TimeSpan.FromSeconds(1);
+            Assert.NotSame(before, credentials.Current);
+            Assert.Equal(renewals, told.Count);
+        }
     }
 
     [Theory]
