@@ -130,6 +130,29 @@ public sealed class EndingAccessTests(AuthNode auth) : IClassFixture<AuthNode>
     }
 
     [Fact]
+    public async Task A_new_watch_ends_its_stream_retryably_only_if_the_token_was_valid_on_it()
+    {
+        await AddUserAsync();
+        var token = ("token", await auth.LoginAsync(name));
+        var create = new Pb.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes(name) } };
+        using var old = await auth.Client.OpenAsync("/etcdserverpb.Watch/Watch", token);
+        foreach (var request in new[] { create, new() { CancelRequest = new() } })
+        {
+            await old.SendAsync(request);
+            Assert.Empty((await old.ReadAsync<Pb.WatchResponse>())!.CancelReason);
+        }
+
+        await auth.ChangeAsync(new SetPassword(name, "another"));
+        await old.SendAsync(create);
+        Assert.Null(await old.ReadAsync<Pb.WatchResponse>());
+        Assert.Equal((14, "etcdserver: invalid auth token"), (old.End.Status, old.End.Message));
+
+        using var again = await auth.Client.OpenAsync("/etcdserverpb.Watch/Watch", token);
+        await again.SendAsync(create);
+        Assert.EndsWith("invalid auth token", (await again.ReadAsync<Pb.WatchResponse>())!.CancelReason, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_observer_and_waiting_locks_end()
     {
         await AddUserAsync();

@@ -27,6 +27,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
     private readonly ConcurrentQueue<StreamWatch> ready = new();
     private long nextId;
     private int isWaking;
+    private bool wasAuthenticated;
 
     public WatchStream(EtcdCall call)
     {
@@ -107,12 +108,17 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         try
         {
             node = (await call.AuthenticateAsync(record)).On(call.Client, record);
+            wasAuthenticated = true;
             call.Count(request.Key.Span, node);
             node.CheckWatch(WatchCreation.RangeOf(request));
         }
         catch (LutraException denied)
         {
             record?.End(denied);
+
+            // A stream keeps its first token, so the client could never add a watch again, although it can log in.
+            if (wasAuthenticated && denied.Error == LutraError.InvalidToken)
+                throw;
             Refuse(GrpcException.Of(denied, writes: false).Reason);
             return;
         }
