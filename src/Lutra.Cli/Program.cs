@@ -20,8 +20,8 @@ if (words is ["serve" or "etcd", ..])
 if (words is ["serve" or "etcd" or "bench" or "backup" or "snapshot" or "recover", ..])
     OpenFiles.RaiseLimit();
 
-// Otherwise .NET sends an escape sequence to a terminal before the first line, and test harnesses read etcd's JSON log through one.
-if (words is ["etcd", ..])
+// Otherwise .NET sends an escape sequence to a terminal before the first byte of a snapshot, or of the JSON log that test harnesses read.
+if (words is ["etcd", ..] || (words is ["snapshot", "save", ..] && words.Contains("-")))
     Environment.SetEnvironmentVariable("TERM", null);
 try
 {

@@ -24,4 +24,14 @@ public sealed class ControlCharacterTests
             Assert.DoesNotContain(@"\x1b[", shown, StringComparison.Ordinal);
         }
     }
+
+    [Fact]
+    public async Task A_snapshot_passes_only_through_a_raw_terminal()
+    {
+        Tools.Require("script");
+        await using var cluster = await RealCluster.StartAsync(1);
+        var save = $"'{string.Join("' '", LutraProcess.Program)}' snapshot save - -s {cluster.Endpoints}";
+        var shown = await LutraProcess.SucceedAsync("env", "TERM=xterm", "script", "-qc", $"{save}; stty raw; echo; {save}", "/dev/null");
+        Assert.Matches(@"would corrupt.*\n\nLutraSnp", shown);
+    }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
+using Lutra.Cli.Supervision;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Storage.Files;
 
@@ -58,8 +59,8 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         {
             var bytes = 0L;
             var output = OutputFile.OpenStream(path);
-            if (output == StandardStreams.Output && !Console.IsOutputRedirected)
-                throw new LutraException(LutraError.InvalidArgument, "A terminal cannot show a snapshot. Redirect it, or name a file.");
+            if (output == StandardStreams.Output && !Console.IsOutputRedirected && !ControllingTerminal.IsOutputRaw)
+                throw new LutraException(LutraError.InvalidArgument, "A terminal would corrupt the snapshot. Use a pipe or a file.");
             await foreach (var piece in pieces)
             {
                 await output.WriteAsync(piece);

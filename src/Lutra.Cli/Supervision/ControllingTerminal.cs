@@ -10,6 +10,21 @@ internal sealed class ControllingTerminal(int descriptor)
     public static ControllingTerminal? Current { get; } =
         !OperatingSystem.IsWindows() && Libc.Open("/dev/tty", CloseOnExec) is >= 0 and var opened ? new(opened) : null;
 
+    /// <summary>Whether standard output is a terminal that leaves line ends unchanged, as after <c>stty raw</c>.</summary>
+    public static bool IsOutputRaw
+    {
+        get
+        {
+            var current = new long[Libc.OpaqueWords];
+            if (OperatingSystem.IsWindows() || Libc.GetModes(terminal: 1, current) != 0)
+                return false;
+
+            // c_oflag, the second field of termios, and OPOST | ONLCR.
+            var (flags, translating) = OperatingSystem.IsLinux() ? (current[0] >> 32, 0b101) : (current[1], 0b11);
+            return (flags & translating) != translating;
+        }
+    }
+
     private static int CloseOnExec => OperatingSystem.IsLinux() ? 0x80000 : 0x1000000;
 
     private bool IsOurs => Libc.ForegroundGroup(descriptor) == Libc.GroupOf(0);
