@@ -9,6 +9,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Lutra.Acceptance.Browser;
 
 /// <summary>The console at <c>/console</c>, used in a real browser.</summary>
+[Collection(Links.NamespaceNetwork.Collection)]
 public sealed class ConsoleTests
 {
     private const string HostileKey = "<img src=x onerror=alert(1)>";

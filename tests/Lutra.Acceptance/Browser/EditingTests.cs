@@ -5,6 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Lutra.Acceptance.Browser;
 
 /// <summary>Folders, unsaved edits, secrets and locks in the console.</summary>
+[Collection(Links.NamespaceNetwork.Collection)]
 public sealed class EditingTests : IAsyncLifetime
 {
     private const string Secret = "hunter2";

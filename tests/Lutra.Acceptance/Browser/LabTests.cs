@@ -5,6 +5,7 @@ namespace Lutra.Acceptance.Browser;
 
 /// <summary>The packaged lab at <c>/lab</c> of a node, used in a real browser.</summary>
 [FullTier]
+[Collection(Links.NamespaceNetwork.Collection)]
 public sealed class LabTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Lutra.Acceptance.Browser;
 
 [FullTier]
+[Collection(Links.NamespaceNetwork.Collection)]
 public sealed class ProxyTests
 {
     /// <param name="location">Null: the one in the manual.</param>

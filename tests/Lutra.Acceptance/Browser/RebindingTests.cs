@@ -3,6 +3,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Lutra.Acceptance.Browser;
 
 /// <summary>A real browser in which a foreign name resolves to loopback, as it does after DNS rebinding.</summary>
+[Collection(Links.NamespaceNetwork.Collection)]
 public sealed class RebindingTests
 {
     // Returns the status of each request. The GETs remove or replace every header that a script can.

@@ -3,7 +3,7 @@ using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Deployments;
 
-[Collection(nameof(KubernetesTest))]
+[Collection(NamespaceNetwork.Collection)]
 public sealed class ContainerTests
 {
     [Fact]

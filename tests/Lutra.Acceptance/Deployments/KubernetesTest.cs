@@ -1,7 +1,7 @@
 namespace Lutra.Acceptance.Deployments;
 
 /// <summary>Gives each test a cluster of its own. The tests run one at a time, because each starts many processes and a network.</summary>
-[Collection(nameof(KubernetesTest))]
+[Collection(Links.NamespaceNetwork.Collection)]
 public abstract class KubernetesTest : IAsyncDisposable
 {
     private protected KubernetesCluster Cluster { get; } = new();

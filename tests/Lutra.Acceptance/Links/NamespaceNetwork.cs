@@ -9,6 +9,9 @@ internal sealed class NamespaceNetwork : IDisposable
 {
     public const int Port = 2379;
 
+    /// <summary>Tests with a browser belong to it too, because Chromium fails its requests when the machine's addresses change.</summary>
+    public const string Collection = "network interfaces";
+
     // Names of interfaces have at most 15 characters.
     private readonly string name = $"lt{Environment.ProcessId % 10_000}x{Random.Shared.Next(100)}";
     private readonly string subnet = $"10.213.{Random.Shared.Next(1, 255)}";
