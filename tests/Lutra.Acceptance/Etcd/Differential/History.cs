@@ -9,25 +9,27 @@ internal sealed class History : IDisposable
 {
     private static readonly ByteString First = ByteString.CopyFrom(0);
 
-    private readonly GrpcStream stream;
+    private readonly StoreSide side;
     private readonly List<Pb.Event> events = [];
+    private GrpcStream stream;
     private long upTo;
 
-    private History(GrpcStream stream, long begin)
-    {
-        this.stream = stream;
-        upTo = begin;
-    }
+    private History(StoreSide side, GrpcStream stream) => (this.side, this.stream, upTo) = (side, stream, side.Revision);
 
     public IReadOnlyList<Pb.Event> Events => events;
 
-    public static async Task<History> OpenAsync(StoreSide side)
+    /// <summary>The revisions that were compacted before the watch was resumed.</summary>
+    public HashSet<long> Missed { get; } = [];
+
+    public static async Task<History> OpenAsync(StoreSide side) => new(side, await WatchAsync(side, side.Revision + 1));
+
+    /// <summary>Continues on a new stream. Lutra ends a watch without a user when authentication is enabled.</summary>
+    public async Task ResumeAsync(long compacted)
     {
-        var history = new History(side.Client.OpenAtOnce("/etcdserverpb.Watch/Watch"), side.Revision);
-        var create = new Pb.WatchCreateRequest { Key = First, RangeEnd = First, StartRevision = side.Revision + 1, PrevKv = true };
-        await history.stream.SendAsync(new Pb.WatchRequest { CreateRequest = create });
-        await history.stream.ReadAsync<Pb.WatchResponse>();
-        return history;
+        while (upTo < compacted)
+            Missed.Add(++upTo);
+        stream.Dispose();
+        stream = await WatchAsync(side, upTo + 1);
     }
 
     public async Task ReadToAsync(long revision)
@@ -38,7 +40,7 @@ internal sealed class History : IDisposable
             if (reply is null || reply.Canceled)
                 throw new InvalidOperationException($"The watch of all keys ended: {reply}");
             events.AddRange(reply.Events);
-            upTo = events.Count > 0 ? events[^1].Kv.ModRevision : upTo;
+            upTo = reply.Events.Count > 0 ? events[^1].Kv.ModRevision : upTo;
         }
     }
 
@@ -49,6 +51,15 @@ internal sealed class History : IDisposable
         && !create.Filters.Any(filter => (int)filter == (int)one.Type));
 
     public void Dispose() => stream.Dispose();
+
+    private static async Task<GrpcStream> WatchAsync(StoreSide side, long from)
+    {
+        var stream = side.Client.OpenAtOnce("/etcdserverpb.Watch/Watch");
+        var create = new Pb.WatchCreateRequest { Key = First, RangeEnd = First, StartRevision = from, PrevKv = true };
+        await stream.SendAsync(new Pb.WatchRequest { CreateRequest = create });
+        await stream.ReadAsync<Pb.WatchResponse>();
+        return stream;
+    }
 
     private static bool Covers(Pb.WatchCreateRequest create, ByteString key)
     {

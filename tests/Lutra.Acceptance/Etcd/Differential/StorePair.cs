@@ -29,6 +29,8 @@ internal sealed class StorePair(string etcd, string lutra) : IDisposable
         {
             var (their, our) = await AskedAsync(sequence, at, history);
             Asked += sequence[at].Requests;
+            if (sequence[at] is PassingStep)
+                await ourHistory.ResumeAsync(floor);
             await Task.WhenAll(history.ReadToAsync(theirs.Revision), ourHistory.ReadToAsync(ours.Revision));
             if (hasParted)
                 return null;
@@ -36,7 +38,8 @@ internal sealed class StorePair(string etcd, string lutra) : IDisposable
                 return new Disagreement(at, difference.Theirs, difference.Ours);
         }
 
-        var (told, toldHere) = (Told(theirs, history), Told(ours, ourHistory));
+        var told = Told(theirs, history.Events.Where(one => !ourHistory.Missed.Contains(one.Kv.ModRevision)));
+        var toldHere = Told(ours, ourHistory.Events);
         return told == toldHere ? null : new Disagreement(sequence.Count, told, toldHere);
     }
 
@@ -188,7 +191,8 @@ internal sealed class StorePair(string etcd, string lutra) : IDisposable
         }
     }
 
-    private static Answer Told(StoreSide side, History history) => new(0, "", [side.Symbols(new Pb.WatchResponse { Events = { history.Events } })]);
+    private static Answer Told(StoreSide side, IEnumerable<Pb.Event> events) =>
+        new(0, "", [side.Symbols(new Pb.WatchResponse { Events = { events } })]);
 }
 
 /// <summary>A difference between two stores.</summary>
