@@ -37,7 +37,12 @@ internal sealed class ClientUserFlag
     {
         var (said, file) = Choose(parsed, login);
         if (file is not null)
-            return known ??= ClientCredentials.FromTokenFile(file);
+        {
+            known ??= ClientCredentials.FromTokenFile(file);
+            known.TokenFile!.Read(); // Fails before the command waits for input.
+            return known;
+        }
+
         if (said is null)
             return null;
         if (known is null)
