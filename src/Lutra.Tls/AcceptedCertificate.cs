@@ -33,7 +33,7 @@ internal sealed class AcceptedCertificate
         if (ReferenceEquals(loaded, checkedWith) && !mayHaveExpired)
             return null;
 
-        var all = Array.ConvertAll(chain, X509CertificateLoader.LoadCertificate);
+        var all = Array.ConvertAll(chain, encoded => X509CertificateLoader.LoadCertificate(encoded));
         var (shown, between, trusted) = (all[0], new X509Certificate2Collection(all[1..]), loaded.Trusted!);
         var fault = loaded.Revoked?.FaultOf(all);
         if (mayHaveExpired || !AnchorsOf(shown, between).All(anchor => trusted.Any(ca => CertificateTrust.IsSame(ca, anchor))))
