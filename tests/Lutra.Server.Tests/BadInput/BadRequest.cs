@@ -39,7 +39,7 @@ internal sealed class Askable
             example = example.Replace(address, $"localhost:{LoopbackPorts.Next()}", StringComparison.Ordinal);
         Example = JsonElement.Parse(example);
         TakesBytes = body.GetProperty("content").TryGetProperty("application/octet-stream", out _);
-        IsBodyRequired = body.TryGetProperty("required", out var required) && required.GetBoolean();
+        IsBodyRequired = IsRequired(body);
     }
 
     public string Path => path;
@@ -58,6 +58,8 @@ internal sealed class Askable
 
     public static string NameOf(JsonElement parameter) => parameter.GetProperty("name").GetString()!;
 
+    public static bool IsRequired(JsonElement part) => part.TryGetProperty("required", out var required) && required.GetBoolean();
+
     public JsonElement SchemaOf(JsonElement parameter) => document.Resolve(parameter.GetProperty("schema"));
 
     /// <summary>The request with its required parameters, and optionally more.</summary>
@@ -68,7 +70,7 @@ internal sealed class Askable
         foreach (var parameter in In("path"))
             target = target.Replace($"{{{NameOf(parameter)}}}", inPath?.Invoke(NameOf(parameter)) ?? "7", StringComparison.Ordinal);
         var given = query?.ToList() ?? [];
-        foreach (var needed in In("query").Where(one => one.GetProperty("required").GetBoolean() && given.TrueForAll(pair => pair.Name != NameOf(one))))
+        foreach (var needed in In("query").Where(one => IsRequired(one) && given.TrueForAll(pair => pair.Name != NameOf(one))))
             given.Add((NameOf(needed), Right(needed)));
         var text = string.Join('&', given.Select(pair => pair.Value.Length > 0 ? $"{pair.Name}={pair.Value}" : pair.Name));
         return new BadRequest(verb, text.Length > 0 ? $"{target}?{text}" : target, headers, body ?? ExampleBytes, isWrong);

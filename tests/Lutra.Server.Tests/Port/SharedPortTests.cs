@@ -138,10 +138,14 @@ public sealed class SharedPortTests
         // Both are certainly counted once a third is refused. A client that sends something is still served.
         while (true)
         {
-            using var third = await server.DialAsync();
             try
             {
+                using var third = await server.DialAsync();
                 await ReadToEndAsync(third, TimeSpan.FromMilliseconds(200));
+                break;
+            }
+            catch (SocketException reset) when (reset.SocketErrorCode == SocketError.ConnectionReset)
+            {
                 break;
             }
             catch (TimeoutException)

@@ -106,6 +106,8 @@ public sealed class MatrixNode : IAsyncLifetime
         }
 
         var http = new HttpClient(handler) { BaseAddress = new($"{(listener <= Listener.MutualTls ? "https" : "http")}://{At(listener)}") };
+        if (listener is Listener.Metrics or Listener.Peer)
+            http.DefaultRequestHeaders.Add("Lutra-Test", "openapi.json describes the listeners for clients");
         http.DefaultRequestHeaders.Authorization = caller switch
         {
             ("token", "bad") => new("Bearer", "abcdefghijklmnop.1"),

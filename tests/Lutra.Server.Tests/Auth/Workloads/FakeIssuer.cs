@@ -67,7 +67,10 @@ internal sealed class FakeIssuer : IAsyncDisposable
     {
         var claims = new JsonObject
         {
-            ["iss"] = Url, ["aud"] = "lutra", ["sub"] = "web", ["exp"] = time.GetUtcNow().ToUnixTimeSeconds() + 600,
+            ["iss"] = Url,
+            ["aud"] = "lutra",
+            ["sub"] = "web",
+            ["exp"] = time.GetUtcNow().ToUnixTimeSeconds() + 600,
         };
         foreach (var (name, value) in JsonNode.Parse(changes)!.AsObject())
         {

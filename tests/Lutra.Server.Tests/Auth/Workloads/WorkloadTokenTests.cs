@@ -210,7 +210,10 @@ public sealed class WorkloadTokenTests : IAsyncLifetime
 
     private LutraClient Connect(LutraTransport transport, ClientCredentials credentials) => new(new LutraClientOptions
     {
-        Endpoints = [http.BaseAddress!], Transport = transport, Credentials = credentials, Timeout = TimeSpan.FromSeconds(120),
+        Endpoints = [http.BaseAddress!],
+        Transport = transport,
+        Credentials = credentials,
+        Timeout = TimeSpan.FromSeconds(120),
     });
 
     private async Task TrustAsync(string name, IssuerSettings settings)
