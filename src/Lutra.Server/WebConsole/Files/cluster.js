@@ -119,7 +119,7 @@ export class ClusterPage {
     const { node } = cluster;
     const fact = (name, value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
     return h('section', { 'data-key': 'store' },
-      h('div', { class: 'title' }, h('h2', {}, 'Store'), this.caller.is_root && h('button', { onclick: event => downloadBackup(event.target) }, 'Download a backup')),
+      h('div', { class: 'title' }, h('h2', {}, 'Store'), this.caller.is_root && h('button', { onclick: event => downloadSnapshot(event.target) }, 'Download a snapshot')),
       h('dl', { class: 'facts' },
         fact('Log', node.log_bytes === undefined ? '–' : size(node.log_bytes)),
         fact('Revision', count(node.revision)),
@@ -154,7 +154,7 @@ function join(reports, name, merge) {
   return [...slots.keys()].sort((a, b) => a - b).map(slot => [slot * sampleMillis, slots.get(slot).length > 0 ? merge(slots.get(slot)) : null]);
 }
 
-async function downloadBackup(button) {
+async function downloadSnapshot(button) {
   button.disabled = true;
   await attempt(async () => {
     const answer = await send('GET', 'snapshot');
