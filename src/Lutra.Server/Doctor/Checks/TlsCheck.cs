@@ -44,7 +44,8 @@ internal static class TlsCheck
                 var name = NameOf(node, weak);
                 yield return new Finding(
                     "weak_certificate", SubjectOf(node, weak), FindingLevel.Warning, $"{name} has {weak.Weakness}.",
-                    $"Replace it. {CertificateStrength.Advice}") { Over = $"{name} was replaced." };
+                    $"Replace it. {CertificateStrength.Advice}")
+                { Over = $"{name} was replaced." };
             }
         }
     }
