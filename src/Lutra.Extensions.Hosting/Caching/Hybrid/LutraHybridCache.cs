@@ -188,8 +188,9 @@ internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposa
         }
         finally
         {
+            // A retry that still found the claim would compute a value that it could not store.
             if (claim.IsOwn && !isStored)
-                _ = claims.GiveUpAsync(request.Key, claim);
+                await claims.GiveUpAsync(request.Key, claim).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         bool Accepts(TaggedEntry entry)
