@@ -58,8 +58,15 @@ internal static class CommandTree
                 yield return [.. words, .. command.Arguments.SelectMany(argument => Enumerable.Repeat(value, Math.Max(1, argument.Arity.MinimumNumberOfValues)))];
             foreach (var option in command.Options.Where(option => option.ValueType != typeof(bool) && option.Name is not ("--endpoints" or "--timeout" or "--output")))
             {
-                // By itself, "0" is the address of a server that does not belong to the test.
-                var given = option.Name == "--from-etcd" ? $"{server}/{value}" : value;
+                var given = option.Name switch
+                {
+                    // By itself, "0" is the address of a server that does not belong to the test.
+                    "--from-etcd" => $"{server}/{value}",
+
+                    // A file that export has written may pass for a token, and import would then wait for standard input.
+                    "--token-file" when path == "import" => $"{value}.token",
+                    _ => value,
+                };
                 yield return [.. words, .. command.Arguments.SelectMany(argument => Enumerable.Repeat("7", argument.Arity.MinimumNumberOfValues)), $"{option.Name}={given}"];
             }
         }
