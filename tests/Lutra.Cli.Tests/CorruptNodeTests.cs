@@ -65,8 +65,8 @@ public sealed class CorruptNodeTests : IDisposable
         var salvage = report.GetProperty("salvage");
         Assert.Contains(table, salvage.GetProperty("cause").GetString(), StringComparison.Ordinal);
         Assert.Equal("k00"u8, Assert.Single(salvage.GetProperty("keys_base64").EnumerateArray()).GetBytesFromBase64());
-        string[] counts = ["lost_keys", "lost_leases", "lost_entries", "lost_users"];
-        Assert.Equal(["1", "0", "0", "false"], counts.Select(name => salvage.GetProperty(name).GetRawText()));
+        string[] counts = ["lost_keys", "lost_leases", "lost_entries", "lost_users", "renumbered_keys_base64"];
+        Assert.Equal(["1", "0", "0", "false", "null"], counts.Select(name => salvage.GetProperty(name).GetRawText()));
         Assert.Equal(Keys - 1, report.GetProperty("made").GetProperty("keys").GetInt32());
     }
 

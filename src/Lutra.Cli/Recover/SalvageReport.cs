@@ -24,12 +24,19 @@ internal static class SalvageReport
             : "Later writes, if there were any, are not in this directory.");
         if (state.HasLostUsers)
             output.WriteLine("USERS AND ROLES ARE LEFT OUT, if there were any. Authentication is disabled in the new cluster.");
+        if (state.RenumberedKeys is { } renumbered)
+        {
+            output.WriteLine("Writes to unreadable keys were replayed. That changed the version and create revision of "
+                + $"{Plural.Of(renumbered.Count, "key")}, later revisions may be higher, and more keys may be lost than are counted.");
+        }
+
+        var mayHaveLostKeys = state.LostKeyCount > 0 || state.RenumberedKeys is not null;
         output.WriteLine($"Left out as unreadable: {Plural.Of(state.LostKeyCount, "key")}, {Plural.Of(state.LostLeaseCount, "lease")}.");
         string[] lost =
         [
             .. state.LostRanges
                 .Select(range => $"keys in {range.Path} from {Quoted(range.From, "the first")} to {Quoted(range.Through, "the last")}")
-                .Concat(state.LostKeys.Select(key => Quoted(key, ""))).Take(state.LostKeyCount > 0 ? ListedMax + 1 : 0),
+                .Concat(state.LostKeys.Select(key => Quoted(key, ""))).Take(mayHaveLostKeys ? ListedMax + 1 : 0),
         ];
         foreach (var line in lost.Take(ListedMax))
             output.WriteLine($"  {line}");
@@ -44,7 +51,8 @@ internal static class SalvageReport
         ["lost_users"] = state.HasLostUsers,
         ["lost_leases"] = state.LostLeaseCount,
         ["lost_keys"] = state.LostKeyCount,
-        ["keys_base64"] = new JsonArray([.. state.LostKeys.Select(key => (JsonNode)Convert.ToBase64String(key))]),
+        ["keys_base64"] = Base64(state.LostKeys),
+        ["renumbered_keys_base64"] = state.RenumberedKeys is { } renumbered ? Base64(renumbered) : null,
         ["ranges"] = new JsonArray([.. state.LostRanges.Select(range => new JsonObject
         {
             ["table"] = range.Path,
@@ -52,6 +60,8 @@ internal static class SalvageReport
             ["through_base64"] = Convert.ToBase64String(range.Through),
         })]),
     };
+
+    private static JsonArray Base64(IEnumerable<byte[]> keys) => new([.. keys.Select(key => (JsonNode)Convert.ToBase64String(key))]);
 
     private static string Quoted(byte[] key, string ifEmpty) =>
         key.Length == 0 ? ifEmpty : $"\"{JsonEncodedText.Encode(Encoding.UTF8.GetString(key))}\"";

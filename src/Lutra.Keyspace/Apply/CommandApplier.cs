@@ -25,6 +25,7 @@ internal sealed class CommandApplier
     // The outcome of the current write once its operations are done. Ending its leases may take more slices.
     private Outcome? written;
     private long revisionBefore;
+    private SalvageExecutor? salvage;
 
     public CommandApplier(TableStore tables, KeyCounter counter, RecentKeys recent, HeldHistory held, KeyspaceMeasures measures)
     {
@@ -47,12 +48,16 @@ internal sealed class CommandApplier
 
     public FollowApplier Following { get; }
 
+    public bool IsSalvaging => salvage is not null;
+
     public bool HasStamps => stamps.HasAny;
 
     /// <inheritdoc cref="KeyspaceStore.Progress"/>
     public long Progress => keys.Progress;
 
     public IReadOnlyCollection<LeaseChange> TakeLeaseChanges() => leases.TakeChanges();
+
+    public SalvageExecutor BeginSalvage(TableStore tables) => salvage = new SalvageExecutor(tables, keys, execution);
 
     /// <summary>Loads the state of the tables after somebody else has written them.</summary>
     public void Begin(KeyspaceView view)
@@ -148,7 +153,8 @@ internal sealed class CommandApplier
         switch (command)
         {
             case WriteCommand write:
-                return Written(execution.Execute(write.Operation, state, index, buildResult, isKept), ref state, index);
+                var salvaged = salvage?.TryExecute(write.Operation, state, index, isKept);
+                return Written(salvaged ?? execution.Execute(write.Operation, state, index, buildResult, isKept), ref state, index);
             case CompactCommand compact:
                 return Compact(compact.Revision.Value, ref state);
             case SetFeatureLevelCommand set:

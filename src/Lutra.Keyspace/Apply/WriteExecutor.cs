@@ -21,6 +21,8 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
     private bool storesResult;
     private (int Puts, int Deletes, int Ranges) did;
 
+    public TransactionPath Path => path;
+
     /// <param name="state">The state before.</param>
     /// <param name="buildResult">False if nobody waits for the result.</param>
     /// <param name="isKept">The result will be stored for repeats and must be small.</param>
@@ -29,18 +31,26 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
     public Outcome? Execute(Operation operation, in StateRecord state, ulong index, bool buildResult, bool isKept)
     {
         keys.Begin(state.Revision, index);
-        path.Decide(operation);
-        if (new WriteCheck(keys, path).Check(operation, state.Floor) is { } refusal)
+        if (Check(operation, state, isKept) is { } refusal)
             return new Outcome(null, refusal);
-        var isLimited = isKept || (state.FeatureLevel < KeyspaceLimits.StreamedResultsFeatureLevel && ResponseSizeLimit.IsWide(operation));
-        if (isLimited && CheckAnswer(operation, isKept, state.FeatureLevel) is { } tooLarge)
-            return new Outcome(null, tooLarge);
-
-        path.Restart();
         (buildsResult, storesResult) = (buildResult, isKept);
         did = default;
         request = operation;
         return Continue();
+    }
+
+    /// <summary>Chooses the branches and changes nothing. Unless the write is refused, <see cref="Path"/> is ready for a walk.</summary>
+    public Refusal? Check(Operation operation, in StateRecord state, bool isKept)
+    {
+        path.Decide(operation);
+        if (new WriteCheck(keys, path).Check(operation, state.Floor) is { } refusal)
+            return refusal;
+        var isLimited = isKept || (state.FeatureLevel < KeyspaceLimits.StreamedResultsFeatureLevel && ResponseSizeLimit.IsWide(operation));
+        if (isLimited && CheckAnswer(operation, isKept, state.FeatureLevel) is { } tooLarge)
+            return tooLarge;
+
+        path.Restart();
+        return null;
     }
 
     /// <summary>Executes the next slice; null if more remains.</summary>

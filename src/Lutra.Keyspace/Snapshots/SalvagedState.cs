@@ -19,9 +19,12 @@ internal sealed class SalvagedState
     private readonly SortedSet<byte[]> omitted = new(ReadableKeys.Order);
 
     /// <summary>Reads everything once, to find what is lost.</summary>
-    public SalvagedState(TableStore tables)
+    /// <param name="replay">Null if the log was replayed exactly.</param>
+    public SalvagedState(TableStore tables, SalvageExecutor? replay)
     {
         this.tables = tables;
+        omitted.UnionWith(replay?.Skipped.Select(key => (byte[])[TableKeys.User, .. key]) ?? []);
+        RenumberedKeys = replay?.Renumbered;
         using (var view = tables.Pin())
             state = StateRecord.Load(view);
         try
@@ -54,7 +57,8 @@ internal sealed class SalvagedState
 
     public long Leases => leases.Count;
 
-    public long LostKeyCount => state.Keys - Keys;
+    /// <summary>A lower bound unless the log was replayed exactly.</summary>
+    public long LostKeyCount => Math.Max(0, state.Keys - Keys);
 
     public long LostLeaseCount => state.Leases - Leases;
 
@@ -63,6 +67,9 @@ internal sealed class SalvagedState
 
     /// <summary>The lost keys whose names are known. Some may have been deleted anyway.</summary>
     public IEnumerable<byte[]> LostKeys => omitted.Where(key => key[0] == TableKeys.User).Select(key => key[1..]);
+
+    /// <summary>See <see cref="SalvageExecutor.Renumbered"/>. Null if the log was replayed exactly.</summary>
+    public IReadOnlyCollection<byte[]>? RenumberedKeys { get; }
 
     /// <summary>Where further keys may be lost. An empty bound is none.</summary>
     public List<LostKeys> LostRanges { get; } = [];
@@ -74,7 +81,7 @@ internal sealed class SalvagedState
         new Cursor(new SnapshotHeader(cluster, tables.Applied, Revision, nowMillis, tables.Sizes.TableBytes), Entries().GetEnumerator());
 
     private IEnumerable<byte[]> Candidates(Action<LostKeys> lost) =>
-        tables.SalvageKeys(lost).TakeWhile(key => key[0] <= TableKeys.User).Where(key => key[0] switch
+        tables.SalvageKeys([], lost).TakeWhile(key => key[0] <= TableKeys.User).Where(key => key[0] switch
         {
             TableKeys.Small => TableKeys.Alarms.SequenceEqual(key) || (TableKeys.Auth.SequenceEqual(key) && !HasLostUsers),
             TableKeys.Users or TableKeys.Roles or TableKeys.Issuers => !HasLostUsers,

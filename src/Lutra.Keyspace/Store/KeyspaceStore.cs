@@ -283,6 +283,9 @@ public sealed class KeyspaceStore : IDisposable
     internal Caller CallerOf(string name, AuthState auth) => Caller.User(
         name, FeatureLevel >= KeyspaceLimits.PasswordStampFeatureLevel && auth.Users.TryGetValue(name, out var user) ? PasswordStamp.Of(user) : auth.Revision);
 
+    /// <summary>From now on, writes go past unreadable keys. Never for a member of a cluster.</summary>
+    internal SalvageExecutor BeginSalvage() => applier.BeginSalvage(tables);
+
     /// <summary>Reloads the cached state after another one was installed in the tables. Applier only.</summary>
     public void Reload()
     {
@@ -298,6 +301,10 @@ public sealed class KeyspaceStore : IDisposable
         var outcome = unfinished is null
             ? applier.Apply(command, ref state, entry.Position, wantResult)
             : applier.Continue(command, ref state, entry.Position);
+
+        // A salvage may count deletions of keys that did not exist.
+        if (state.Keys < 0 && applier.IsSalvaging)
+            state = state with { Keys = 0 };
         unfinished = outcome is null ? command : null;
         return outcome is { } done ? new AppliedEntry(command.Envelope.Proposal, wantResult ? done.Result : null, done.Refusal) : null;
     }

@@ -300,8 +300,8 @@ public sealed class TableStore : IDisposable
 
     /// <inheritdoc cref="ReadableKeys.Of"/>
     /// <remarks>Only for a store whose stages do not run.</remarks>
-    internal IEnumerable<byte[]> SalvageKeys(Action<LostKeys> lost) =>
-        ReadableKeys.Of(current.Latest.TableVersion, current.Latest.Visible, lost);
+    internal IEnumerable<byte[]> SalvageKeys(byte[] from, Action<LostKeys> lost) =>
+        ReadableKeys.Of(current.Latest.TableVersion, current.Latest.Visible, from, lost);
 
     /// <summary>The progress of the scrubber. Thread-safe.</summary>
     public ScrubProgress ScrubProgress => scrubber.Progress;

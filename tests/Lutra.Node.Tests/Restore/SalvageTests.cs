@@ -15,6 +15,8 @@ public sealed class SalvageTests
 
     public SalvageTests() => Fill(cluster);
 
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 40)];
+
     private SimulatedNode Only => cluster.Nodes[0];
 
     [Theory]
@@ -39,19 +41,130 @@ public sealed class SalvageTests
         Assert.Null(cluster.Get(Only, "leased"));
     }
 
-    [Theory]
-    [InlineData("log/", 101)]
-    [InlineData("tables/", 30)]
-    public void The_log_is_replayed_up_to_the_entry_that_is_damaged_or_needs_damaged_data(string folder, int value)
+    [Fact]
+    public void The_log_is_replayed_up_to_a_damaged_entry()
     {
         cluster.MustPut(Only, "before", "1");
         cluster.MustPut(Only, "k30", ValueOf(101));
         cluster.MustPut(Only, "after", "1");
-        Damage(Only, folder, ValueOf(value), isUnreadable: false);
+        Damage(Only, "log/", ValueOf(101), isUnreadable: false);
 
         Assert.Equal(2, Recover().LostEntries);
 
         Assert.Equal(("1", null), (cluster.Get(Only, "before"), cluster.Get(Only, "after")));
+    }
+
+    [Theory]
+    [InlineData("put", 0, "new")]
+    [InlineData("delete", 0, null)]
+    [InlineData("delete a prefix", 0, null)]
+    [InlineData("swap", 0, null)]
+    [InlineData("swap, then put", 0, "new")]
+    [InlineData("put, then compare the revision", 0, "new")]
+    [InlineData("put, then compare the version", 2, "new")]
+    [InlineData("delete, then compare a revision", 2, null)]
+    [InlineData("guard an intact key", 2, null)]
+    public void Writes_to_a_damaged_key_end_the_replay_only_if_their_effect_on_others_is_unknown(string writes, int lost, string? value)
+    {
+        var (put, next) = (Do.Put("k30", "new"), Only.Loop!.Replica!.Keyspace.Revision.Value + 1);
+        var swap = new TransactionOperation([When.Exists("k30")], [Do.Put("k30", "swapped")], []);
+        static TransactionOperation Guarded(Compare compare) => new([compare], [Do.Put("guarded", "1")], []);
+        Write(writes switch
+        {
+            "put" => [put],
+            "delete" => [Do.Delete("k30")],
+            "delete a prefix" => [Do.DeletePrefix("k3")],
+            "swap" => [swap],
+            "swap, then put" => [swap, put],
+            "put, then compare the revision" => [put, Guarded(When.Unchanged("k30", new(next)))],
+            "put, then compare the version" => [put, Guarded(new(KeyRange.Single(put.Key), CompareTarget.Version, CompareResult.Equal, 3))],
+            "delete, then compare a revision" => [Do.Delete("k30"), Do.Put("a", "1"), Guarded(When.Unchanged("a", new(next + 1)))],
+            _ => [Guarded(When.Exists("k30"))],
+        });
+        cluster.MustPut(Only, "after", "1");
+        string[] others = ["after", "guarded", "k39", "k40"];
+        string?[] expected = lost == 0 ? [.. others.Select(key => cluster.Get(Only, key))] : [null, null, ValueOf(39), ValueOf(40)];
+        Damage(Only, "tables/", ValueOf(30), isUnreadable: false);
+
+        Assert.Equal(lost, Recover().LostEntries);
+
+        Assert.Equal(value, cluster.Get(Only, "k30"));
+        Assert.Equal(expected, others.Select(key => cluster.Get(Only, key)));
+    }
+
+    [Theory]
+    [FullTier]
+    [MemberData(nameof(Seeds))]
+    public void Each_salvaged_key_has_the_value_that_it_had_after_the_last_replayed_write(int seed)
+    {
+        var random = new Random(seed);
+        string[] names = ["k00", "k29", "k30", "k31", "k39", "k50", "new"];
+        string Key() => names[random.Next(names.Length)];
+        Operation Change() => random.Next(8) switch
+        {
+            0 => Do.DeletePrefix(Key()[..2]),
+            1 => Do.Delete(Key()),
+            2 => Do.Put(Key(), "") with { IgnoreValue = true },
+            _ => Do.Put(Key(), $"{random.Next()}"),
+        };
+        Compare Condition() => random.Next(4) switch
+        {
+            0 => When.Exists(Key()),
+            1 => When.ValueIsNot(Key(), "old"),
+            2 => When.Unchanged(Key(), Only.Loop!.Replica!.Keyspace.Revision),
+            _ => new(Do.Get(Key()).Range, CompareTarget.Version, CompareResult.Greater, 2),
+        };
+        List<string?[]> states = [];
+        for (var write = 0; write < 25; write++)
+        {
+            var change = write == 0 ? Do.Put("new", "1") : Change();
+            Write([write == 0 || random.Next(4) > 0 ? change : new TransactionOperation([Condition()], [change], [])]);
+            states.Add([.. names.Select(key => cluster.Get(Only, key))]);
+        }
+
+        Damage(Only, "tables/", ValueOf(0), isUnreadable: false);
+        Damage(Only, "tables/", ValueOf(30), isUnreadable: false);
+
+        var (lost, lostEntries) = Recover();
+
+        Assert.Empty(lost.Intersect(names[^3..]));
+        var expected = names.Zip(states[^(lostEntries + 1)], (key, value) => lost.Contains(key) ? null : value);
+        Assert.Equal(expected, names.Select(key => cluster.Get(Only, key)));
+    }
+
+    [Fact]
+    public void A_put_over_a_damaged_key_detaches_it_from_its_lease()
+    {
+        Only.Requests.Write(new GrantLeaseCommand(7, 600), null, _ => { });
+        Write([.. Enumerable.Range(1, Keys - 1).Select(key => Do.Put($"k{key:00}", ValueOf(100 + key), lease: 7))]);
+        Flush(cluster);
+        cluster.MustPut(Only, "k30", "new");
+        Only.Requests.Write(new RevokeLeaseCommand(7), null, _ => { });
+        cluster.MustPut(Only, "after", "1");
+        Damage(Only, "tables/", ValueOf(130), isUnreadable: false);
+
+        Assert.Equal(0, Recover().LostEntries);
+
+        Assert.Equal(("new", null), (cluster.Get(Only, "k30"), cluster.Get(Only, "k40")));
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(62, true)]
+    public void A_damaged_dead_value_needs_a_salvage_only_after_a_crash_within_a_minute_of_the_write(int seconds, bool starts)
+    {
+        cluster.MustPut(Only, "k30", "new");
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(seconds));
+        Only.Kill();
+        Damage(Only, "tables/", ValueOf(30), isUnreadable: false);
+
+        Only.Start();
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(starts, Only.IsUp);
+        if (!starts)
+            Recover();
+        Assert.Equal("new", cluster.Get(Only, "k30"));
     }
 
     [Theory]
@@ -101,6 +214,13 @@ public sealed class SalvageTests
 
         Assert.All(Enumerable.Range(0, Keys), key => Assert.Equal(ValueOf(key), cluster.Get(Only, $"k{key:00}")));
         Assert.Equal("1", cluster.Get(Only, "later"));
+    }
+
+    private void Write(Operation[] operations)
+    {
+        foreach (var operation in operations)
+            Only.Requests.Write(new WriteCommand(operation), null, _ => { });
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
     }
 
     /// <summary>Replaces the node by the recovered one, and returns what was left out.</summary>

@@ -12,8 +12,8 @@ using Lutra.Storage.Tables;
 namespace Lutra.Node.Restore;
 
 /// <summary>
-/// The newest state that a damaged folder still has. Replaying the log ends before the first entry that is damaged or needs damaged
-/// data, because skipping it would change the results of later ones. Locks the folder and changes nothing.
+/// The newest state that a damaged folder still has. Replaying the log ends before the first entry that is damaged or whose effect
+/// on intact data is unknown, because later ones may depend on it. Locks the folder and changes nothing.
 /// </summary>
 internal sealed class Salvage : IDisposable
 {
@@ -23,6 +23,7 @@ internal sealed class Salvage : IDisposable
     private readonly IDisposable folderLock;
     private readonly ClusterProposal origin;
     private TableStore? tables;
+    private SalvageExecutor? replay;
 
     /// <exception cref="DiskException">The identity is corrupt, or the disk failed.</exception>
     /// <exception cref="LutraException">No state can be read.</exception>
@@ -39,10 +40,13 @@ internal sealed class Salvage : IDisposable
             KnownEnd = log.Last.Index > bases.Durable.Index ? log.Last.Index : bases.Durable.Index;
 
             // The oldest state from which the log leads to the end depends on the fewest tables.
-            foreach (var manifest in bases.Find(log).TakeWhile(_ => Last.Index < KnownEnd))
-                Try(bases, manifest, log);
+            var manifests = bases.Find(log);
+            foreach (var manifest in manifests.TakeWhile(_ => Last.Index < KnownEnd))
+                Try(bases, manifest, log, isExact: true);
+            foreach (var manifest in Enumerable.Reverse(manifests).TakeWhile(_ => Last.Index < KnownEnd))
+                Try(bases, manifest, log, isExact: false);
             State = new SalvagedState(
-                tables ?? throw new LutraException(LutraError.Corrupt, "Neither its tables nor its log have a readable state."));
+                tables ?? throw new LutraException(LutraError.Corrupt, "Neither its tables nor its log have a readable state."), replay);
         }
         catch
         {
@@ -77,17 +81,17 @@ internal sealed class Salvage : IDisposable
     }
 
     /// <summary>Keeps the result if it gets further than the earlier ones.</summary>
-    private void Try(SalvageBases bases, Manifest manifest, LogSalvage log)
+    private void Try(SalvageBases bases, Manifest manifest, LogSalvage log, bool isExact)
     {
         var rule = new KeyspaceMergeRule();
         var tried = bases.Open(manifest, rule);
         try
         {
-            var keyspace = Replay(tried, rule, log);
+            var (keyspace, executor) = Replay(tried, rule, log, isExact);
             if (tried.Applied.Index <= Last.Index || !HasWholeCopy(keyspace))
                 return;
             Configuration = keyspace?.Configuration ?? Configuration;
-            (tables, tried) = (tried, tables);
+            (tables, tried, replay) = (tried, tables, executor);
         }
         finally
         {
@@ -110,13 +114,15 @@ internal sealed class Salvage : IDisposable
         }
     }
 
-    /// <returns>Null if something is damaged that every entry depends on, such as the users.</returns>
-    private KeyspaceStore? Replay(TableStore store, KeyspaceMergeRule rule, LogSalvage log)
+    /// <returns>No keyspace if something is damaged that every entry depends on, such as the users.</returns>
+    private (KeyspaceStore?, SalvageExecutor?) Replay(TableStore store, KeyspaceMergeRule rule, LogSalvage log, bool isExact)
     {
         KeyspaceStore? keyspace = null;
+        SalvageExecutor? executor = null;
         try
         {
             keyspace = KeyspaceStore.Open(store, rule);
+            executor = isExact ? null : keyspace.BeginSalvage();
             keyspace.ClusterStartMillis = Identity.ClusterStartMillis;
             if (!keyspace.HasBegun)
                 keyspace.Begin(origin.Configuration);
@@ -131,6 +137,6 @@ internal sealed class Salvage : IDisposable
             // What the entry has changed so far is never published.
         }
 
-        return keyspace;
+        return (keyspace, executor);
     }
 }

@@ -15,6 +15,7 @@ namespace Lutra.Node.Maintenance;
 internal sealed class ReplicaMaintenance : IDisposable
 {
     private const int HandOverTimeouts = 3;
+    private const long UnflushedMillisMax = 60_000;
 
     private readonly NodeContext context;
     private readonly LutraNodeOptions options;
@@ -27,6 +28,7 @@ internal sealed class ReplicaMaintenance : IDisposable
     private bool isUnderRepair;
     private DifferentData? different;
     private long leadsUntilMillis;
+    private (LogPosition Durable, long SinceMillis) unflushed;
 
     public ReplicaMaintenance(ReplicaContext replica, ReplicaStorage storage, RaftNode raft, WatchHub watches)
     {
@@ -75,6 +77,7 @@ internal sealed class ReplicaMaintenance : IDisposable
         // Both do nothing unless the disk was full.
         storage.Log.RetryRoom();
         storage.Tables.RetryWrites();
+        FlushOnlyCopy(nowMillis);
         if (different is not null)
             StopForRepair(different, nowMillis);
         else if (!isUnderRepair)
@@ -117,6 +120,23 @@ internal sealed class ReplicaMaintenance : IDisposable
     {
         History.Dispose();
         hashing.Dispose();
+    }
+
+    /// <summary>
+    /// Replaying a write reads the version that it replaced, so damage to that dead version would keep the only copy from starting after
+    /// a crash. A quiet store may take weeks to fill its memtable.
+    /// </summary>
+    private void FlushOnlyCopy(long nowMillis)
+    {
+        var tables = storage.Tables;
+        if (!storage.CanBeRepaired && tables.Durable == unflushed.Durable && tables.Applied != tables.Durable)
+        {
+            if (nowMillis - unflushed.SinceMillis < UnflushedMillisMax)
+                return;
+            tables.RequestFlush();
+        }
+
+        unflushed = (tables.Durable, nowMillis);
     }
 
     private void Differs(DifferentData found)

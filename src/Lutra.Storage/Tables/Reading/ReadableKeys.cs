@@ -10,11 +10,11 @@ internal static class ReadableKeys
 {
     public static Comparer<byte[]> Order { get; } = Comparer<byte[]>.Create((one, other) => one.AsSpan().SequenceCompareTo(other));
 
-    /// <summary>The distinct keys of all readable blocks and memtables, in order.</summary>
-    public static IEnumerable<byte[]> Of(TableVersion version, uint visible, Action<LostKeys> lost)
+    /// <summary>The distinct keys of all readable blocks and memtables, in order, beginning at <paramref name="from"/>.</summary>
+    public static IEnumerable<byte[]> Of(TableVersion version, uint visible, byte[] from, Action<LostKeys> lost)
     {
-        var sources = version.OpenKeys(visible).OfType<MemtableKeySource>().Select(KeysOf)
-            .Concat(version.Runs.Select(run => run.Tables.SelectMany(table => KeysOf(table, lost))))
+        var sources = version.OpenKeys(visible).OfType<MemtableKeySource>().Select(source => KeysOf(source, from))
+            .Concat(version.Runs.Select(run => run.Tables.SelectMany(table => KeysOf(table, from, lost))))
             .Select(keys => keys.GetEnumerator());
         var nearest = new PriorityQueue<IEnumerator<byte[]>, byte[]>(
             sources.Where(source => source.MoveNext()).Select(source => (source, source.Current)), Order);
@@ -27,13 +27,13 @@ internal static class ReadableKeys
         }
     }
 
-    private static IEnumerable<byte[]> KeysOf(MemtableKeySource source)
+    private static IEnumerable<byte[]> KeysOf(MemtableKeySource source, byte[] from)
     {
-        for (source.Seek([]); source.IsValid; source.Next())
+        for (source.Seek(from); source.IsValid; source.Next())
             yield return source.Key.ToArray();
     }
 
-    private static IEnumerable<byte[]> KeysOf(Table table, Action<LostKeys> lost)
+    private static IEnumerable<byte[]> KeysOf(Table table, byte[] from, Action<LostKeys> lost)
     {
         var last = table.Record.SmallestKey.ToArray();
         return Below(table.Footer.Newest.Block, table.Newest.IndexLevels, table.Record.LargestKey.ToArray());
@@ -46,6 +46,8 @@ internal static class ReadableKeys
             for (var entry = 0; entry < block?.Count; entry++)
             {
                 var key = block.Key(entry).ToArray();
+                if (Order.Compare(key, from) < 0)
+                    continue;
                 foreach (var each in indexLevels == 0 ? [key] : Below(BlockHandle.Read(block.ValueSpan(entry)), indexLevels - 1, key))
                     yield return each;
             }
