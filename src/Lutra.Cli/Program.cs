@@ -21,7 +21,7 @@ if (words is ["serve" or "etcd" or "bench" or "backup" or "snapshot" or "recover
     OpenFiles.RaiseLimit();
 
 // Otherwise .NET sends an escape sequence to a terminal before the first byte of a snapshot, or of the JSON log that test harnesses read.
-if (words is ["etcd", ..] || (words is ["snapshot", "save", ..] && words.Contains("-")))
+if (words is ["etcd", ..] || (words is ["snapshot", "save", ..] && words.Any(OutputFile.IsStandardOutput)))
     Environment.SetEnvironmentVariable("TERM", null);
 try
 {

@@ -25,13 +25,16 @@ public sealed class ControlCharacterTests
         }
     }
 
-    [Fact]
-    public async Task A_snapshot_passes_only_through_a_raw_terminal()
+    [Theory]
+    [InlineData("-")]
+    [InlineData("/dev/stdout")]
+    public async Task A_snapshot_passes_only_through_a_raw_terminal(string path)
     {
         Tools.Require("script");
         await using var cluster = await RealCluster.StartAsync(1);
-        var save = $"'{string.Join("' '", LutraProcess.Program)}' snapshot save - -s {cluster.Endpoints}";
+        var save = $"'{string.Join("' '", LutraProcess.Program)}' snapshot save {path} -s {cluster.Endpoints}";
         var shown = await LutraProcess.SucceedAsync("env", "TERM=xterm", "script", "-qc", $"{save}; stty raw; echo; {save}", "/dev/null");
         Assert.Matches(@"would corrupt.*\n\nLutraSnp", shown);
+        Assert.DoesNotContain("Saved", shown, StringComparison.Ordinal);
     }
 }

@@ -13,13 +13,15 @@ internal static class OutputFile
     private const string Unfinished = ".unfinished";
     private static readonly string[] standardOutputPaths = ["-", "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1"];
 
+    public static bool IsStandardOutput(string path) => standardOutputPaths.Contains(path);
+
     /// <summary>Whether the path stands for a stream: standard output, a pipe or a device.</summary>
     public static bool IsStream(string path) =>
-        standardOutputPaths.Contains(path) || DescriptorOf(path) is not null || !FileMetadata.IsRegularOrMissing(path);
+        IsStandardOutput(path) || DescriptorOf(path) is not null || !FileMetadata.IsRegularOrMissing(path);
 
     public static Stream OpenStream(string path)
     {
-        if (standardOutputPaths.Contains(path))
+        if (IsStandardOutput(path))
             return StandardStreams.Output;
         return DescriptorOf(path) is { } descriptor ? new StandardStream(descriptor) : new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
     }

@@ -59,7 +59,8 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         {
             var bytes = 0L;
             var output = OutputFile.OpenStream(path);
-            if (output == StandardStreams.Output && !Console.IsOutputRedirected && !ControllingTerminal.IsOutputRaw)
+            var isTerminal = output == StandardStreams.Output && !Console.IsOutputRedirected;
+            if (isTerminal && !ControllingTerminal.IsOutputRaw)
                 throw new LutraException(LutraError.InvalidArgument, "A terminal would corrupt the snapshot. Use a pipe or a file.");
             await foreach (var piece in pieces)
             {
@@ -69,6 +70,10 @@ internal sealed class SnapshotSaveCommand : ClientCommand
 
             if (output != StandardStreams.Output)
                 await output.DisposeAsync();
+
+            // A terminal would append the hint to the snapshot.
+            if (isTerminal)
+                return ExitCode.Ok;
             ErrorOutput.Hint($"Saved {SnapshotFile.Size(bytes)}. To verify it and see how recent it is, use: lutra snapshot inspect FILE");
             return ExitCode.Ok;
         }
