@@ -71,11 +71,10 @@ internal static class MemberCheck
         }
 
         var advice = link is { Refused: true }
-            ? $"Nothing listens at {member.Member.PeerAddress}. Start the node; if it has stopped by itself, its log says why."
+            ? $"Nothing listens at {member.Member.PeerAddress}. Start the node; if it has stopped by itself, its log says why. "
+                + "It catches up automatically."
             : $"{cause}Start the node if it is stopped; otherwise check its machine and the network.";
-        return new Finding(
-            "unreachable", member.Name, FindingLevel.Problem,
-            $"Node {member.Name} is unreachable.", $"{advice} It catches up automatically.");
+        return new Finding("unreachable", member.Name, FindingLevel.Problem, $"Node {member.Name} is unreachable.", advice);
     }
 
     private static Finding Slow(ReportedMember member) => new(
