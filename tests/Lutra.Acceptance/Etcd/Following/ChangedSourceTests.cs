@@ -16,7 +16,7 @@ public sealed class ChangedSourceTests
         using var proxy = new SourceProxy(etcd.Addresses[0]);
         var backup = Directory.CreateDirectory(Path.Combine(etcd.Folder, "backup")).FullName;
         await using var lutra = new LutraStore(3, $"--follow={proxy.Address}", $"--backup-to={backup}");
-        await new RandomWrites(etcd.Client, seed: 3).RunAsync(100);
+        await new RandomWrites(etcd.Client, seed: 3, leasesExpire: false).RunAsync(100);
         var older = await etcd.SaveAsync();
         await lutra.FollowAsync();
         await etcd.Client.PutAsync("lost", "only here");

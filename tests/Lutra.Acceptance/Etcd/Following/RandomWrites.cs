@@ -4,7 +4,8 @@ using System.Text;
 namespace Lutra.Acceptance.Etcd.Following;
 
 /// <summary>Seeded transactions, deletions, leases and compactions. A write may fail, because the store may be down.</summary>
-internal sealed class RandomWrites(ILutraClient client, int seed)
+/// <param name="leasesExpire">Whether some leases expire during the test, so that the store still changes after the last write.</param>
+internal sealed class RandomWrites(ILutraClient client, int seed, bool leasesExpire = true)
 {
     private readonly Random random = new(seed);
     private readonly List<long> leases = [];
@@ -34,9 +35,8 @@ internal sealed class RandomWrites(ILutraClient client, int seed)
                 await client.CompactAsync(new Revision(Math.Max(2, revision - random.Next(20))));
                 break;
             case 1 or 2:
-                // Some expire during the test.
                 leases.Add(++lastLease);
-                await client.GrantLeaseAsync(random.Next(3) == 0 ? 2 : 3600 + random.Next(100), lastLease);
+                await client.GrantLeaseAsync(random.Next(3) == 0 && leasesExpire ? 2 : 3600 + random.Next(100), lastLease);
                 break;
             case 3 when leases.Count > 0:
                 await client.RevokeLeaseAsync(leases[random.Next(leases.Count)]);

@@ -58,7 +58,13 @@ internal sealed class OptionDraw
         if (random.Next(8) == 0 && invalid[random.Next(invalid.Length)] is var mistake && ReferenceEtcd.Knows(mistake))
             Set(mistake);
         if (Form == SettingsForm.File)
+        {
             options["no-such-option"] = "1";
+
+            // With a file, etcd 3.5 has no default mode, and does not start with a retention alone.
+            options.TryAdd("auto-compaction-mode", "periodic");
+        }
+
         First = [.. options.Select(option => $"{option.Key}={option.Value}")];
 
         options.Remove(Pick("initial-cluster|initial-advertise-peer-urls|initial-cluster-token"));
