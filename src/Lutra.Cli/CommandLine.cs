@@ -39,7 +39,7 @@ internal static class CommandLine
     {
         if (args is ["etcd", .. var etcd] && etcd is not (["--help"] or ["-h"] or ["-help"]))
             return await EtcdCommand.RunAsync(etcd, CancellationToken.None);
-        var root = Root();
+        var root = RootFor(args);
         if (args.Length == 0)
         {
             HelpAction.Show(root, Console.Error);
@@ -70,54 +70,66 @@ internal static class CommandLine
         ParseResult Parse(string[] words) => root.Parse(EmptyOptionValues.Split(words), parserOptions);
     }
 
-    internal static RootCommand Root()
+    internal static RootCommand Root() => RootOf(
+    [
+        ServeCommand.Create(),
+        EtcdCommand.Create(),
+        DevCommand.Create(),
+        PutCommand.Create(),
+        GetCommand.Create(),
+        DelCommand.Create(),
+        new EditCommand(),
+        new ApplyCommand(),
+        KeysCommand.Create(),
+        TxnCommand.Create(),
+        WatchCommand.Create(),
+        LockCommand.Create(),
+        RunCommand.Create(),
+        HistoryCommand.Create(),
+        DiffCommand.Create(),
+        UndoCommand.Create(),
+        RevertCommand.Create(),
+        CompactCommand.Create(),
+        LeaseCommand.Create(),
+        StatusCommand.Create(),
+        DoctorCommand.Create(),
+        AlarmCommand.Create(),
+        TopCommand.Create(),
+        MemberCommand.Create(),
+        LeaderCommand.Create(),
+        FollowCommands.Create(),
+        AuthCommand.Create(),
+        UserCommand.Create(),
+        RoleCommand.Create(),
+        ShellCommand.Create(),
+        ExportCommand.Create(),
+        ImportCommand.Create(),
+        BackupCommand.Create(),
+        SnapshotCommand.Create(),
+        RecoverCommand.Create(),
+        DataCommand.Create(),
+        CertCommand.Create(),
+        DemoCommand.Create(),
+        CompletionCommand.Create(),
+        CompletionCommand.CreateComplete(Root),
+        SimCommand.Create(),
+        new BenchCommand(),
+        VersionCommand.Create(),
+    ]);
+
+    // Building all commands takes about 3 ms, which counts for those that scripts run in loops.
+    private static RootCommand RootFor(string[] args) => args switch
     {
-        var root = new RootCommand("Lutra: a distributed key-value store. Start with: lutra dev, or: lutra serve")
-        {
-            ServeCommand.Create(),
-            EtcdCommand.Create(),
-            DevCommand.Create(),
-            PutCommand.Create(),
-            GetCommand.Create(),
-            DelCommand.Create(),
-            new EditCommand(),
-            new ApplyCommand(),
-            KeysCommand.Create(),
-            TxnCommand.Create(),
-            WatchCommand.Create(),
-            LockCommand.Create(),
-            RunCommand.Create(),
-            HistoryCommand.Create(),
-            DiffCommand.Create(),
-            UndoCommand.Create(),
-            RevertCommand.Create(),
-            CompactCommand.Create(),
-            LeaseCommand.Create(),
-            StatusCommand.Create(),
-            DoctorCommand.Create(),
-            AlarmCommand.Create(),
-            TopCommand.Create(),
-            MemberCommand.Create(),
-            LeaderCommand.Create(),
-            FollowCommands.Create(),
-            AuthCommand.Create(),
-            UserCommand.Create(),
-            RoleCommand.Create(),
-            ShellCommand.Create(),
-            ExportCommand.Create(),
-            ImportCommand.Create(),
-            BackupCommand.Create(),
-            SnapshotCommand.Create(),
-            RecoverCommand.Create(),
-            DataCommand.Create(),
-            CertCommand.Create(),
-            DemoCommand.Create(),
-            CompletionCommand.Create(),
-            CompletionCommand.CreateComplete(Root),
-            SimCommand.Create(),
-            new BenchCommand(),
-            VersionCommand.Create(),
-        };
+        ["get", ..] => RootOf([GetCommand.Create()]),
+        ["put", ..] => RootOf([PutCommand.Create()]),
+        ["lock", ..] => RootOf([LockCommand.Create()]),
+        _ => Root(),
+    };
+
+    private static RootCommand RootOf(Command[] commands)
+    {
+        var root = new RootCommand("Lutra: a distributed key-value store. Start with: lutra dev, or: lutra serve");
+        Array.ForEach(commands, root.Add);
         HelpAction.Install(root);
         return root;
     }
