@@ -8,7 +8,7 @@ internal static class AccessLogBench
 {
     public static async Task<int> RunAsync(string lutra, LoadOptions options)
     {
-        var (rounds, seconds) = (options.Number("rounds", 5), options.Number("seconds", 2));
+        var (rounds, seconds) = (options.Number("rounds", 11), options.Number("seconds", 2));
         options.RefuseUnknown();
         var folder = Directory.CreateTempSubdirectory("lutra-bench-");
         try
