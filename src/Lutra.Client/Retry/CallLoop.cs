@@ -43,7 +43,7 @@ internal sealed class CallLoop(
             try
             {
                 var result = await AttemptAsync(safety, call, index, failures / endpoints.Count, either.Token, cancellationToken).ConfigureAwait(false);
-                health.Succeeded(index);
+                health.Succeeded(index, wasFirstChoice: failures == 0);
                 return result;
             }
             catch (LutraException refused)

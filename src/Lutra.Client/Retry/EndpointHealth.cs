@@ -25,10 +25,11 @@ internal sealed class EndpointHealth(IReadOnlyList<ILutraClient> endpoints, Lutr
     /// <summary>The index of the server that answered last, or of a healthy one while that is degraded.</summary>
     public int Preferred => detour.Around(Volatile.Read(ref preferred));
 
-    public void Succeeded(int index)
+    public void Succeeded(int index, bool wasFirstChoice)
     {
         // Calls return from a detour, because the server that they have left may be the nearest.
-        if (!detour.LeadsTo(index))
+        // A first choice was the preferred server or a detour, which may have changed since.
+        if (!wasFirstChoice && !detour.LeadsTo(index))
             Volatile.Write(ref preferred, index);
         Answered(index);
     }

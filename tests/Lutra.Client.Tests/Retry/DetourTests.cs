@@ -62,6 +62,22 @@ public sealed class DetourTests : IDisposable
         Assert.Equal('a', await CallAsync());
     }
 
+    [Fact]
+    public async Task A_call_that_outlasts_its_detour_does_not_keep_later_calls_from_returning()
+    {
+        servers.Degraded = "ab";
+        await UntilAsync('c');
+        var answer = new TaskCompletionSource<bool>();
+        var slow = calls.RunAsync(CallSafety.Read, (_, _) => new ValueTask<bool>(answer.Task), CancellationToken.None);
+        servers.Degraded = "a";
+        await UntilAsync('b');
+        answer.SetResult(true);
+        await slow;
+        Assert.Equal('b', await CallAsync());
+        servers.Degraded = "";
+        await UntilAsync('a');
+    }
+
     private async Task UntilAsync(char server)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
