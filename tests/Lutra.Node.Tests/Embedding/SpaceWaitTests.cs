@@ -17,10 +17,18 @@ public sealed class SpaceWaitTests : IDisposable
         var value = Incompressible.Text(700_000);
         await node.PutAsync("old/1", value);
         using var reader = node.Host.Keyspace.Hold();
-        await node.CompactAsync((await node.PutAsync("old/1", "small")).Revision);
-        var waiting = node.PutAsync("new", value).AsTask();
-        while (!node.Host.Writes.AwaitsSpace && !waiting.IsCompleted)
-            await Task.Yield();
+
+        // The quota is measured at each tick, so it may miss a put that was being applied then.
+        Task waiting = Task.CompletedTask;
+        for (var tries = 0; tries < 20 && waiting.IsCompletedSuccessfully; tries++)
+        {
+            await node.CompactAsync((await node.PutAsync("old/1", "small")).Revision);
+            waiting = node.PutAsync("old/1", value).AsTask();
+            while (!node.Host.Writes.AwaitsSpace && !waiting.IsCompleted)
+                await Task.Yield();
+        }
+
+        Assert.False(waiting.IsCompleted, waiting.Exception?.Message);
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         var client = node.Clients.Open("client");
         using var window = await client.ReserveWriteAsync(node.Clients.Writes.Pool.CapacityBytes, timeout.Token);
