@@ -156,7 +156,8 @@ public sealed class EndingAccessTests(AuthNode auth) : IClassFixture<AuthNode>
     public async Task An_observer_and_waiting_locks_end()
     {
         await AddUserAsync();
-        await auth.Node.PutAsync($"{name}/1", "holder");
+        var lease = (await auth.Node.GrantLeaseAsync(3600)).Lease;
+        await auth.Node.PutAsync(new PutOperation(EtcdNode.Bytes($"{name}/{lease:x}").Memory, "holder"u8.ToArray(), lease));
         var token = await auth.LoginAsync(name);
         using var observer = auth.Client.OpenAtOnce("/v3electionpb.Election/Observe", ("token", token));
         await observer.SendAsync(new Pb.LeaderRequest { Name = EtcdNode.Bytes(name) });
