@@ -156,7 +156,7 @@ public sealed class GrpcChannel : IDisposable
         {
             throw new GrpcException(GrpcException.Unavailable, $"It cannot be reached: {HttpConnections.ReasonOf(failure)}", failure) { IsBeforeSending = true };
         }
-        catch (Exception other) when (IsBroken(other, cancellationToken) && IsOtherProtocol(other))
+        catch (HttpRequestException other) when (IsOtherProtocol(other))
         {
             throw Broken(new ConnectionRejectedException("it does not use HTTP/2 without TLS; if it uses TLS, write https://"));
         }
@@ -166,8 +166,6 @@ public sealed class GrpcChannel : IDisposable
         }
     }
 
-    // If the handshake fails before the request is written, only the innermost exception has the cause.
-    private bool IsOtherProtocol(Exception failure) => address.StartsWith("http://", StringComparison.Ordinal)
-        && (failure is HttpRequestException { HttpRequestError: HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse }
-            || failure.GetBaseException() is HttpIOException { HttpRequestError: HttpRequestError.InvalidResponse });
+    private bool IsOtherProtocol(HttpRequestException failure) =>
+        failure.HttpRequestError is HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse && address.StartsWith("http://", StringComparison.Ordinal);
 }
