@@ -55,6 +55,8 @@ public sealed class GrpcChannel : IDisposable
     /// <inheritdoc cref="IPingable.IsDegraded"/>
     internal bool IsDegraded { get; private set; }
 
+    private bool IsCleartext => address.StartsWith("http://", StringComparison.Ordinal);
+
     /// <summary>Calls a unary method. Throws <see cref="GrpcException"/> if it fails.</summary>
     /// <param name="method">Such as "etcdserverpb.KV/Put".</param>
     public ValueTask<TReply> CallAsync<TReply>(string method, IMessage request, MessageParser<TReply> parser, CancellationToken cancellationToken)
@@ -160,6 +162,12 @@ public sealed class GrpcChannel : IDisposable
         {
             throw Broken(new ConnectionRejectedException("it does not use HTTP/2 without TLS; if it uses TLS, write https://"));
         }
+        catch (HttpRequestException early) when (early is { HttpRequestError: HttpRequestError.Unknown, InnerException: null })
+        {
+            // The handler drops the cause if a new connection ends before it has taken its first request.
+            var advice = IsCleartext ? "if it uses TLS, write https://" : "check the client certificate";
+            throw Broken(new ConnectionRejectedException($"it closed the connection during the HTTP/2 handshake; {advice}"));
+        }
         catch (Exception broken) when (IsBroken(broken, cancellationToken))
         {
             throw Broken(broken);
@@ -167,5 +175,5 @@ public sealed class GrpcChannel : IDisposable
     }
 
     private bool IsOtherProtocol(HttpRequestException failure) =>
-        failure.HttpRequestError is HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse && address.StartsWith("http://", StringComparison.Ordinal);
+        IsCleartext && failure.HttpRequestError is HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse;
 }

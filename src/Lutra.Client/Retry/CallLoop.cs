@@ -31,6 +31,7 @@ internal sealed class CallLoop(
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken, life.Ended);
         var turns = new EndpointRotation(endpoints.Count, health.Preferred);
         LutraException? unknown = null;
+        string? reason = null;
         var hasLoggedInAgain = false;
         var absent = 0;
         var started = options.Time.GetTimestamp();
@@ -75,6 +76,12 @@ internal sealed class CallLoop(
                 health.Answered(index);
             if (failure.Error == LutraError.OutcomeUnknown)
                 unknown = failure;
+
+            // The deadline may cut the last attempt short, which then says nothing about why the call failed.
+            if (failure.InnerException is not OperationCanceledException)
+                reason = failure.Message;
+            else if (reason is not null && deadline.IsCancellationRequested)
+                failure = new LutraException(failure.Error, $"{failure.Message} An earlier attempt failed: {reason}", failure);
             absent = EndpointHealth.IsAbsent(failure) ? absent + 1 : 0;
             var wait = options.Retry.Decide(safety, failure.Error, failures, endpoints.Count, options.Random.NextDouble());
             if (wait is null || health.IsHopeless(absent, started) || life.HasEnded || !await WaitAsync(wait.Value, either.Token).ConfigureAwait(false))

@@ -37,6 +37,16 @@ public sealed class GrpcChannelTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => channel.CallAsync("etcdserverpb.KV/Put", new PutRequest(), PutResponse.Parser, cancelled).AsTask());
     }
 
+    [Fact]
+    public async Task A_connection_that_ends_before_its_first_request_suggests_TLS()
+    {
+        using var handler = new SocketsHttpHandler { UseProxy = false, ConnectCallback = (_, _) => new(Stream.Null) };
+        using var channel = new GrpcChannel(handler, new Uri("http://localhost"), sendsLutraHeaders: true);
+        var failure = await Assert.ThrowsAsync<GrpcException>(
+            () => channel.CallAsync("etcdserverpb.KV/Put", new PutRequest(), PutResponse.Parser, CancellationToken.None).AsTask());
+        Assert.EndsWith("during the HTTP/2 handshake; if it uses TLS, write https://", failure.Message, StringComparison.Ordinal);
+    }
+
     private static GrpcChannel Channel(Exception failure) => new(new HttpMessageInvoker(new FailingHandler(failure)), new Uri("http://otter"), sendsLutraHeaders: true);
 
     private sealed class FailingHandler(Exception failure) : HttpMessageHandler

@@ -123,6 +123,15 @@ public sealed class CallLoopTests
     }
 
     [Fact]
+    public async Task A_timeout_of_the_last_attempt_does_not_hide_an_earlier_refusal()
+    {
+        await using var client = Client(new ScriptedTransport(Step.Refuse) { Afterwards = Step.Hang });
+        var failure = await Assert.ThrowsAsync<LutraException>(() => Driven(client.MembersAsync().AsTask()));
+        Assert.Equal(LutraError.Unavailable, failure.Error);
+        Assert.EndsWith("timed out. An earlier attempt failed: no leader", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_refusal_that_is_final_is_told_at_once()
     {
         var servers = new ScriptedTransport(Step.Invalid);
