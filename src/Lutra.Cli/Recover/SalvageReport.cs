@@ -30,7 +30,9 @@ internal static class SalvageReport
                 + $"{Plural.Of(renumbered.Count, "key")}, later revisions may be higher, and more keys may be lost than are counted.");
         }
 
-        var mayHaveLostKeys = state.LostKeyCount > 0 || state.RenumberedKeys is not null;
+        if (state.HasLostCounts)
+            output.WriteLine("The numbers of keys and leases are unreadable, so more may be lost than are counted.");
+        var mayHaveLostKeys = state.LostKeyCount > 0 || state.HasLostCounts || state.RenumberedKeys is not null;
         output.WriteLine($"Left out as unreadable: {Plural.Of(state.LostKeyCount, "key")}, {Plural.Of(state.LostLeaseCount, "lease")}.");
         string[] lost =
         [
@@ -49,6 +51,7 @@ internal static class SalvageReport
         ["cause"] = recovery.SalvageCause,
         ["lost_entries"] = salvage.KnownEnd.Value - salvage.Last.Index.Value,
         ["lost_users"] = state.HasLostUsers,
+        ["lost_counts"] = state.HasLostCounts,
         ["lost_leases"] = state.LostLeaseCount,
         ["lost_keys"] = state.LostKeyCount,
         ["keys_base64"] = Base64(state.LostKeys),

@@ -25,8 +25,18 @@ internal sealed class SalvagedState
         this.tables = tables;
         omitted.UnionWith(replay?.Skipped.Select(key => (byte[])[TableKeys.User, .. key]) ?? []);
         RenumberedKeys = replay?.Renumbered;
-        using (var view = tables.Pin())
+        try
+        {
+            using var view = tables.Pin();
             state = StateRecord.Load(view);
+        }
+        catch (DamagedFileException)
+        {
+            HasLostCounts = true;
+            var revision = tables.SalvageKeys([TableKeys.User], _ => { }).Select(RevisionOf).Append(1).Max();
+            state = StateRecord.Initial with { Revision = revision, FeatureLevel = KeyspaceLimits.FeatureLevel };
+        }
+
         try
         {
             using var view = tables.Pin();
@@ -58,9 +68,12 @@ internal sealed class SalvagedState
     public long Leases => leases.Count;
 
     /// <summary>A lower bound unless the log was replayed exactly.</summary>
-    public long LostKeyCount => Math.Max(0, state.Keys - Keys);
+    public long LostKeyCount => HasLostCounts ? LostKeys.Count() : Math.Max(0, state.Keys - Keys);
 
-    public long LostLeaseCount => state.Leases - Leases;
+    public long LostLeaseCount => HasLostCounts ? 0 : state.Leases - Leases;
+
+    /// <summary>The state record is lost. The revision is the highest readable one, and only lost keys with a known name count.</summary>
+    public bool HasLostCounts { get; }
 
     /// <summary>Some users or roles may be lost, so all are left out and authentication is disabled.</summary>
     public bool HasLostUsers { get; }
@@ -93,6 +106,20 @@ internal sealed class SalvagedState
         static byte[] Bound(byte[] key) => key[0] == TableKeys.User ? key[1..] : [];
         if (range.From[0] <= TableKeys.User && range.Through[0] >= TableKeys.User)
             LostRanges.Add(range with { From = Bound(range.From), Through = Bound(range.Through) });
+    }
+
+    /// <summary>0 if the newest version of the key is unreadable.</summary>
+    private long RevisionOf(byte[] key)
+    {
+        try
+        {
+            using var view = tables.Pin();
+            return view.TryGetVersion(key, ulong.MaxValue, out var version) ? (long)version : 0;
+        }
+        catch (DamagedFileException)
+        {
+            return 0;
+        }
     }
 
     /// <summary>Null if the key was deleted.</summary>

@@ -42,6 +42,20 @@ public sealed class SalvageTests
     }
 
     [Fact]
+    public void Damage_to_the_block_with_the_state_record_does_not_cost_the_rest_of_the_newest_table()
+    {
+        Damage(Only, "tables/", ValueOf(1), isUnreadable: false);
+
+        var lost = Recover().Keys;
+
+        Assert.Contains("k01", lost);
+        Assert.InRange(lost.Length, 1, 9);
+        for (var key = 0; key < Keys; key++)
+            Assert.Equal(lost.Contains($"k{key:00}") ? null : ValueOf(key), cluster.Get(Only, $"k{key:00}"));
+        cluster.MustPut(Only, "k01", "new");
+    }
+
+    [Fact]
     public void The_log_is_replayed_up_to_a_damaged_entry()
     {
         cluster.MustPut(Only, "before", "1");

@@ -35,6 +35,8 @@ internal sealed class SalvageBases(IFiles files)
             var older = manifest with { Tables = [.. manifest.Tables.SkipWhile(table => table.Number != first.Number)] };
             if ((run == 0 || isWhole) && IndexOf(older) is { } index)
                 bases.Add(run == 0 ? manifest : older with { Applied = new LogPosition(index, log.TermAt(index) ?? Term.Zero.Next) });
+            else if (run == 0 && CanRead(view, first.LargestKey.Span))
+                bases.Add(manifest);
         }
 
         return bases;
@@ -43,6 +45,19 @@ internal sealed class SalvageBases(IFiles files)
     /// <summary>Opens tables that never write to the folder.</summary>
     public TableStore Open(Manifest state, KeyspaceMergeRule rule) => TableStore.Open(
         files, new IdleScheduler(), InMemory, rule, new TableEvents(_ => { }, () => { }, _ => { }, _ => { }), state, salvages: true);
+
+    /// <summary>Tells a table that has lost only the block of its state record from one that is lost as a whole.</summary>
+    private static bool CanRead(TableView view, ReadOnlySpan<byte> key)
+    {
+        try
+        {
+            return view.TryGetVersion(key, ulong.MaxValue, out _);
+        }
+        catch (DamagedFileException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>The log index of the state record; null if that is damaged.</summary>
     private LogIndex? IndexOf(Manifest state)
