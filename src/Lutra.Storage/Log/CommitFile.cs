@@ -51,6 +51,19 @@ internal sealed class CommitFile : IStage, IDisposable
 
     private static ReadOnlySpan<byte> Magic => "LUTRACMT"u8;
 
+    /// <summary>Reads the position and changes nothing; zero if the file is missing or damaged.</summary>
+    public static LogPosition Read(IFiles files, LogIdentity identity)
+    {
+        try
+        {
+            return files.Exists(Path) ? Decode(SlotFile.Read(files, Path, Magic, identity, ValueBytes)) : LogPosition.Zero;
+        }
+        catch (DamagedFileException)
+        {
+            return LogPosition.Zero;
+        }
+    }
+
     public void Advance(LogPosition committed)
     {
         lock (gate)

@@ -56,6 +56,17 @@ public sealed class SalvageTests
     }
 
     [Fact]
+    public void Committed_entries_in_a_lost_segment_are_reported()
+    {
+        Write([Do.Put("k30", ValueOf(101))]);
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
+        Only.Kill();
+        Only.Disk.Plant(Find(Only, "log/", ValueOf(101)).Path, []);
+
+        Assert.Equal(1, Recover().LostEntries);
+    }
+
+    [Fact]
     public void The_log_is_replayed_up_to_a_damaged_entry()
     {
         cluster.MustPut(Only, "before", "1");

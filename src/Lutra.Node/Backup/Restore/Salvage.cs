@@ -35,9 +35,11 @@ internal sealed class Salvage : IDisposable
             (Folder, Identity) = (files.Location, IdentityFile.Read(files));
             origin = ((Begun)Identity.Formation).ClusterProposal;
             Configuration = origin.Configuration;
-            using var log = new LogSalvage(files, new LogIdentity(Cluster, Identity.Node));
+            var owner = new LogIdentity(Cluster, Identity.Node);
+            using var log = new LogSalvage(files, owner);
             var bases = new SalvageBases(files);
-            KnownEnd = log.Last.Index > bases.Durable.Index ? log.Last.Index : bases.Durable.Index;
+            LogPosition[] ends = [log.Last, bases.Durable, CommitFile.Read(files, owner)];
+            KnownEnd = new LogIndex(ends.Max(end => end.Index.Value));
 
             // The oldest state from which the log leads to the end depends on the fewest tables.
             var manifests = bases.Find(log);

@@ -68,6 +68,14 @@ internal sealed class SlotFile : IDisposable
         return slots;
     }
 
+    /// <summary>Reads the current value and changes nothing.</summary>
+    public static byte[] Read(IFiles files, string path, ReadOnlySpan<byte> magic, LogIdentity identity, int valueBytes)
+    {
+        using var slots = new SlotFile(files.Open(path, writable: false), magic, identity, valueBytes);
+        slots.ReadNewest();
+        return slots.value;
+    }
+
     /// <summary>Returns the write that changes the value. Its bytes stay unchanged until the next call.</summary>
     public DiskRequest Change(ReadOnlySpan<byte> newValue, bool sync, Action<DiskException?> completed)
     {
