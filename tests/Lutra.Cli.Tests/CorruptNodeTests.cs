@@ -71,6 +71,17 @@ public sealed class CorruptNodeTests : IDisposable
     }
 
     [Fact]
+    public async Task Recover_with_json_output_says_why_a_directory_cannot_be_used()
+    {
+        await File.WriteAllBytesAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(Data, "1")).FullName, "identity"), []);
+
+        var recover = await CommandRun.OfAsync(["recover", Data, "-y", "-o", "json"]);
+
+        Assert.Equal(1, recover.Exit);
+        Assert.Contains("identity", recover.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Damage_to_a_value_that_was_overwritten_just_before_the_stop_does_not_prevent_the_start()
     {
         await FillAsync();
