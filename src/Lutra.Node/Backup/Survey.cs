@@ -127,8 +127,8 @@ internal sealed class Survey
     private long LogCost { get; set; }
 
     /// <summary>
-    /// For how long the cluster has run since a base copy. Downtime does not count, and neither do jumps of a leader's clock, so neither
-    /// makes a backup expire.
+    /// For how long the cluster has run since a base copy. Each downtime or jump of a leader's clock counts for at most two marker
+    /// intervals, so that a long one does not make a backup expire.
     /// </summary>
     public TimeSpan AgeOf(BaseCopy copy) => TimeSpan.FromMilliseconds(
         Math.Min(recordedMillis - bases.First(each => each.Copy == copy).RecordedMillis, End!.Value.TimeMillis - copy.Point.TimeMillis));
