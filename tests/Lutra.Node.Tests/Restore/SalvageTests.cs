@@ -44,15 +44,33 @@ public sealed class SalvageTests
     [Fact]
     public void Damage_to_the_block_with_the_state_record_does_not_cost_the_rest_of_the_newest_table()
     {
-        Damage(Only, "tables/", ValueOf(1), isUnreadable: false);
+        const int headerBytes = 16;
+        Only.Disk.Corrupt(Find(Only, "tables/", ValueOf(1)).Path, headerBytes, 1);
 
-        var lost = Recover().Keys;
+        Assert.Empty(Recover().Keys);
 
-        Assert.Contains("k01", lost);
-        Assert.InRange(lost.Length, 1, 9);
-        for (var key = 0; key < Keys; key++)
-            Assert.Equal(lost.Contains($"k{key:00}") ? null : ValueOf(key), cluster.Get(Only, $"k{key:00}"));
+        Assert.All(Enumerable.Range(0, Keys), key => Assert.Equal(ValueOf(key), cluster.Get(Only, $"k{key:00}")));
         cluster.MustPut(Only, "k01", "new");
+    }
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(101)]
+    [InlineData(200)]
+    [InlineData(201)]
+    [InlineData(1)]
+    public void A_damaged_dead_value_among_the_first_of_a_table_needs_no_salvage(int damaged)
+    {
+        Only.Requests.Write(new GrantLeaseCommand(7, 600), null, _ => { });
+        Write([Do.Put("k00", ValueOf(100)), Do.Put("k01", ValueOf(101)), Do.Put("k00", ValueOf(200)), Do.Put("k01", ValueOf(201))]);
+        Flush(cluster);
+        Write([Do.Put("k00", "new"), Do.Put("k01", "new")]);
+        Flush(cluster);
+        Damage(Only, "tables/", ValueOf(damaged), isUnreadable: false);
+
+        Restart(cluster, Only);
+
+        Assert.Equal(("new", "new"), (cluster.Get(Only, "k00"), cluster.Get(Only, "k01")));
     }
 
     [Fact]

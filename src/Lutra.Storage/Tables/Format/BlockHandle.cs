@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Lutra.Storage.Tables;
 
 /// <summary>The location of a block in its table: u64 offset, u32 length (including the checksum); little-endian.</summary>
-/// <param name="IsMarkedLarge">The highest bit of the length, since format 3: the block has a single entry, with a large value.</param>
+/// <param name="IsMarkedLarge">The highest bit of the length, since format 3: the block has a single entry, usually a large one.</param>
 internal readonly record struct BlockHandle(long Offset, int LengthBytes, bool IsMarkedLarge = false)
 {
     public const int SizeBytes = 12;

@@ -28,7 +28,7 @@ internal sealed class TableTree(Table table, TreeRoot start)
     /// </summary>
     public bool IsLarge(Block parent, int entry) => Handle(parent, entry).IsLarge;
 
-    /// <summary>The first bytes of the value in a large block; empty before format 5.</summary>
+    /// <summary>The first bytes of the value in a large block; empty before format 5, and for a small value.</summary>
     public static ReadOnlyMemory<byte> HeadOf(Block parent, int entry) => parent.Value(entry)[BlockHandle.SizeBytes..];
 
     /// <summary>The length of the value in a large block.</summary>

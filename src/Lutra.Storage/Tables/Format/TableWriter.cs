@@ -32,8 +32,9 @@ internal sealed class TableWriter
         ArgumentOutOfRangeException.ThrowIfGreaterThan(blockBytes, Block.SharedBytesMax);
         var sharedValueBytesMax = hasBlobs ? -1 : format >= TableFormat.Version3 ? TreeWriter.SharedValueBytesMax : int.MaxValue;
         var headBytes = format >= TableFormat.Version5 ? BlobReference.HeadBytes : 0;
-        newest = new TreeWriter(blockBytes, sharedValueBytesMax, headBytes, output);
-        older = new TreeWriter(blockBytes, sharedValueBytesMax, headBytes, output);
+        var separatesSpaces = format >= TableFormat.Version5;
+        newest = new TreeWriter(blockBytes, sharedValueBytesMax, headBytes, separatesSpaces, output);
+        older = new TreeWriter(blockBytes, sharedValueBytesMax, headBytes, separatesSpaces, output);
         this.hasBlobs = hasBlobs;
         this.format = format;
         filter = TableFilter.For(keyCountMax);

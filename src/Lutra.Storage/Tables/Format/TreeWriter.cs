@@ -4,7 +4,11 @@ namespace Lutra.Storage.Tables;
 /// <param name="blockBytes">At most <see cref="Block.SharedBytesMax"/>.</param>
 /// <param name="sharedValueBytesMax">A longer value has a block of its own, which is marked in the index.</param>
 /// <param name="headBytes">The index repeats so many bytes of such a value.</param>
-internal sealed class TreeWriter(int blockBytes, int sharedValueBytesMax, int headBytes, TableBytes output)
+/// <param name="separatesSpaces">
+/// A space is the keys with the same first byte. Its first entry has a marked block too, so that a reader of the previous space
+/// finds the end in the index, and damage to one space does not affect another.
+/// </param>
+internal sealed class TreeWriter(int blockBytes, int sharedValueBytesMax, int headBytes, bool separatesSpaces, TableBytes output)
 {
     /// <summary>Since format 3 a longer value has a block of its own, so that keys are counted without reading it.</summary>
     public const int SharedValueBytesMax = 2 * 1024;
@@ -14,11 +18,21 @@ internal sealed class TreeWriter(int blockBytes, int sharedValueBytesMax, int he
     // One builder per index level, the lowest first.
     private readonly List<BlockBuilder> index = [];
 
+    private int space = -1;
+
+    // Of the last entry.
+    private bool beganSpace;
+    private bool wasReference;
+
     public void Append(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value, bool isReference)
     {
         var isLarge = value.Length > sharedValueBytesMax;
-        if (entries.Count > 0 && (isLarge || entries.SizeWith(key.Length, value.Length) > blockBytes))
-            FinishBlock(entries, level: 0);
+        var beginsSpace = separatesSpaces && !key.IsEmpty && key[0] != space;
+        if (entries.Count > 0 && (isLarge || beginsSpace || beganSpace || entries.SizeWith(key.Length, value.Length) > blockBytes))
+            FinishEntries();
+        (beganSpace, wasReference) = (beginsSpace, isReference);
+        if (beginsSpace)
+            space = key[0];
         if (isLarge)
             AddToIndex(key, version, output.AppendLarge(key, version, value), level: 0, value[..headBytes]);
         else
@@ -29,7 +43,7 @@ internal sealed class TreeWriter(int blockBytes, int sharedValueBytesMax, int he
     public TreeRoot Finish()
     {
         if (entries.Count > 0)
-            FinishBlock(entries, level: 0);
+            FinishEntries();
         if (index.Count == 0)
             return default;
         // Finishing a level adds an entry to the one above, which may create a new level. The top level is the root.
@@ -38,12 +52,15 @@ internal sealed class TreeWriter(int blockBytes, int sharedValueBytesMax, int he
         return new TreeRoot(output.Append(index[^1]), index.Count);
     }
 
+    // A marked block cannot hold a reference.
+    private void FinishEntries() => FinishBlock(entries, level: 0, isMarked: beganSpace && !wasReference);
+
     /// <summary>Writes a block and adds its last key to the index above.</summary>
-    private void FinishBlock(BlockBuilder block, int level)
+    private void FinishBlock(BlockBuilder block, int level, bool isMarked = false)
     {
         var key = block.LastKey.ToArray();
         var version = block.LastVersion;
-        AddToIndex(key, version, output.Append(block), level);
+        AddToIndex(key, version, output.Append(block) with { IsMarkedLarge = isMarked }, level);
     }
 
     private void AddToIndex(ReadOnlySpan<byte> key, ulong version, BlockHandle handle, int level, ReadOnlySpan<byte> head = default)
