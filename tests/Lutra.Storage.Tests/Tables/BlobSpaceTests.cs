@@ -146,7 +146,7 @@ public sealed class BlobSpaceTests
             var value = new byte[valueBytes];
             Array.Fill(value, (byte)key);
             // The keys of each flush lie among those of all others.
-            fixture.Put(BitConverter.GetBytes(key * 7_919), value);
+            fixture.Put([1, .. BitConverter.GetBytes(key * 7_919)], value);
         }
         fixture.Publish();
         fixture.FlushAll();

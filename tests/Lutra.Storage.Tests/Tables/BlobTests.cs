@@ -50,7 +50,7 @@ public sealed class BlobTests
         for (var table = 0; table < tables; table++)
         {
             for (byte key = 0; key < Keys; key++)
-                fixture.Store.Put([key], (ulong)table + 1, [.. Enumerable.Repeat((byte)(key + table), 40)]);
+                fixture.Store.Put([1, key], (ulong)table + 1, [.. Enumerable.Repeat((byte)(key + table), 40)]);
             fixture.Publish();
             fixture.FlushAll();
         }
@@ -59,7 +59,7 @@ public sealed class BlobTests
         using var scan = view.OpenScan();
         var (readsBefore, blobs) = (fixture.Disk.Reads, 0);
         for (scan.Seek([], ulong.MaxValue); scan.IsValid; scan.Next(), blobs++)
-            Assert.Equal((byte)(scan.Key[0] + scan.Version - 1), scan.Value.Span[^1]);
+            Assert.Equal((byte)(scan.Key[1] + scan.Version - 1), scan.Value.Span[^1]);
         Assert.Equal((tables, tables * Keys), (fixture.BlobPaths.Count, blobs));
         Assert.InRange(fixture.Disk.Reads - readsBefore, blobs, blobs * 1.25);
     }
