@@ -76,6 +76,7 @@ public abstract class LeaseCommands
         await etcdctl.PrintAsync("put", "moved/c", "y", "--ignore-lease");
         await etcdctl.PrintAsync("lease", "revoke", one);
         Assert.Equal("moved/a\ny\nmoved/b\ny", await etcdctl.PrintAsync("get", "moved/", "--prefix"));
+        await etcdctl.PrintAsync("lease", "revoke", other);
     }
 
     private async Task<string> GrantAsync(int ttlSeconds) => (await etcdctl.PrintAsync("lease", "grant", $"{ttlSeconds}")).Split(' ')[1];

@@ -17,11 +17,11 @@ public abstract class LockCommands
         using var first = etcdctl.Follow("lock", "mutex");
         Assert.StartsWith("mutex/", await first.LineAsync(), StringComparison.Ordinal);
         using var second = etcdctl.Follow("lock", "mutex");
-        while ((await etcdctl.JsonAsync("get", "mutex/", "--prefix", "--keys-only")).GetProperty("count").GetInt64() < 2)
-            await Task.Yield();
+        await KeysAsync("mutex/", 2);
         first.Interrupt();
         Assert.StartsWith("mutex/", await second.LineAsync(), StringComparison.Ordinal);
         second.Interrupt();
+        await KeysAsync("mutex/", 0);
     }
 
     [Fact]
@@ -37,12 +37,19 @@ public abstract class LockCommands
         using var second = etcdctl.Follow("elect", "election", "two");
         using var observer = etcdctl.Follow("elect", "-l", "election");
         Assert.Equal("one", (await observer.LinesAsync(2))[1]);
-        while ((await etcdctl.JsonAsync("get", "election/", "--prefix", "--keys-only")).GetProperty("count").GetInt64() < 2)
-            await Task.Yield();
+        await KeysAsync("election/", 2);
         first.Interrupt();
         Assert.Equal("two", (await second.LinesAsync(2))[1]);
         Assert.Equal("two", (await observer.LinesAsync(2))[1]);
         second.Interrupt();
+        await KeysAsync("election/", 0);
+    }
+
+    // A test waits for its keys to go, because their expiry would change the revision during another test.
+    private async Task KeysAsync(string prefix, int count)
+    {
+        while ((await etcdctl.PrintAsync("get", prefix, "--prefix", "--keys-only")).AsSpan().Count(prefix.AsSpan()) != count)
+            await Task.Yield();
     }
 }
 
