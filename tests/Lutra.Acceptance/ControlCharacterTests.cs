@@ -33,7 +33,10 @@ public sealed class ControlCharacterTests
         Tools.Require("script");
         await using var cluster = await RealCluster.StartAsync(1);
         var save = $"'{string.Join("' '", LutraProcess.Program)}' snapshot save {path} -s {cluster.Endpoints}";
-        var shown = await LutraProcess.SucceedAsync("env", "TERM=xterm", "script", "-qc", $"{save}; stty raw; echo; {save}", "/dev/null");
+
+        // script types Ctrl+D when its input ends, which the terminal would echo.
+        var commands = $"{save}; stty raw -echo; echo; {save}";
+        var shown = await LutraProcess.SucceedAsync("env", "TERM=xterm", "script", "-qc", commands, "/dev/null");
         Assert.Matches(@"would corrupt.*\n\nLutraSnp", shown);
         Assert.DoesNotContain("Saved", shown, StringComparison.Ordinal);
     }
