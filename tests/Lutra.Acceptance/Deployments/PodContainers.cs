@@ -86,7 +86,9 @@ internal sealed partial class PodContainers(IKubernetes api, string directory)
         var path = Directory.CreateDirectory(Path.Combine(directory, pod.Uid(), volume.Name)).FullName;
         if (volume.Secret is { } secret)
             await WriteSecretAsync(secret.SecretName, secret.Items, secret.DefaultMode);
-        foreach (var source in volume.Projected?.Sources ?? [])
+
+        // The pods of 0.2.0 also get a service account's token, which they do not use.
+        foreach (var source in volume.Projected?.Sources.Where(each => each.Secret is not null) ?? [])
             await WriteSecretAsync(source.Secret.Name, source.Secret.Items, volume.Projected!.DefaultMode);
         return (path, false);
 
