@@ -126,6 +126,8 @@ public sealed class SourceCostTests
         await etcd.Client.DeleteAsync("large");
         await etcd.Client.CompactAsync((await etcd.Client.PutAsync("later", "1")).Revision);
         await lutra.UntilAsync("/doctor", "source_not_compared");
+        await lutra.UntilAsync(async () =>
+            !(await lutra.RequestAsync(HttpMethod.Get, "/doctor")).Contains("Nothing more is copied", StringComparison.Ordinal));
         Assert.Equal(0, await CallsAsync(etcd, "HashKV"));
 
         // A script need not request the comparison that a takeover requires.
