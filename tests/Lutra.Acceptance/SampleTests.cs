@@ -11,7 +11,7 @@ public sealed class SampleTests
 
     public static TheoryData<string> Builds => [Current, .. Tier.Pick([], full: OldRelease.Versions)];
 
-    public static TheoryData<string> ReleasesWithHosting => [.. OldRelease.Versions.Except(["0.1.0"])];
+    public static TheoryData<string> ReleasesWithShop => [.. OldRelease.Versions.SkipWhile(version => version != "0.4.0")];
 
     [Theory]
     [MemberData(nameof(Builds))]
@@ -53,27 +53,50 @@ public sealed class SampleTests
         Assert.Equal(expected, (await RunAsync(build, "Together", cluster.Address(0))).Split('\n'));
     }
 
+    [Theory]
+    [FullTier]
+    [InlineData("0.2.0")]
+    [InlineData("0.3.0")]
+    public async Task A_web_app_with_a_node_of_its_own_counts_votes(string release)
+    {
+        using var folder = new ProcessFolder();
+        using var http = await StartWebAppAsync(release, "Votes", folder);
+        (await http.PutAsync("votes/ann?choice=otter", null)).EnsureSuccessStatusCode();
+        Assert.Equal("""{"ann":"otter"}""", await http.GetStringAsync("votes"));
+        await Poll.UntilAsync(async () => (await http.GetStringAsync("result")).StartsWith("1 vote", StringComparison.Ordinal));
+        Assert.Equal("Healthy", await http.GetStringAsync("health"));
+    }
+
     /// <summary>The tests of Lutra.Extensions run the current build with several replicas.</summary>
     [Theory]
     [FullTier]
-    [MemberData(nameof(ReleasesWithHosting))]
-    public async Task A_web_app_with_a_node_of_its_own_counts_votes(string release)
+    [MemberData(nameof(ReleasesWithShop))]
+    public async Task The_shop_shows_an_order_through_both_caches(string release)
     {
-        var app = Path.Combine(await OldRelease.Of(release).SamplesOnCurrentLibrariesAsync(), "Votes.dll");
-        var (url, address) = ($"http://localhost:{LoopbackPorts.Next()}", $"localhost:{LoopbackPorts.Next()}");
         using var folder = new ProcessFolder();
+        using var http = await StartWebAppAsync(release, "Shop", folder);
+        (await http.PutAsync("products/fish?price=3", null)).EnsureSuccessStatusCode();
+        Assert.Contains("fish", await http.GetStringAsync("products"), StringComparison.Ordinal);
+        Assert.Equal(("[]", "[]"), (await http.GetStringAsync("orders/ann"), await http.GetStringAsync("orders")));
+
+        (await http.PutAsync("orders/ann/fish", null)).EnsureSuccessStatusCode();
+
+        Assert.Equal("""["fish"]""", await http.GetStringAsync("orders/ann"));
+        Assert.Equal("""["ann/fish"]""", await http.GetStringAsync("orders"));
+        Assert.Equal("Healthy", await http.GetStringAsync("ready"));
+    }
+
+    private static async Task<HttpClient> StartWebAppAsync(string release, string sample, ProcessFolder folder)
+    {
+        var app = Path.Combine(await OldRelease.Of(release).SamplesOnCurrentLibrariesAsync(), $"{sample}.dll");
+        var (url, address) = ($"http://localhost:{LoopbackPorts.Next()}", $"localhost:{LoopbackPorts.Next()}");
         var run = folder.Add(LutraProcess.Run(
         [
             "dotnet", app, $"--contentRoot={folder.Path}", $"--urls={url}",
             $"--Lutra:Address={address}", $"--Lutra:Peers=1={address}", $"--Lutra:Directory={folder.Path}",
         ]));
         await run.UntilAsync(() => run.Output.Contains("Application started", StringComparison.Ordinal));
-
-        using var http = new HttpClient { BaseAddress = new Uri(url) };
-        (await http.PutAsync("votes/ann?choice=otter", null)).EnsureSuccessStatusCode();
-        Assert.Equal("""{"ann":"otter"}""", await http.GetStringAsync("votes"));
-        await Poll.UntilAsync(async () => (await http.GetStringAsync("result")).StartsWith("1 vote", StringComparison.Ordinal));
-        Assert.Equal("Healthy", await http.GetStringAsync("health"));
+        return new HttpClient { BaseAddress = new Uri(url) };
     }
 
     private static string[] ThreeAddresses() => [.. Enumerable.Range(0, 3).Select(_ => $"localhost:{LoopbackPorts.Next()}")];
