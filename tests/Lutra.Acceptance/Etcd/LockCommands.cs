@@ -46,11 +46,8 @@ public abstract class LockCommands
     }
 
     // A test waits for its keys to go, because their expiry would change the revision during another test.
-    private async Task KeysAsync(string prefix, int count)
-    {
-        while ((await etcdctl.PrintAsync("get", prefix, "--prefix", "--keys-only")).AsSpan().Count(prefix.AsSpan()) != count)
-            await Task.Yield();
-    }
+    private Task KeysAsync(string prefix, int count) => Poll.UntilAsync(
+        async () => (await etcdctl.PrintAsync("get", prefix, "--prefix", "--keys-only")).AsSpan().Count(prefix.AsSpan()) == count);
 }
 
 [Collection(OnLutra.Name)]
