@@ -1,3 +1,4 @@
+using Lutra.Acceptance.Packages;
 using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Pages;
@@ -12,19 +13,12 @@ public sealed class PageTests
         ("docs/getting-started/recipes.md", "", "RecipeTests runs them with the programs of the page."),
         ("docs/getting-started/install.md", "", "They change the machine. See the tests in Packages and Deployments."),
         ("docs/operating/kubernetes.md", "", "They need Kubernetes. The tests in Deployments run most of them."),
-        ("docs/operating/s3.md", "", "They need Amazon S3. The tests in S3 use compatible servers."),
-        ("docs/dotnet/aspire.md", "dotnet add", "They need the packages. See AspireTests."),
-        ("docs/dotnet/client.md", "", "They build and install the packages. See InstallTests."),
-        ("docs/dotnet/embedding.md", "", "They need an application built from the packages. See InstallTests and SampleTests."),
-        ("docs/internals/lab.md", "", "They need a build for WebAssembly."),
         ("docs/internals/testing.md", "", "They run the tests."),
         ("docs/formats.md", "", "Its blocks are layouts, not commands."),
         ("docs/reference/command-reference.md", "", "Its examples are not a procedure. HelpTests parses them."),
-        ("docs/reference/commands.md", "lutra bench", "It takes 16 minutes. KubernetesBenchTests runs a small one."),
         ("docs/reference/performance.md", "", "Benchmarks need an idle machine."),
         ("README.md", "git clone", "It needs a remote repository."),
         ("README.md", "dotnet test", "It runs the tests."),
-        ("README.md", "xdg-open", "It needs a desktop."),
     ];
 
     private static readonly string Root = Repository.Root();
@@ -42,6 +36,14 @@ public sealed class PageTests
     {
         foreach (var tool in (string[])["ip", "curl", "openssl", "script", "etcd", "etcdctl"])
             Tools.Require(tool);
+        if (Runs(page, "aws "))
+        {
+            Tools.Require("aws");
+            Tools.Require("minio");
+        }
+
+        if (Runs(page, "./pack ") || Runs(page, "dotnet add "))
+            PackageFolder.Require();
         if (Tool.Run("unshare", "--net", "--pid", "--fork", "--mount-proc", "true") is { ExitCode: not 0 } refused)
             Tools.NotRun($"no namespaces can be made here: {refused.Output.Trim()}");
         using var folder = new ProcessFolder();
@@ -64,6 +66,8 @@ public sealed class PageTests
     [InlineData("```csharp\n\n    code\n```\n", "")]
     public void Commands_are_found_in_every_kind_of_block(string page, string expected) =>
         Assert.Equal(expected, string.Join('|', PageCommands.Parse(page)));
+
+    private static bool Runs(string page, string start) => CommandsToRun(page).Any(command => command.StartsWith(start, StringComparison.Ordinal));
 
     private static IEnumerable<string> Commands(string page) => PageCommands.Parse(File.ReadAllText(Path.Combine(Root, page)));
 
