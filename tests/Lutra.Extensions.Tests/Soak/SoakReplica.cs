@@ -12,9 +12,12 @@ internal sealed class SoakReplica : IAsyncDisposable
 {
     public const int CacheKeys = 200;
 
+    private const int SetsPerLease = 1000;
+
     private static readonly byte[] Value = Incompressible.Bytes(1024);
 
     private readonly IHost host;
+    private int setsForADay;
 
     public SoakReplica(string directory, string[] peers, int index)
     {
@@ -34,6 +37,9 @@ internal sealed class SoakReplica : IAsyncDisposable
 
     public ConfigurationManager Settings { get; }
 
+    /// <summary>The leases that entries with an absolute expiration share. They remain until they expire, which is after the test.</summary>
+    public int SharedLeases => (setsForADay + SetsPerLease - 1) / SetsPerLease;
+
     public async Task StartAsync()
     {
         await host.StartAsync();
@@ -47,7 +53,7 @@ internal sealed class SoakReplica : IAsyncDisposable
         var key = $"{random.Next(CacheKeys)}";
         return random.Next(100) switch
         {
-            < 25 => cache.SetAsync(key, Value, new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromDays(1) }),
+            < 25 => SetForADayAsync(cache, key),
             < 40 => cache.SetAsync(key, Value, new() { SlidingExpiration = TimeSpan.FromSeconds(random.Next(2) == 0 ? 5 : 1200) }),
             < 45 => cache.SetAsync($"once/{random.NextInt64()}", Value, new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromSeconds(1) }),
             < 50 => cache.RemoveAsync(key),
@@ -61,6 +67,12 @@ internal sealed class SoakReplica : IAsyncDisposable
     {
         await host.StopAsync();
         await ((IAsyncDisposable)host).DisposeAsync();
+    }
+
+    private Task SetForADayAsync(IDistributedCache cache, string key)
+    {
+        Interlocked.Increment(ref setsForADay);
+        return cache.SetAsync(key, Value, new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromDays(1) });
     }
 
     private async Task LockAsync(string name) => await (await host.Services.GetRequiredService<IDistributedLockProvider>().AcquireLockAsync(name)).DisposeAsync();

@@ -26,7 +26,7 @@ public sealed class SoakTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Disk_memory_leases_and_watches_stay_flat()
+    public async Task Disk_memory_unshared_leases_and_watches_stay_flat()
     {
         var (rounds, operations) = Tier.Pick((2, 1_000), (20, 250_000));
         List<Usage> usage = [];
@@ -36,7 +36,8 @@ public sealed class SoakTests(ITestOutputHelper output) : IAsyncLifetime
             await SettleAsync(round);
             usage.Add(await MeasureAsync());
             output.WriteLine($"{round * operations} operations, {interrupted} interrupted: {usage[^1]}");
-            Assert.InRange(usage[^1].Leases, 1, SoakReplica.CacheKeys + replicas.Length + interrupted);
+            var unsharedLeases = usage[^1].Leases - replicas.Sum(replica => replica.SharedLeases);
+            Assert.InRange(unsharedLeases, 1, SoakReplica.CacheKeys + replicas.Length + interrupted);
             Assert.InRange(usage[^1].Watches, replicas.Length, 4 * replicas.Length);
         }
 
