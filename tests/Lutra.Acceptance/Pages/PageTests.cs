@@ -67,7 +67,8 @@ public sealed class PageTests
     public void Commands_are_found_in_every_kind_of_block(string page, string expected) =>
         Assert.Equal(expected, string.Join('|', PageCommands.Parse(page)));
 
-    private static bool Runs(string page, string start) => CommandsToRun(page).Any(command => command.StartsWith(start, StringComparison.Ordinal));
+    private static bool Runs(string page, string start) =>
+        CommandsToRun(page).Any(command => command.StartsWith(start, StringComparison.Ordinal));
 
     private static IEnumerable<string> Commands(string page) => PageCommands.Parse(File.ReadAllText(Path.Combine(Root, page)));
 

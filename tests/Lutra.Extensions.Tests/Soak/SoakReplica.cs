@@ -37,7 +37,7 @@ internal sealed class SoakReplica : IAsyncDisposable
 
     public ConfigurationManager Settings { get; }
 
-    /// <summary>The leases that entries with an absolute expiration share. They remain until they expire, which is after the test.</summary>
+    /// <summary>The leases that entries with an absolute expiration share. They expire only after the test.</summary>
     public int SharedLeases => (setsForADay + SetsPerLease - 1) / SetsPerLease;
 
     public async Task StartAsync()
