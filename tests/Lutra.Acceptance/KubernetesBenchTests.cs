@@ -23,7 +23,7 @@ public sealed class KubernetesBenchTests
     {
         await using var cluster = await RealCluster.StartAsync(3);
         using var bench = LutraProcess.Start(Line(string.Join(',', cluster.Urls), "--nodes=500", "--pods=300", "--profile=busy", "--round=5", "--seconds=15"));
-        await bench.UntilAsync(() => bench.Output.Contains("1 s: ", StringComparison.Ordinal));
+        await bench.UntilOutputAsync("1 s: ");
         cluster.Process(await cluster.LeaderAsync()).Kill();
         await bench.ExitedAsync(TimeSpan.FromMinutes(5));
         var counts = SoundResult(bench.ExitCode, bench.Output)["counts"]!;

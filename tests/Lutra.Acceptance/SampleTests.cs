@@ -95,7 +95,7 @@ public sealed class SampleTests
             "dotnet", app, $"--contentRoot={folder.Path}", $"--urls={url}",
             $"--Lutra:Address={address}", $"--Lutra:Peers=1={address}", $"--Lutra:Directory={folder.Path}",
         ]));
-        await run.UntilAsync(() => run.Output.Contains("Application started", StringComparison.Ordinal));
+        await run.UntilOutputAsync("Application started");
         return new HttpClient { BaseAddress = new Uri(url) };
     }
 

@@ -42,7 +42,7 @@ public sealed class StartAndStopTests
         await cluster.ReadyAsync(2);
         var waiting = cluster.Process(2);
         waiting.Terminate();
-        await waiting.UntilAsync(() => waiting.Output.Contains("Not stopping yet", StringComparison.Ordinal));
+        await waiting.UntilOutputAsync("Not stopping yet");
         await cluster.ReadyAsync(1);
         cluster.Start(0);
         await waiting.ExitedAsync(Soon);

@@ -75,6 +75,10 @@ internal static class ClusterWaits
         return leader;
     }
 
+    /// <summary>Waits for a text in the output of any node.</summary>
+    public static Task UntilOutputAsync(this RealCluster cluster, string text) =>
+        cluster.UntilAsync(() => Task.FromResult(cluster.Output.Contains(text, StringComparison.Ordinal)));
+
     /// <summary>Repeats a check until it holds. A failed call counts as false.</summary>
     public static async Task UntilAsync(this RealCluster cluster, Func<Task<bool>> holds)
     {

@@ -107,6 +107,9 @@ internal sealed partial class LutraProcess : IDisposable
         }
     }
 
+    /// <summary>Waits for a text in its output. A line may arrive after the effect that it reports is visible.</summary>
+    public Task UntilOutputAsync(string text) => UntilAsync(() => Output.Contains(text, StringComparison.Ordinal));
+
     /// <summary>The last lines of its output.</summary>
     public string Tail(int lines) => output.Text(lines);
 

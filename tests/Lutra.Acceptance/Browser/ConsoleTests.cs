@@ -240,7 +240,7 @@ public sealed class ConsoleTests
         using var folder = new ProcessFolder();
         var port = LoopbackPorts.Next();
         var node = folder.Add(LutraProcess.Start("serve", $"--addr=localhost:{port}", $"--listen=0.0.0.0:{port}", "--insecure-listen", $"--dir={folder.Path}"));
-        await node.UntilAsync(() => node.Output.Contains("Listening on 0.0.0.0", StringComparison.Ordinal));
+        await node.UntilOutputAsync("Listening on 0.0.0.0");
         using var http = new HttpClient { BaseAddress = new Uri($"http://localhost:{port}") };
         Assert.Contains("The console is not available at this address", await http.GetStringAsync("/console/"), StringComparison.Ordinal);
         foreach (var path in new[] { "/console/me", "/console/locks", "/console/cluster", "/console/tree", "/console/search?contains=a" })

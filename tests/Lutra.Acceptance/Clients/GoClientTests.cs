@@ -83,7 +83,7 @@ public sealed class GoClientTests(ITestOutputHelper output)
     private static async Task<LutraProcess> StartAsync(string program, RealCluster cluster, params string[] more)
     {
         var go = LutraProcess.Run([program, $"-endpoints={string.Join(',', cluster.Urls.Select(url => url.Authority))}", .. more]);
-        await go.UntilAsync(() => go.Output.Contains("started", StringComparison.Ordinal));
+        await go.UntilOutputAsync("started");
         return go;
     }
 

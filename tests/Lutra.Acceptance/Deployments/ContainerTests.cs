@@ -27,7 +27,7 @@ public sealed class ContainerTests
         async Task<LutraProcess> StartAsync(string[] arguments)
         {
             var process = folder.Add(container.Start(arguments));
-            await process.UntilAsync(() => process.Output.Contains("data in /data/1", StringComparison.Ordinal));
+            await process.UntilOutputAsync("data in /data/1");
             return process;
         }
     }

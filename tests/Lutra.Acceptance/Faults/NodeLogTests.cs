@@ -12,8 +12,8 @@ public sealed class NodeLogTests
         var witness = cluster.Process((leader + 2) % 3);
         cluster.Process(leader).Pause();
         var (hangs, returns) = ($"Node {leader + 1} is unreachable.", $"Node {leader + 1} is reachable again.");
-        await witness.UntilAsync(() => witness.Output.Contains(hangs, StringComparison.Ordinal));
-        Assert.Contains($"Node {leader + 1} is no longer the leader", witness.Output, StringComparison.Ordinal);
+        await witness.UntilOutputAsync(hangs);
+        await witness.UntilOutputAsync($"Node {leader + 1} is no longer the leader");
 
         // The client asks the hung node first, and then the others.
         var endpoints = $"{cluster.Address(leader)},{cluster.Address(other)}";
@@ -21,7 +21,7 @@ public sealed class NodeLogTests
             Assert.Contains(hangs, (await LutraProcess.RunAsync(command, "--endpoints", endpoints)).Output, StringComparison.Ordinal);
 
         cluster.Process(leader).Continue();
-        await witness.UntilAsync(() => witness.Output.Contains(returns, StringComparison.Ordinal));
+        await witness.UntilOutputAsync(returns);
         Assert.Equal(2, witness.Output.Split(hangs).Length);
     }
 }

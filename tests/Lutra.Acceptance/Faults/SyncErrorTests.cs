@@ -90,6 +90,7 @@ public sealed class SyncErrorTests
             while (!cluster.Process(0).HasExited && Stopwatch.GetElapsedTime(started) < LinkedCluster.Patience)
                 await Task.Delay(20);
             Assert.True(cluster.Process(0).HasExited, $"The sync {1 + (point % NthMax)} failed, and the node goes on:\n{cluster.Process(0).Output}");
+            await cluster.Process(0).ExitedAsync(LinkedCluster.Patience);
             Assert.NotEqual(0, cluster.Process(0).ExitCode);
             Assert.Contains("input/output error", cluster.Process(0).Output, StringComparison.OrdinalIgnoreCase);
             ended++;

@@ -199,7 +199,7 @@ public sealed partial class CheckScriptTests : IDisposable
     {
         FakeDotnet(expression, Hang);
         var run = checkout.Start([.. variables, "./check", "full"]);
-        await run.UntilAsync(() => run.Output.Contains("hanging", StringComparison.Ordinal));
+        await run.UntilOutputAsync("hanging");
         run.Terminate();
         await run.ExitedAsync(TimeSpan.FromMinutes(3));
         await ChildEndedAsync();

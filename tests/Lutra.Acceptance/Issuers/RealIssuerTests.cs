@@ -72,7 +72,7 @@ public sealed class RealIssuerTests : IDisposable
         Assert.Equal("shop/a\notter", await LutraProcess.SucceedAsync(["etcdctl", .. Server, $"--user=web:{token}", "get", "shop/a"]));
 
         var watch = Start("watch", "--prefix", "shop/", "--revision=1", Token);
-        await watch.UntilAsync(() => watch.Output.Contains("otter", StringComparison.Ordinal));
+        await watch.UntilOutputAsync("otter");
         await ApplyAsync(access.Replace("[shop-reader]", "[]", StringComparison.Ordinal));
         await watch.ExitedAsync(TimeSpan.FromMinutes(1));
         Assert.NotEqual(0, (await LutraProcess.RunAsync(["get", "shop/a", Token, .. Server])).ExitCode);
@@ -106,9 +106,9 @@ public sealed class RealIssuerTests : IDisposable
         var first = Write("first", await RenewAsync("30s"));
         var watch = Start("watch", "shop/a", "--revision=1", Token);
         var holder = Start("lock", "shop/lock", Token, "--", "sh", "-c", "echo holding; cat");
-        await holder.UntilAsync(() => holder.Output.Contains("holding", StringComparison.Ordinal));
+        await holder.UntilOutputAsync("holding");
         var waiter = Start("lock", "shop/lock", Token, "--", "echo", "my-turn");
-        await watch.UntilAsync(() => watch.Output.Contains("otter", StringComparison.Ordinal));
+        await watch.UntilOutputAsync("otter");
         await UntilAsync("2", "keys", "--prefix", "shop/lock/", "--count", Root);
 
         // Vault publishes the next key in advance, so only the second rotation brings an unknown one.
@@ -117,7 +117,7 @@ public sealed class RealIssuerTests : IDisposable
         await RenewAsync("1h");
         await UntilAsync("it expired", "get", "shop/a", $"--token-file={first}");
         await RunAsync("put", "shop/a", "renewed", Token);
-        await watch.UntilAsync(() => watch.Output.Contains("renewed", StringComparison.Ordinal));
+        await watch.UntilOutputAsync("renewed");
         Assert.False(holder.HasExited || waiter.HasExited, folder.Story);
         holder.EndInput();
         await waiter.ExitedAsync(TimeSpan.FromMinutes(1));
@@ -129,7 +129,7 @@ public sealed class RealIssuerTests : IDisposable
         node = await ServeAsync();
         await ExpectAsync("otter", "get", "shop/a", Token);
         await UntilAsync("issuer_keys", "doctor", "-o", "json", Root);
-        await node.UntilAsync(() => node.Output.Contains("cannot refresh the keys of the issuer vault", StringComparison.Ordinal));
+        await node.UntilOutputAsync("cannot refresh the keys of the issuer vault");
 
         async Task<string> RenewAsync(string ttl)
         {
@@ -180,7 +180,7 @@ public sealed class RealIssuerTests : IDisposable
             "serve", $"--dir={In("data")}", $"--addr={address}", $"--cert-file={In("node.crt")}", $"--key-file={In("node.key")}",
             "--initial-root-password=secret", "--bcrypt-cost=4", .. flags,
         ]));
-        await node.UntilAsync(() => node.Output.Contains("Listening", StringComparison.Ordinal));
+        await node.UntilOutputAsync("Listening");
         await RunAsync("put", "shop/a", "otter", Root);
         return node;
     }
@@ -209,7 +209,7 @@ public sealed class RealIssuerTests : IDisposable
             "vault", "server", "-dev", "-dev-no-store-token", "-dev-root-token-id=root",
             $"-dev-listen-address={vault.BaseAddress!.Authority}",
         ]));
-        await server.UntilAsync(() => server.Output.Contains("Root Token:", StringComparison.Ordinal));
+        await server.UntilOutputAsync("Root Token:");
         vault.DefaultRequestHeaders.Authorization = new("Bearer", "root");
         return server;
     }

@@ -40,9 +40,9 @@ public sealed class PromptRowTests : IDisposable
     public async Task Row_0_7_without_sync_a_put_gives_a_ticket_and_tells_its_outcome_later()
     {
         var node = Serve("--interactive", "--sync=false", $"--addr=localhost:{LoopbackPorts.Next()}");
-        await node.UntilAsync(() => node.Output.Contains("This node is the leader", StringComparison.Ordinal));
+        await node.UntilOutputAsync("This node is the leader");
         await node.WriteAsync("put name KnociDB\n");
-        await node.UntilAsync(() => node.Output.Contains("\nTicket 1: Success (revision ", StringComparison.Ordinal));
+        await node.UntilOutputAsync("\nTicket 1: Success (revision ");
         Assert.True(node.Output.IndexOf("\nTicket 1\n", StringComparison.Ordinal) is > 0 and var ticket && ticket < node.Output.IndexOf("Ticket 1: Success", StringComparison.Ordinal));
     }
 
@@ -53,13 +53,13 @@ public sealed class PromptRowTests : IDisposable
         var port = LoopbackPorts.Next();
         var node = LutraProcess.Under(Terminal, "serve", "--id=1", $"--addr=localhost:{port}", $"--dir={nodes.Path}");
         nodes.Add(node);
-        await node.UntilAsync(() => node.Output.Contains("Type help", StringComparison.Ordinal));
+        await node.UntilOutputAsync("Type help");
         foreach (var line in (string[])["Node ID:         1", "Cluster ID:      1", $"Address:         localhost:{port}", "Data directory:", "Sync mode:       true", "Cluster members:", "Log:"])
             Assert.Contains(line, node.Output, StringComparison.Ordinal);
         await node.UntilAsync(() => File.Exists(Path.Combine(nodes.Path, "1.log")) && ReadShared(Path.Combine(nodes.Path, "1.log")).Contains("This node is the leader", StringComparison.Ordinal));
         Assert.DoesNotContain("This node is the leader", node.Output, StringComparison.Ordinal);
         await node.WriteAsync("put k 'two words'\r");
-        await node.UntilAsync(() => node.Output.Contains("Success", StringComparison.Ordinal));
+        await node.UntilOutputAsync("Success");
         await node.WriteAsync("get k\r");
         await node.UntilAsync(() => node.Output.Split('\n').Any(line => line.EndsWith("two words", StringComparison.Ordinal)));
         await node.WriteAsync("exit\r");
@@ -94,7 +94,7 @@ public sealed class PromptRowTests : IDisposable
     public async Task Row_0_20_at_the_prompt_SIGTERM_shuts_the_node_down()
     {
         var node = Serve("--interactive", $"--addr=localhost:{LoopbackPorts.Next()}");
-        await node.UntilAsync(() => node.Output.Contains("This node is the leader", StringComparison.Ordinal));
+        await node.UntilOutputAsync("This node is the leader");
         node.Terminate();
         await node.ExitedAsync(Soon);
         Assert.Equal(0, node.ExitCode);
@@ -116,7 +116,7 @@ public sealed class PromptRowTests : IDisposable
     public async Task Row_2_14_the_timings_of_the_seeds_elect_a_leader()
     {
         var node = Serve($"--addr=localhost:{LoopbackPorts.Next()}", "--heartbeat-interval=50", "--election-timeout=300");
-        await node.UntilAsync(() => node.Output.Contains("This node is the leader", StringComparison.Ordinal));
+        await node.UntilOutputAsync("This node is the leader");
     }
 
     // The log is written at any time, so its lines may stand between two answers.

@@ -39,7 +39,7 @@ public sealed class RowTests : IDisposable
     public async Task Row_0_8_commands_from_a_pipe_at_a_nodes_own_prompt_end_with_a_graceful_stop()
     {
         var node = Serve("--id=1", $"--addr=localhost:{LoopbackPorts.Next()}", $"--dir={nodes.Path}", "--interactive");
-        await node.UntilAsync(() => node.Output.Contains("This node is the leader", StringComparison.Ordinal));
+        await node.UntilOutputAsync("This node is the leader");
         await node.WriteAsync("put name KnociDB\nget name\nleader\nhelp\nexit\n");
         await node.ExitedAsync(Soon);
         Assert.Equal(0, node.ExitCode);

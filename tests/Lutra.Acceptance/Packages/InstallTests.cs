@@ -21,7 +21,7 @@ public sealed class InstallTests
         var address = $"localhost:{LoopbackPorts.Next()}";
         using (var node = user.Start(lutra, "serve", "--addr", address, "--dir", "data"))
         {
-            await node.UntilAsync(() => node.Output.Contains("is the leader in term", StringComparison.Ordinal));
+            await node.UntilOutputAsync("is the leader in term");
             Assert.Equal("OK", await user.RunAsync(lutra, "put", "name", "otter", "--endpoints", address));
             Assert.Equal("otter", await user.RunAsync(lutra, "get", "name", "--endpoints", address));
         }

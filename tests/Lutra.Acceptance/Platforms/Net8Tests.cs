@@ -31,11 +31,11 @@ public sealed class Net8Tests
         var (address, url) = ($"localhost:{LoopbackPorts.Next()}", $"http://localhost:{LoopbackPorts.Next()}");
         using var node = user.Start(
             [.. LutraProcess.Program, "serve", $"--addr={address}", "--cert-file=1.crt", "--key-file=1.key", "--trusted-ca-file=ca.crt", "--client-cert-auth=true"]);
-        await node.UntilAsync(() => node.Output.Contains("is the leader in term", StringComparison.Ordinal));
+        await node.UntilOutputAsync("is the leader in term");
         using var web = user.Start(
             dotnet, "Web/bin/Debug/net8.0/Web.dll", $"--urls={url}", $"--store:Endpoints=https://{address}", $"--store:Transport={transport}",
             "--store:CaFile=ca.crt", "--store:CertFile=web.crt", "--store:KeyFile=web.key", "--store:AddIdempotencyKeys=true", "--store:Timeout=00:01:00");
-        await web.UntilAsync(() => web.Output.Contains("Application started", StringComparison.Ordinal));
+        await web.UntilOutputAsync("Application started");
 
         using var http = new HttpClient { BaseAddress = new Uri(url) };
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(3));

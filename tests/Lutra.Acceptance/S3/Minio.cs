@@ -60,7 +60,7 @@ internal sealed class Minio : IDisposable
             "env", "-i", $"HOME={folder.Path}", "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_CI_CD=1", $"MINIO_ROOT_USER={AccessKey}", $"MINIO_ROOT_PASSWORD={SecretKey}",
             Tools.Find("minio")!, "server", $"--address={Endpoint.Authority}", $"--certs-dir={folder.Path}/certs", $"{folder.Path}/data",
         ]));
-        await process.UntilAsync(() => process.Output.Contains("API: ", StringComparison.Ordinal));
+        await process.UntilOutputAsync("API: ");
     }
 
     public void Dispose() => folder.Dispose();

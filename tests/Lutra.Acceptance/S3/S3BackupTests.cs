@@ -60,7 +60,7 @@ public sealed class S3BackupTests
         await cluster.Client.PutAsync("name", "otter");
 
         await UntilAsync("The signature was rejected. Check AWS_SECRET_ACCESS_KEY.", "doctor", $"--endpoints={cluster.Address(0)}");
-        Assert.Contains("Check AWS_SECRET_ACCESS_KEY", cluster.Output, StringComparison.Ordinal);
+        await cluster.UntilOutputAsync("Check AWS_SECRET_ACCESS_KEY");
         Assert.DoesNotContain("hunter2", cluster.Output, StringComparison.Ordinal);
     }
 

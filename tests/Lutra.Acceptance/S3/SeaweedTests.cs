@@ -67,7 +67,7 @@ public sealed class SeaweedTests : IDisposable
             $"-master.port={LoopbackPorts.Next()}", $"-volume.port={LoopbackPorts.Next()}", $"-filer.port={LoopbackPorts.Next()}",
             .. grpcPorts.Select(each => $"-{each.Key}.port.grpc={each.Value}"),
         ]));
-        await process.UntilAsync(() => process.Output.Contains("Start Seaweed S3 API Server", StringComparison.Ordinal));
+        await process.UntilOutputAsync("Start Seaweed S3 API Server");
         var config = new AmazonS3Config { ServiceURL = endpoint.AbsoluteUri, ForcePathStyle = true, MaxErrorRetry = 8 };
         using var client = new AmazonS3Client(Minio.AccessKey, Minio.SecretKey, config);
         await client.PutBucketAsync("bucket");

@@ -32,13 +32,19 @@ public sealed class TlsTests : IDisposable
         (_, said) = await LutraProcess.RunAsync("get", "name", "--server", $"localhost:{ports[1]}", "--timeout", "5");
         Assert.Contains("write https://", said, StringComparison.Ordinal);
 
-        // The certificates of one node are renewed, and the others must reconnect to it.
+        // A node checks its files when a connection is opened, at most once a second.
         Assert.Equal(0, (await LutraProcess.RunAsync("cert", "init", "--dir", certificates, "1=localhost")).ExitCode);
+        await Poll.UntilAsync(async () =>
+        {
+            await WhenReadyAsync(["get", "name", "--server", $"localhost:{ports[0]}", .. shown]);
+            return nodes.Started[0].Output.Contains("Loaded new certificates", StringComparison.Ordinal);
+        });
+
+        // Another node must be able to reconnect to it.
         nodes.Started[1].Kill();
         nodes.Add(LutraProcess.Start("serve", "--config", Path.Combine(certificates, "2.conf"), $"--addr=localhost:{ports[1]}", $"--dir={nodes.Path}", peers));
         await WhenReadyAsync(["get", "name", "--server", $"localhost:{ports[1]}", .. shown]);
         await WhenReadyAsync(["get", "name", "--server", $"localhost:{ports[0]}", .. shown]);
-        Assert.Contains("Loaded new certificates", nodes.Started[0].Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class ChangedSourceTests
 
         // An election between the save and the discard leaves a file on two nodes.
         var file = SavedFiles(lutra)[0];
-        Assert.Contains(file, lutra.Output, StringComparison.Ordinal);
+        await lutra.UntilOutputAsync(file);
         await lutra.UntilPrintsAsync($"restored or replaced.*{file}", "doctor");
         await lutra.UntilPrintsAsync($"restored or replaced.*{file}", "follow", "status");
         await lutra.UntilAsync(async () =>
@@ -102,7 +102,7 @@ public sealed class ChangedSourceTests
         await etcd.ReadyAsync();
         await etcd.Client.PutAsync("b", "1");
         await lutra.UntilEqualAsync(etcd);
-        Assert.Contains("The source was restored or replaced", lutra.Output, StringComparison.Ordinal);
+        await lutra.UntilOutputAsync("The source was restored or replaced");
         Assert.Empty(SavedFiles(lutra));
     }
 
@@ -118,7 +118,7 @@ public sealed class ChangedSourceTests
         lutra.More = [$"--follow={stray.Endpoints},{etcd.Endpoints}"];
         await lutra.FollowAsync();
         await lutra.UntilEqualAsync(etcd);
-        Assert.Contains("belong to different clusters", lutra.Output, StringComparison.Ordinal);
+        await lutra.UntilOutputAsync("belong to different clusters");
         Assert.Empty(SavedFiles(lutra));
     }
 

@@ -167,7 +167,7 @@ public sealed class FollowTests
         proxy.Heal();
         await lutra.UntilEqualAsync(etcd);
         Assert.Equal(LutraError.Compacted, (await Assert.ThrowsAsync<LutraException>(async () => await watch.MoveNextAsync())).Error);
-        Assert.Contains("The source was compacted at revision", lutra.Output, StringComparison.Ordinal);
+        await lutra.UntilOutputAsync("The source was compacted at revision");
     }
 
     [Fact]

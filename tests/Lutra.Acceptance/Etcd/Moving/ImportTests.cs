@@ -109,7 +109,7 @@ public sealed class ImportTests : IAsyncLifetime
 
         using (var first = LutraProcess.Start(Arguments("--without-users")))
         {
-            await first.UntilAsync(() => first.Output.Contains("copy:", StringComparison.Ordinal));
+            await first.UntilOutputAsync("copy:");
             first.Kill();
         }
 
@@ -126,7 +126,7 @@ public sealed class ImportTests : IAsyncLifetime
         // It copies one revision of etcd, whatever comes later.
         async Task WriteOnAsync()
         {
-            await again.UntilAsync(() => again.Output.Contains("copy:", StringComparison.Ordinal));
+            await again.UntilOutputAsync("copy:");
             await Theirs.PrintAsync("put", "many/000000002", "later");
             await Theirs.PrintAsync("put", "zzz", "later");
         }

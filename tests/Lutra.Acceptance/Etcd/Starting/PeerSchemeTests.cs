@@ -37,7 +37,7 @@ public sealed class PeerSchemeTests : IDisposable
     public async Task A_member_that_is_added_with_http_is_still_dialled_with_TLS()
     {
         var process = Start(machines[0], "https", machines[..1]);
-        await process.UntilAsync(() => process.Output.Contains("ready to serve client requests", StringComparison.Ordinal));
+        await process.UntilOutputAsync("ready to serve client requests");
         using var listener = new TcpListener(IPAddress.Loopback, machines[1].PeerPort);
         listener.Start();
         var url = $"http://{listener.LocalEndpoint}";

@@ -117,7 +117,7 @@ public sealed class StartTests : IDisposable
         site.Start(EtcdProgram.Lutra, SettingsForm.Flags, [.. Options(first), "initial-cluster-token=ours"]);
         var joining = site.Start(EtcdProgram.Lutra, SettingsForm.Flags,
             [.. Options(second), $"initial-cluster=first={PeerUrl(first)},second={PeerUrl(second)}", "initial-cluster-state=existing"]);
-        await joining.UntilAsync(() => joining.Output.Contains("No member was added", StringComparison.Ordinal));
+        await joining.UntilOutputAsync("No member was added");
         await site.UntilAsync("the node has joined", async () =>
         {
             await site.CallAsync(ClientUrl(first), "cluster/member/add", new() { ["peerURLs"] = new JsonArray(PeerUrl(second)) });
