@@ -10,11 +10,15 @@ internal sealed record Latencies(Latency Puts, Latency Reads)
 {
     private const int Calls = 100;
 
+    // Not timed: a leader finds that a follower's disk is slow only by replicating writes to it.
+    private const int WarmUpCalls = 10;
+
     /// <summary>Measures at all of <paramref name="nodes"/> at once. Each figure is that of the worst node. No call may fail.</summary>
     public static Latencies Measure(MistakeWorld world, IReadOnlyList<SimulatedNode> nodes, TimeSpan interval)
     {
         var scheduler = world.Cluster.Scheduler;
         var samples = nodes.Select(node => (Node: node, Puts: new List<TimeSpan>(), Reads: new List<TimeSpan>())).ToArray();
+        var unanswered = 0;
         string? failure = null;
         foreach (var (node, puts, reads) in samples)
         {
@@ -23,20 +27,24 @@ internal sealed record Latencies(Latency Puts, Latency Reads)
             Repeat(reads, respond => node.Requests.Read(new RangeOperation(KeyRange.Single(key)), respond));
         }
 
-        world.Until(() => samples.All(each => each.Puts.Count + each.Reads.Count == 2 * Calls), "calls are not answered");
+        world.Until(() => unanswered == 0, "calls are not answered");
         return failure is null
             ? new Latencies(Latency.WorstOf(samples.Select(each => each.Puts)), Latency.WorstOf(samples.Select(each => each.Reads)))
             : throw new ViolationException($"{SlowCluster.Invariant}: a call failed: {failure}");
 
         void Repeat(List<TimeSpan> durations, Action<Action<Response>> call)
         {
-            for (var number = 0; number < Calls; number++)
+            for (var number = 0; number < WarmUpCalls + Calls; number++)
             {
                 var delay = interval * (number + world.Random.NextDouble());
                 var began = scheduler.Now + delay;
+                var isTimed = number >= WarmUpCalls;
+                unanswered++;
                 scheduler.After(delay, () => call(response =>
                 {
-                    durations.Add(scheduler.Now - began);
+                    unanswered--;
+                    if (isTimed)
+                        durations.Add(scheduler.Now - began);
                     failure ??= response.IsDone ? null : response.Message;
                 }));
             }
