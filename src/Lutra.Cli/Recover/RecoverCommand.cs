@@ -61,8 +61,12 @@ internal sealed class RecoverCommand : OfflineCommand
 
         if (recovery.Best is not { } best)
         {
-            foreach (var folder in recovery.Folders.Where(_ => writer.IsJson))
-                ErrorOutput.Write($"{folder.Folder}: {folder.Fault}");
+            if (writer.IsJson)
+            {
+                foreach (var folder in recovery.Folders)
+                    ErrorOutput.Write($"{folder.Folder}: {folder.Fault}");
+            }
+
             ErrorOutput.Write("None of these directories can be used.");
             return ExitCode.Error;
         }

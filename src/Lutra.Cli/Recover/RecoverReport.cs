@@ -47,7 +47,11 @@ internal static class RecoverReport
                 + "directories do not contain. If you can still get one of their directories, add it and start again."
             : "No acknowledged write is lost: each one reached at least one of these directories.";
         if (loss.UncertainEntries > 0)
-            yield return $"The last {loss.UncertainEntries} log entries may not have been committed. They are kept, so writes with an unknown outcome may appear.";
+        {
+            var entries = loss.UncertainEntries == 1 ? "log entry" : $"{loss.UncertainEntries} log entries";
+            yield return $"The last {entries} may not have been committed. "
+                + "The whole log is kept, so writes with an unknown outcome may appear.";
+        }
     }
 
     public static JsonArray FoldersJson(Recovery recovery) => new([.. recovery.Folders.Select(folder => (JsonNode)(folder.Fault is { } fault

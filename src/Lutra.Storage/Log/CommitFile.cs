@@ -51,14 +51,14 @@ internal sealed class CommitFile : IStage, IDisposable
 
     private static ReadOnlySpan<byte> Magic => "LUTRACMT"u8;
 
-    /// <summary>Reads the position and changes nothing; zero if the file is missing or damaged.</summary>
+    /// <summary>Reads the position and changes nothing; zero if the file is missing, damaged or unreadable.</summary>
     public static LogPosition Read(IFiles files, LogIdentity identity)
     {
         try
         {
             return files.Exists(Path) ? Decode(SlotFile.Read(files, Path, Magic, identity, ValueBytes)) : LogPosition.Zero;
         }
-        catch (DamagedFileException)
+        catch (DiskException)
         {
             return LogPosition.Zero;
         }

@@ -125,7 +125,7 @@ public sealed class RecoverTests
         leader.PowerCut();
         using (var recovery = Open(cluster, leader))
         {
-            Assert.True(recovery.Loss!.UncertainEntries > 0);
+            Assert.Equal(1UL, recovery.Loss!.UncertainEntries);
             Assert.True(recovery.Loss is { HasMajority: false, MayHaveLost: true, Voters: 3, Majority: 2 });
             Assert.Equal([leader.Label], recovery.Loss.Here);
             Assert.Equal(2, recovery.Loss.Missing.Count);

@@ -28,7 +28,6 @@ internal sealed class Survivor : IDisposable
     private Survivor(IDisposable folderLock, NodeIdentity identity, ClusterId cluster, TableStore tables, KeyspaceStore keyspace, ReplicatedLog log)
     {
         (this.folderLock, Identity, Cluster, this.tables, this.keyspace, this.log) = (folderLock, identity, cluster, tables, keyspace, log);
-        Committed = keyspace.Applied;
         Term = log.HardState.Term;
     }
 
@@ -42,8 +41,8 @@ internal sealed class Survivor : IDisposable
     /// <summary>The durable term.</summary>
     public Term Term { get; }
 
-    /// <summary>The position of the tables, which are committed.</summary>
-    public LogPosition Committed { get; }
+    /// <summary>The last position that is known to be committed.</summary>
+    public LogPosition Committed { get; private init; }
 
     /// <summary>The end of the log, which is applied.</summary>
     public LogPosition Last => keyspace.Applied;
@@ -79,10 +78,12 @@ internal sealed class Survivor : IDisposable
             keyspace.ClusterStartMillis = identity.ClusterStartMillis;
             if (!keyspace.HasBegun)
                 keyspace.Begin(begun.ClusterProposal.Configuration);
-            log = ReplicatedLog.Open(
-                files, still, new LogIdentity(begun.ClusterProposal.Cluster, identity.Node), new LogOptions(), new LogEvents(_ => { }, _ => { }, _ => { }, _ => { }));
+            var owner = new LogIdentity(begun.ClusterProposal.Cluster, identity.Node);
+            log = ReplicatedLog.Open(files, still, owner, new LogOptions(), new LogEvents(_ => { }, _ => { }, _ => { }, _ => { }));
+            var saved = CommitFile.Read(files, owner);
             var opened = new Survivor(folderLock, identity, begun.ClusterProposal.Cluster, tables, keyspace, log)
             {
+                Committed = saved.Index > keyspace.Applied.Index && LogRecovery.Holds(log, saved) ? saved : keyspace.Applied,
                 IsRefusedCopy = new EvidenceFile(files, identity.Node, still, warn: _ => { }).Load()?.Verdict is not null,
             };
             foreach (var entry in LogRecovery.Recover(log, keyspace).Tail)
