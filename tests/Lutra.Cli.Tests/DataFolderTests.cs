@@ -32,7 +32,7 @@ public sealed class DataFolderTests : IDisposable
     [Fact]
     public async Task Another_name_continues_a_restored_node_that_has_not_run_yet()
     {
-        var snapshot = Path.Combine(folder, "backup.lutra");
+        var snapshot = Path.Combine(folder, "store.lutra");
         await using (var node = await StartAsync("a"))
         {
             await foreach (var piece in node.SnapshotAsync())

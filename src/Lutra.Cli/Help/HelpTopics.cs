@@ -238,12 +238,12 @@ internal static class HelpTopics
             "The data directory needs room for two copies of the store during the restore."),
         ["backup export"] = new(["lutra backup export /mnt/backup --time '10m ago' --prefix app/ app.jsonl"], Backups),
         ["backup snapshot"] = new(["lutra backup snapshot /mnt/backup --time '10m ago' store.db"], Backups),
-        ["snapshot"] = new(["lutra snapshot save backup.lutra", "lutra snapshot inspect backup.lutra"]),
+        ["snapshot"] = new(["lutra snapshot save store.lutra", "lutra snapshot inspect store.lutra"]),
         ["snapshot save"] = new(
-            ["lutra snapshot save backup.lutra", "lutra snapshot save backup.lutra --force --local"], "0; 1 the file cannot be written; 5 no server available.",
+            ["lutra snapshot save store.lutra", "lutra snapshot save store.lutra --force --local"], "0; 1 the file cannot be written; 5 no server available.",
             "The file appears only after it was written completely and verified. - writes to standard output."),
-        ["snapshot restore"] = new(["lutra snapshot restore backup.lutra --id 1 --dir new-data", "lutra snapshot restore backup.lutra --id 2 --dir new-data", "lutra snapshot restore etcd.db --revision-jump 0", "lutra snapshot restore member/snap/db --skip-hash-check"], Files),
-        ["snapshot inspect"] = new(["lutra snapshot inspect backup.lutra", "lutra snapshot inspect backup.lutra -o json", "lutra snapshot status etcd.db"], "0 the snapshot is valid; 1 it is corrupt or cannot be read."),
+        ["snapshot restore"] = new(["lutra snapshot restore store.lutra --id 1 --dir new-data", "lutra snapshot restore store.lutra --id 2 --dir new-data", "lutra snapshot restore etcd.db --revision-jump 0", "lutra snapshot restore member/snap/db --skip-hash-check"], Files),
+        ["snapshot inspect"] = new(["lutra snapshot inspect store.lutra", "lutra snapshot inspect store.lutra -o json", "lutra snapshot status etcd.db"], "0 the snapshot is valid; 1 it is corrupt or cannot be read."),
         ["recover"] = new(
             ["lutra recover lutra-data                   asks for confirmation", "lutra recover /mnt/node2/2 /mnt/node3/3 --to new-data", "lutra recover lutra-data --snapshot left.lutra --yes"],
             "0 done; 1 not confirmed, or the directories cannot be used; 2 invalid command line."),

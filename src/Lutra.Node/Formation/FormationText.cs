@@ -76,7 +76,7 @@ internal static class FormationText
             return $"The peer list of {name} differs:{has}{(has.Length > 0 && lacks.Length > 0 ? ";" : "")}{lacks}. "
                 + $"Set the same {state.Self.Names[OptionTable.Peers]} on all nodes.";
         }
-        return peerView.Settled ? null : $"Waiting for {name}, which reports an error in its peer list. See its log.";
+        return peerView.Settled ? null : $"Waiting for {name}, which reports a conflict among the listed nodes. See its log.";
     }
 
     private static string Missing(FormationState state)

@@ -133,13 +133,13 @@ public sealed class ChartLifecycleTests : KubernetesTest
         await Cluster.HealthyAsync(3);
         await Cluster.HelmAsync("replicas=3");
         await Cluster.FirstPod.ExecAsync("lutra", "put", "name", "otter");
-        await Cluster.FirstPod.Redirect($"> {Cluster.Home}/backup.lutra").ExecAsync("lutra", "snapshot", "save", "-");
+        await Cluster.FirstPod.Redirect($"> {Cluster.Home}/store.lutra").ExecAsync("lutra", "snapshot", "save", "-");
 
         await Cluster.ShellAsync("kubectl delete pvc --all --wait=false; kubectl delete pod --all --wait=false");
         await Cluster.UntilAsync(() => Cluster.Runner.Pods.Count(pod => pod is { HasStarted: true, IsReady: false } && pod.Log.Contains("--join forbids", StringComparison.Ordinal)) == 3);
         foreach (var pod in Cluster.Runner.Pods)
         {
-            var (exitCode, output) = await pod.Container.Redirect($"< {Cluster.Home}/backup.lutra").TryExecAsync("lutra", "snapshot", "restore", "-", "--id", pod.Pod.Name(), "--dir", "/data/restored");
+            var (exitCode, output) = await pod.Container.Redirect($"< {Cluster.Home}/store.lutra").TryExecAsync("lutra", "snapshot", "restore", "-", "--id", pod.Pod.Name(), "--dir", "/data/restored");
             Assert.True(exitCode == 0, output);
         }
 

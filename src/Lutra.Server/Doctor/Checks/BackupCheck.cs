@@ -102,7 +102,7 @@ internal static class BackupCheck
     private static Finding? OfOtherTimelines(MemberReport best) => best.BackupOtherTimelines is { } others
         ? new Finding(
             "backup_other_timeline", null, FindingLevel.Warning, $"The backup destination has another history of this cluster: {others}.",
-            "A copy of a node writes there too, or data directories were moved or replaced by older copies. Stop any such copy. "
+            "A clone of a node writes there too, or data directories were moved or replaced by older copies. Stop any clone. "
             + $"This cluster's timeline is {best.BackupTimeline}, and it never deletes the others.",
             Acknowledge)
         : null;
