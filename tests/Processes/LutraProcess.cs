@@ -133,8 +133,17 @@ internal sealed partial class LutraProcess : IDisposable
     /// <summary>Sends SIGTERM.</summary>
     public void Terminate() => Signal(15);
 
-    /// <summary>Sends SIGSTOP. The process pauses until <see cref="Continue"/>.</summary>
-    public void Pause() => Signal(19);
+    /// <summary>Sends SIGSTOP and waits for its delivery. The process pauses until <see cref="Continue"/>.</summary>
+    public void Pause()
+    {
+        Signal(19);
+
+        // The other threads keep serving requests until the one that receives the signal is scheduled.
+        if (!SpinWait.SpinUntil(IsStopped, TimeSpan.FromMinutes(1)))
+            throw new TimeoutException($"Still running after SIGSTOP:\n{Output}");
+
+        bool IsStopped() => File.ReadAllText($"/proc/{Id}/status").Contains("State:\tT", StringComparison.OrdinalIgnoreCase);
+    }
 
     /// <summary>Sends SIGCONT.</summary>
     public void Continue() => Signal(18);
