@@ -117,15 +117,22 @@ public sealed class SharedPortTests
         Assert.StartsWith("HTTP/1.1 414 ", await ReadToEndAsync(socket), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_silent_connection_is_dropped()
+    [Theory]
+    [InlineData("")]
+    [InlineData("PR")]
+    public async Task A_silent_connection_is_dropped(string sent)
     {
         await using var server = await RunningServer.StartAsync(options => options with { ClassifyTimeout = TimeSpan.FromMilliseconds(50) });
-        using var silent = await server.DialAsync();
-        using var slow = await server.DialAsync();
-        await slow.SendAsync("PR"u8.ToArray());
-        await ReadToEndAsync(silent);
-        await ReadToEndAsync(slow);
+        try
+        {
+            using var silent = await server.DialAsync();
+            await silent.SendAsync(Encoding.ASCII.GetBytes(sent));
+            Assert.Empty(await ReadToEndAsync(silent));
+        }
+        catch (SocketException reset) when (reset.SocketErrorCode == SocketError.ConnectionReset)
+        {
+            // On a busy machine the timeout expires before the test has sent anything.
+        }
     }
 
     [Fact]

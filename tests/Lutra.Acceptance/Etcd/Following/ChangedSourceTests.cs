@@ -19,6 +19,10 @@ public sealed class ChangedSourceTests
         await new RandomWrites(etcd.Client, seed: 3, leasesExpire: false).RunAsync(100);
         var older = await etcd.SaveAsync();
         await lutra.FollowAsync();
+        await lutra.UntilEqualAsync(etcd);
+
+        // No time before the first base copy can be restored.
+        await lutra.UntilAsync(async () => await LutraProcess.RunAsync("backup", "export", backup, "-") is (0, _));
         await etcd.Client.PutAsync("lost", "only here");
         await lutra.UntilEqualAsync(etcd);
         var (before, time) = (await etcd.PortraitAsync(), DateTimeOffset.UtcNow);
@@ -47,7 +51,8 @@ public sealed class ChangedSourceTests
         await lutra.UntilAsync(async () =>
             (await LutraProcess.RunAsync("backup", "export", backup, "-")) is (0, var keys)
             && keys.Contains("other", StringComparison.Ordinal));
-        Assert.Matches("^0 .*only here", Line(await LutraProcess.RunAsync("backup", "export", backup, $"--time={time:O}", "-")));
+        var exported = await LutraProcess.SucceedAsync([.. LutraProcess.Program, "backup", "export", backup, $"--time={time:O}", "-"]);
+        Assert.Contains("only here", exported, StringComparison.Ordinal);
 
         await using var restored = new LutraStore(1);
         await LutraProcess.SucceedAsync([.. LutraProcess.Program, "snapshot", "restore", file, "--id=1", $"--dir={restored.Folder}"]);
