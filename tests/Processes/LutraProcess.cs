@@ -39,7 +39,7 @@ internal sealed partial class LutraProcess : IDisposable
 
     public int Id => process.Id;
 
-    /// <summary>All output so far, of both streams.</summary>
+    /// <summary>All output so far, of both streams. Lines keep their order only within a stream.</summary>
     public string Output => output.Text();
 
     /// <summary>The command that runs an assembly or a native binary.</summary>

@@ -104,7 +104,8 @@ public sealed class MemberTests
         await cluster.Client.PutAsync("name", "otter");
         cluster.Process(2).Kill();
         Directory.Delete(Path.Combine(cluster.Folder, "3"), recursive: true);
-        Assert.StartsWith("Member 3 was removed and will be replaced by a new node", await LutraProcess.LineAsync("member", "replace", "3", "--server", cluster.Address(0)), StringComparison.Ordinal);
+        var replaced = await LutraProcess.LineAsync("member", "replace", "3", "--server", cluster.Address(0));
+        Assert.Matches("(?m)^Member 3 was removed and will be replaced by a new node", replaced);
         cluster.Start(2);
         await cluster.ReadyAsync(2);
         await VotesAsync(cluster.Client, "3", cluster.Address(2));
