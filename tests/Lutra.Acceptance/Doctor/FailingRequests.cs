@@ -85,7 +85,13 @@ internal static class FailingRequests
     public static async Task OverloadAsync()
     {
         await using var cluster = await DoctorCluster.StartAsync(1, "--memory-limit=256MiB");
-        await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => OverwriteAsync(cluster.Client(1), count: 1, sizeBytes: 1_000_000)));
+
+        // On a busy machine the writes of one burst can arrive too slowly to overload the node.
+        await Poll.UntilAsync(async () =>
+        {
+            await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => OverwriteAsync(cluster.Client(1), count: 1, sizeBytes: 1_000_000)));
+            return (await cluster.FindingsAsync()).Any(finding => finding.Text.Contains("throttled", StringComparison.Ordinal));
+        });
         Assert.EndsWith("raise --memory-limit.", (await cluster.FindsAsync("throttled")).Advice, StringComparison.Ordinal);
 
         cluster.Start(1, "--memory-limit=2GiB");
