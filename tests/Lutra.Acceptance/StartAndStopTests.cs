@@ -72,7 +72,7 @@ public sealed class StartAndStopTests
     [InlineData("--addr=0.0.0.0:{free}")]
     [InlineData("--addr=localhost:{free}", "--peer-addr=localhost:{taken}")]
     [InlineData("--addr=localhost:{free}", "--cert-file={folder}/broken.pem", "--key-file={folder}/broken.pem")]
-    public async Task A_refused_start_leaves_no_cluster_in_the_folder(params string[] options)
+    public async Task A_refused_start_prints_no_stack_trace_and_leaves_no_cluster_in_the_folder(params string[] options)
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
@@ -84,6 +84,7 @@ public sealed class StartAndStopTests
         var hasIdentity = File.Exists(Path.Combine(folder, "1", "identity"));
         Directory.Delete(folder, recursive: true);
         Assert.NotEqual(0, exitCode);
+        Assert.DoesNotContain("   at ", output, StringComparison.Ordinal);
         Assert.False(hasIdentity, output);
     }
 

@@ -20,7 +20,8 @@ internal sealed record ServeLog(LogLevel Level, bool IsJson, IReadOnlyList<strin
     /// <param name="promptLog">The file that replaces the terminal while that shows a prompt; null without a prompt.</param>
     public ILoggerFactory Open(NodeMode mode, string? promptLog) => PrintableLogging.Create(builder =>
     {
-        builder.SetLevels(Level);
+        // The host logs a failed start with a stack trace before it throws. The command reports the exception in one line.
+        builder.SetLevels(Level).AddFilter("Microsoft.Extensions.Hosting", Level == LogLevel.Debug ? LogLevel.Warning : LogLevel.Critical);
         var json = IsJson ? new JsonLog(hasEtcdFields: mode == NodeMode.Etcd) : null;
         var outputs = promptLog is not null && Outputs is [StandardError or StandardOutput] ? [promptLog] : Outputs;
         foreach (var output in outputs)
