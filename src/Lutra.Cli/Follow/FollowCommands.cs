@@ -4,7 +4,7 @@ namespace Lutra.Cli.Follow;
 
 internal static class FollowCommands
 {
-    public static Command Create() => new("follow", "Compares a cluster with the store that serve --follow copies, and takes over from it")
+    public static Command Create() => new("follow", "Compares a standby (serve --follow) with its source, and takes over from it")
     {
         new FollowStatusCommand(),
         new FollowCompareCommand(),

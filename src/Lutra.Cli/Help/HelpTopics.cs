@@ -229,7 +229,7 @@ internal static class HelpTopics
             "0 done, or only shown; 1 the backup is damaged, or cannot be read or changed."),
         ["backup renew"] = new(
             ["lutra backup renew /mnt/backup"], "0 requested; 1 the backup cannot be read or changed.",
-            "It leaves the request in the destination, and does not wait for the copy."),
+            "It leaves the request in the destination, and does not wait for the base copy."),
         ["backup acknowledge"] = new(
             ["lutra backup acknowledge", "lutra backup acknowledge -o json"], "0; 5 no server available.",
             "It covers what 'lutra doctor' reports now: gaps, the damage that the last verification found, and other timelines."),

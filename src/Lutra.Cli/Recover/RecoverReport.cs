@@ -32,7 +32,10 @@ internal static class RecoverReport
         foreach (var folder in recovery.Folders.Where(folder => folder.Fault is not null))
             ErrorOutput.Write(folder.Fault!);
         foreach (var folder in recovery.Folders.Where(folder => folder.IsRefusedCopy))
-            Console.Out.WriteLine($"{Shown(folder.Folder)} was refused as a copy. It may lack writes, so its node counts as missing.");
+        {
+            Console.Out.WriteLine(
+                $"{Shown(folder.Folder)} was refused as an older copy or a clone. It may lack writes, so its node counts as missing.");
+        }
     }
 
     public static IEnumerable<string> Lines(LossReport loss)
