@@ -67,6 +67,21 @@ public sealed class StartAndStopTests
         await cluster.Client.PutAsync("name", "otter");
     }
 
+    [Fact]
+    public async Task A_starting_node_does_not_lock_the_directory_of_another_that_may_be_starting_too()
+    {
+        await using var cluster = new RealCluster(new(3));
+        await cluster.Start(0).UntilOutputAsync("data in");
+        cluster.Kill(0);
+
+        // First as a new node beside the only existing one, then on its own data.
+        await cluster.Start(1).UntilOutputAsync("data in");
+        await cluster.Start(1).UntilOutputAsync("data in");
+
+        // The file names the last process that held the lock.
+        Assert.Equal($"{cluster.Process(0).Id}", await File.ReadAllTextAsync(Path.Combine(cluster.DataDirectory(0), "lock")));
+    }
+
     [Theory]
     [InlineData("--addr=localhost:{taken}")]
     [InlineData("--addr=0.0.0.0:{free}")]

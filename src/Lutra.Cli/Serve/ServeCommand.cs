@@ -60,7 +60,7 @@ internal static class ServeCommand
         var origin = node.OriginOf(OptionTable.Dir);
         if (DataFolder.FindMistake(node.Directory, origin, node.Label, node.ClusterName) is { } mistake)
             errors.Add(mistake);
-        return StoredNodes.FindOnlyNode(node.Directory, node.Label) is { AwaitsFirstStart: true } restored
+        return StoredNodes.FindUnusedRestore(node.Directory, node.Label) is { } restored
             ? options with { Notes = [$"Node {node.Label} starts empty: the snapshot in {node.Directory} was restored for --id {restored.Label}."] }
             : options;
     }

@@ -10,8 +10,6 @@ namespace Lutra.Node.Hosting;
 /// <summary>Works on data folders while no node runs on them.</summary>
 public static class FolderTools
 {
-    private const string IdentityName = IdentityFile.Path;
-
     /// <summary>
     /// Opens the remaining folders of a cluster, to inspect them and to create a new cluster from one. Locks them until disposed.
     /// </summary>
@@ -31,8 +29,8 @@ public static class FolderTools
     /// <summary>The nodes in a data folder, ordered by id. Reads their identities, so it locks each of them for a moment.</summary>
     /// <exception cref="IOException">The folder cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">The folder cannot be read.</exception>
-    public static IReadOnlyList<StoredNode> FindNodes(string directory) => !Directory.Exists(directory) ? []
-        : [.. Directory.EnumerateDirectories(directory).Where(each => File.Exists(Path.Combine(each, IdentityName))).Order(StringComparer.Ordinal).Select(ReadNode)];
+    public static IReadOnlyList<StoredNode> FindNodes(string directory) =>
+        [.. NodeFoldersIn(directory).Select(folder => ReadNode(folder, locks: true))];
 
     /// <summary>Creates a new cluster from the most complete folder.</summary>
     /// <param name="directory">Contains one folder per node id. The folder of the recovered node must not exist in it, or be empty.</param>
@@ -88,13 +86,17 @@ public static class FolderTools
         }
     }
 
-    private static StoredNode ReadNode(string folder)
+    internal static string[] NodeFoldersIn(string directory) => !Directory.Exists(directory) ? []
+        : [.. Directory.EnumerateDirectories(directory).Where(IsNodeFolder).Order(StringComparer.Ordinal)];
+
+    /// <param name="locks">Whether to find out if the node is in use. A process that starts on it at that moment is refused.</param>
+    internal static StoredNode ReadNode(string folder, bool locks)
     {
         var label = Path.GetFileName(folder);
         try
         {
             var files = new OsFiles(folder);
-            using var held = files.Lock(IdentityFile.LockPath);
+            using var held = locks ? files.Lock(IdentityFile.LockPath) : null;
             var identity = IdentityFile.Read(files);
             return new StoredNode(label, identity.ClusterName, identity.Formation is Begun, IsInUse: false)
             {
@@ -113,14 +115,16 @@ public static class FolderTools
         }
     }
 
+    private static bool IsNodeFolder(string folder) => File.Exists(Path.Combine(folder, IdentityFile.Path));
+
     private static IEnumerable<string> NodeFolders(string folder)
     {
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
         if (!Directory.Exists(full))
             throw new LutraException(LutraError.InvalidArgument, $"The directory {folder} does not exist.");
-        if (File.Exists(Path.Combine(full, IdentityName)))
+        if (IsNodeFolder(full))
             return [full];
-        string[] inside = [.. Directory.EnumerateDirectories(full).Where(each => File.Exists(Path.Combine(each, IdentityName))).Order(StringComparer.Ordinal)];
+        var inside = NodeFoldersIn(full);
         return inside.Length > 0
             ? inside
             : throw new LutraException(LutraError.InvalidArgument, $"{folder} is not a data directory and does not contain one. Specify a node's data directory, such as ./lutra-data/1, or its parent.");
