@@ -145,7 +145,7 @@ public sealed class LutraServer : IAsyncDisposable
         catch (Exception failure)
         {
             await application.DisposeAsync();
-            if (ListenException.Explain(address, failure, names) is { } explained)
+            if (ListenException.Explain(addresses, failure, names) is { } explained)
                 throw explained;
             throw;
         }

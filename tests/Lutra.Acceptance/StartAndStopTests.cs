@@ -103,18 +103,22 @@ public sealed class StartAndStopTests
         Assert.False(hasIdentity, output);
     }
 
-    [Fact]
-    public async Task A_port_in_use_is_said_and_the_process_ends()
+    [Theory]
+    [InlineData("--listen")]
+    [InlineData("--listen-more")]
+    [InlineData("--listen-metrics")]
+    public async Task A_port_in_use_is_reported_with_its_option_also_in_the_log_file(string option)
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
-        var port = ((IPEndPoint)taken.LocalEndpoint).Port;
-        var folder = Directory.CreateTempSubdirectory("lutra-acceptance-").FullName;
-        var (exitCode, output) = await LutraProcess.RunAsync("serve", $"--addr=localhost:{port}", $"--dir={folder}");
-        Directory.Delete(folder, recursive: true);
-        Assert.Equal(1, exitCode);
-        Assert.Contains($"{port}", output, StringComparison.Ordinal);
-        Assert.Contains("use", output, StringComparison.Ordinal);
+        await using var cluster = new RealCluster(new(1));
+        var log = Path.Combine(cluster.Folder, "node.log");
+        var node = cluster.Start(0, $"{option}={taken.LocalEndpoint}", $"--log-outputs={log}");
+        await node.ExitedAsync(Soon);
+        Assert.Equal(1, node.ExitCode);
+        var expected = $@"{taken.LocalEndpoint} is in use .* {option}\.";
+        Assert.Matches(expected, node.Output);
+        Assert.Matches(expected, await File.ReadAllTextAsync(log));
     }
 
     [Fact]

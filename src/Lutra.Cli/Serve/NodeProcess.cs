@@ -66,7 +66,16 @@ internal static class NodeProcess
         var announcing = SystemdNotifier.RunAsync(
             node, Environment.GetEnvironmentVariable(SystemdNotifier.SocketVariable), SystemdNotifier.Interval, log.Said, ended.Token);
         host.Started = () => log.Said(Banner(options, $"{host.Address}"));
-        await host.StartAsync(options.Api with { Logging = logging }, cancellationToken);
+        try
+        {
+            await host.StartAsync(options.Api with { Logging = logging }, cancellationToken);
+        }
+        catch (Exception fault) when (fault is not OperationCanceledException && !options.Log.IsPlainStandardError)
+        {
+            log.Write(new NodeEvent(NodeEventLevel.Error, fault.Message));
+            throw;
+        }
+
         if (options.AddressNote is { } chosen)
             log.Said(chosen);
 

@@ -14,6 +14,9 @@ internal sealed record ServeLog(LogLevel Level, bool IsJson, IReadOnlyList<strin
     private const string StandardError = "stderr";
     private const string StandardOutput = "stdout";
 
+    /// <summary>Whether its reader would also see an error that the command prints.</summary>
+    public bool IsPlainStandardError => !IsJson && Outputs is [StandardError];
+
     public static ServeLog From(OptionValues values, List<string> errors) =>
         new(LevelOf(values, errors), values.Get(OptionTable.LogFormat) == "json", values.Get(OptionTable.LogOutputs));
 

@@ -114,7 +114,7 @@ internal sealed class IdentityFile : IDisposable
         created.Commit();
     }
 
-    /// <summary>Reads the identity without starting the node. The caller holds the folder's lock.</summary>
+    /// <summary>Reads the identity without starting the node. Without the folder's lock, the result may be outdated.</summary>
     /// <exception cref="DamagedFileException">Both copies are damaged, or there is none.</exception>
     public static NodeIdentity Read(IFiles files)
     {

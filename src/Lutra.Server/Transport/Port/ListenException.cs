@@ -1,6 +1,7 @@
+using System.Net;
 using System.Net.Sockets;
 using Lutra.Node;
-using Microsoft.AspNetCore.Connections;
+using Lutra.Server.Transport.Port;
 
 namespace Lutra.Server.Port;
 
@@ -17,20 +18,27 @@ public sealed class ListenException : IOException
         + $"set {names[OptionTable.InsecureListen]} if the network is trusted.",
         null);
 
-    /// <returns>Null for a failure without an explanation.</returns>
-    internal static ListenException? Explain(ListenAddress address, Exception failure, OptionNames names)
-    {
-        var option = (names == OptionNames.Serve ? $"{names[OptionTable.Addr]} or " : "") + names[OptionTable.Listen];
-        for (var cause = failure; cause is not null; cause = cause.InnerException)
-        {
-            if (cause is AddressInUseException or SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse })
-                return new($"{address} is in use by another process. Stop it, or choose another address with {option}.", failure);
-            if (cause is SocketException { SocketErrorCode: SocketError.AccessDenied })
-                return new($"Listening on {address} is not permitted: ports below 1024 usually require privileges. Choose another with {option}.", failure);
-            if (cause is SocketException { SocketErrorCode: SocketError.AddressNotAvailable })
-                return new($"{address} is not an address of this machine. Choose one with {option}; 0.0.0.0 means all interfaces.", failure);
-        }
+    /// <summary>Notes the endpoint on a failure to bind it, for <see cref="Explain"/>. Kestrel passes on only the exception.</summary>
+    internal static void Annotate(SocketException fault, EndPoint endpoint) => fault.Data[nameof(EndPoint)] = endpoint;
 
-        return null;
+    /// <returns>Null unless an address could not be bound.</returns>
+    internal static ListenException? Explain(ServerAddresses addresses, Exception failure, OptionNames names)
+    {
+        var cause = failure;
+        while (cause is not (null or SocketException))
+            cause = cause.InnerException;
+        if (cause is not SocketException fault || fault.Data[nameof(EndPoint)] is not IPEndPoint local)
+            return null;
+        var (address, option) = addresses.OriginOf(local, names);
+        var message = fault.SocketErrorCode switch
+        {
+            SocketError.AddressAlreadyInUse => $"{address} is in use by another process. Stop it, or choose another address with {option}.",
+            SocketError.AccessDenied =>
+                $"Listening on {address} is not permitted: ports below 1024 usually require privileges. Choose another with {option}.",
+            SocketError.AddressNotAvailable =>
+                $"{address} is not an address of this machine. Choose one with {option}; 0.0.0.0 means all interfaces.",
+            _ => $"Cannot listen on {address}: {fault.Message.TrimEnd('.')}. Choose another address with {option}.",
+        };
+        return new(message, failure);
     }
 }

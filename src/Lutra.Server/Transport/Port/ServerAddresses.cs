@@ -38,10 +38,24 @@ internal sealed record ServerAddresses(IReadOnlyList<ServerListener> Clients, IR
             : new(clients, metrics) { Late = late };
     }
 
-    public bool IsLate(IPEndPoint local) => Late.Any(listener => listener.Address.Port == local.Port
-        && (listener.Address.Ip?.Equals(local.Address) ?? IPAddress.IsLoopback(local.Address)));
+    public bool IsLate(IPEndPoint local) => Late.Any(listener => Binds(listener, local));
 
     public bool IsForMetrics(IPAddress? localIp, int localPort) => Metrics.Any(listener => listener.Covers(localIp, localPort));
+
+    /// <summary>The configured address for which the server binds an endpoint, and the option that sets it.</summary>
+    public (ListenAddress Address, string Option) OriginOf(IPEndPoint local, OptionNames names)
+    {
+        if (Metrics.FirstOrDefault(listener => Binds(listener, local)) is { } metrics)
+            return (metrics.Address, names[OptionTable.ListenMetrics]);
+
+        // etcd has one option for all client addresses.
+        if (Clients.Skip(1).FirstOrDefault(listener => Binds(listener, local)) is { } more)
+            return (more.Address, names[names == OptionNames.Etcd ? OptionTable.Listen : OptionTable.ListenMore]);
+        return (First, (names == OptionNames.Serve ? $"{names[OptionTable.Addr]} or " : "") + names[OptionTable.Listen]);
+    }
+
+    private static bool Binds(ServerListener listener, IPEndPoint local) =>
+        listener.Address.Port == local.Port && (listener.Address.Ip?.Equals(local.Address) ?? IPAddress.IsLoopback(local.Address));
 
     // An address that is named with both schemes accepts both. Each port 0 is another address.
     private static ServerListener[] Parse(IEnumerable<string> addresses, bool isTlsDefault) =>

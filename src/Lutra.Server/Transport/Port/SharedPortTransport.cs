@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Lutra.Node.Platform;
 using Lutra.Server.Logging;
+using Lutra.Server.Port;
 using Lutra.Server.Transport.Sockets;
 using Lutra.Server.Transport.Tls;
 using Microsoft.AspNetCore.Connections;
@@ -63,8 +64,12 @@ internal sealed class SharedPortTransport(
             socket.Listen(Backlog);
             return socket;
         }
-        catch (SocketException fault) when (fault.SocketErrorCode == SocketError.AddressAlreadyInUse)
+        catch (SocketException fault)
         {
+            ListenException.Annotate(fault, endpoint);
+            if (fault.SocketErrorCode != SocketError.AddressAlreadyInUse)
+                throw;
+
             // After any other exception Kestrel would go on with one of the two loopback addresses.
             throw new AddressInUseException(fault.Message, fault);
         }
