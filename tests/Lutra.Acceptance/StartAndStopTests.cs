@@ -103,6 +103,18 @@ public sealed class StartAndStopTests
         Assert.False(hasIdentity, output);
     }
 
+    [Fact]
+    public async Task An_address_in_use_is_reported_with_the_options_that_change_it()
+    {
+        using var taken = new TcpListener(IPAddress.Loopback, 0);
+        taken.Start();
+        var port = ((IPEndPoint)taken.LocalEndpoint).Port;
+        await using var cluster = new RealCluster(new(1));
+        var (exitCode, output) = await LutraProcess.RunAsync("serve", $"--addr=localhost:{port}", $"--dir={cluster.Folder}");
+        Assert.Equal(1, exitCode);
+        Assert.Matches($@":{port} is in use .* --addr or --listen\.", output);
+    }
+
     [Theory]
     [InlineData("--listen")]
     [InlineData("--listen-more")]

@@ -1,5 +1,6 @@
 using Lutra.Cli.Etcd;
 using Lutra.Cli.Serve;
+using Lutra.Hosting;
 using Lutra.Node.Hosting;
 using Lutra.Node.Restore;
 
@@ -32,17 +33,30 @@ public sealed class DataFolderTests : IDisposable
     [Fact]
     public async Task Another_name_continues_a_restored_node_that_has_not_run_yet()
     {
-        var snapshot = Path.Combine(folder, "store.lutra");
-        await using (var node = await StartAsync("a"))
-        {
-            await foreach (var piece in node.SnapshotAsync())
-                await File.AppendAllBytesAsync(snapshot, piece);
-        }
-
-        Directory.Delete(Path.Combine(folder, "a"), recursive: true);
-        FolderTools.Restore(snapshot, new RestoreOptions { Directory = folder, Label = "restored" }, _ => { });
-
+        await RestoreAsync("restored");
         Assert.Equal("restored", Parse("b").Node.Label);
+    }
+
+    [Fact]
+    public async Task Only_a_restore_for_another_id_that_has_not_run_counts_as_unused()
+    {
+        await RestoreAsync("restored");
+        Assert.Equal("restored", StoredNodes.FindUnusedRestore(folder, "b")?.Label);
+        Assert.Null(StoredNodes.FindUnusedRestore(folder, "restored"));
+
+        await (await LutraNode.StartAsync(new() { Directory = folder, Label = "restored", ListenForPeers = false })).DisposeAsync();
+        Assert.Null(StoredNodes.FindUnusedRestore(folder, "b"));
+    }
+
+    [Fact]
+    public async Task The_nodes_of_a_folder_are_listed_by_id_and_running_ones_are_marked()
+    {
+        await using var running = await StartAsync("b");
+        await (await StartAsync("a")).DisposeAsync();
+        Directory.CreateDirectory(Path.Combine(folder, "lost+found"));
+
+        Assert.Equal([("a", false), ("b", true)], FolderTools.FindNodes(folder).Select(node => (node.Label, node.IsInUse)));
+        Assert.Empty(FolderTools.FindNodes(Path.Combine(folder, "missing")));
     }
 
     [Theory]
@@ -78,6 +92,19 @@ public sealed class DataFolderTests : IDisposable
         var options = EtcdCommand.Parse([$"--name={name}", $"--data-dir={folder}"], new Dictionary<string, string>(), errors);
         Assert.Empty(errors);
         return options;
+    }
+
+    private async Task RestoreAsync(string label)
+    {
+        var snapshot = Path.Combine(folder, "store.lutra");
+        await using (var node = await StartAsync("a"))
+        {
+            await foreach (var piece in node.SnapshotAsync())
+                await File.AppendAllBytesAsync(snapshot, piece);
+        }
+
+        Directory.Delete(Path.Combine(folder, "a"), recursive: true);
+        FolderTools.Restore(snapshot, new RestoreOptions { Directory = folder, Label = label }, _ => { });
     }
 
     private async Task<LutraNode> StartAsync(string label)
