@@ -1,4 +1,5 @@
 using Lutra.Hosting;
+using Lutra.Node.Hosting;
 
 namespace Lutra.Cli.Serve;
 
@@ -15,7 +16,7 @@ internal static class DataFolder
         if (!Directory.Exists(directory) || StoredNodes.Find(directory, label) is not null)
             return null;
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
-        if (File.Exists(Path.Combine(full, "identity")))
+        if (FolderTools.IsNodeFolder(full))
             return $"{option} is {directory}, which is the directory of a single node. Specify the directory that contains it: {option} {Path.GetDirectoryName(full)}, with the node's id {Path.GetFileName(full)}.";
         var member = Path.Combine(full, "member");
         if (!IsEtcd(member) && IsEtcd(full))

@@ -115,7 +115,7 @@ public static class FolderTools
         }
     }
 
-    private static bool IsNodeFolder(string folder) => File.Exists(Path.Combine(folder, IdentityFile.Path));
+    internal static bool IsNodeFolder(string folder) => File.Exists(Path.Combine(folder, IdentityFile.Path));
 
     private static IEnumerable<string> NodeFolders(string folder)
     {

@@ -48,7 +48,7 @@ internal sealed record ServerAddresses(IReadOnlyList<ServerListener> Clients, IR
         if (Metrics.FirstOrDefault(listener => Binds(listener, local)) is { } metrics)
             return (metrics.Address, names[OptionTable.ListenMetrics]);
 
-        // etcd has one option for all client addresses.
+        // etcd's option is a list, so it also stands for the further addresses.
         if (Clients.Skip(1).FirstOrDefault(listener => Binds(listener, local)) is { } more)
             return (more.Address, names[names == OptionNames.Etcd ? OptionTable.Listen : OptionTable.ListenMore]);
         return (First, (names == OptionNames.Serve ? $"{names[OptionTable.Addr]} or " : "") + names[OptionTable.Listen]);
