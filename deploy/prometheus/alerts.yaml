@@ -111,7 +111,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has other backup settings than its cluster, or has found the timeline of a copy. Run lutra doctor."
+          summary: "{{ $labels.instance }} has other backup settings than its cluster, or has found the timeline of a clone. Run lutra doctor."
       - alert: LutraBackupVerificationFailed
         expr: lutra_backup_verify_failed == 1
         labels:

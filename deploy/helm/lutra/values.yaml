@@ -81,7 +81,7 @@ backup:
     caSecret: ""
 
 follow:
-  # Begin as a read-only copy of the etcd at these endpoints, such as [https://etcd1:2379], until "lutra follow takeover".
+  # Begin as a read-only standby of the etcd at these endpoints, such as [https://etcd1:2379], until "lutra follow takeover".
   # Set auth.enabled=false with it: the cluster gets its users from the source, and requires a login if the source does.
   endpoints: []
   # A Secret with the key "user": NAME:PASSWORD of a user of the source with the role root. Commands in a pod use it too.

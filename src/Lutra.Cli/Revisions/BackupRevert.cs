@@ -44,7 +44,7 @@ internal sealed class BackupRevert : IDisposable
             if (!isChosen && await RetainedAsync(cluster, request.Range, default, cancellationToken) < reached)
             {
                 throw new BackupException(
-                    $"The backup has revision {reached}, which the cluster has not reached, so a copy of the cluster may have written it. "
+                    $"The backup has revision {reached}, which the cluster has not reached, so a clone of the cluster may have written it. "
                     + "To use it all the same, name its --timeline from 'lutra backup list'.");
             }
 

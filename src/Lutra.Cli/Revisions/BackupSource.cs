@@ -35,7 +35,7 @@ internal sealed record BackupSource(BackupSession Session, string? Timeline, str
             if (await findWritten(Interrupted) is { } written && own.Exists(name => name.ToString() == written))
                 return (this with { Timeline = written, Others = own.FindAll(name => name.ToString() != written) }, true);
             throw new BackupException(
-                $"The backup has several histories of this cluster, and one may be that of a copy: {string.Join(", ", own)}. "
+                $"The backup has several timelines of this cluster, and one may be that of a clone: {string.Join(", ", own)}. "
                 + "Choose one with --timeline. The cluster writes none of them, or does not say which.");
         }
 
@@ -78,7 +78,7 @@ internal sealed record BackupSource(BackupSession Session, string? Timeline, str
         {
             throw new BackupException(
                 $"{refusal.Message}{Environment.NewLine}Only the timeline that the cluster writes was read. Its others may be earlier "
-                + $"ones or those of a copy. See 'lutra backup list', and choose one with --timeline: {string.Join(", ", Others)}.",
+                + $"ones or those of a clone. See 'lutra backup list', and choose one with --timeline: {string.Join(", ", Others)}.",
                 refusal);
         }
     }

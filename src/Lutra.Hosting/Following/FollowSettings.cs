@@ -66,13 +66,13 @@ internal sealed record FollowSettings(
     {
         if (Tls?.Files.CertificateFile is not null && server is not { ClientCertificateRequired: true })
         {
-            return "The source is read with a client certificate, but its copy and the takeover need none. "
+            return "The source is read with a client certificate, but this standby and its takeover need none. "
                 + $"Set {Names[OptionTable.ClientCertAuth]} and {Names[OptionTable.TrustedCaFile]}, "
                 + $"or remove {Names[OptionTable.FollowCert]} if the source does not require it.";
         }
 
         return server is null && Endpoints.All(endpoint => endpoint.Scheme == Uri.UriSchemeHttps)
-            ? "The source uses TLS, but its copy is served in cleartext. "
+            ? "The source uses TLS, but this standby serves its data in cleartext. "
                 + $"Set {Names[OptionTable.CertFile]} and {Names[OptionTable.KeyFile]}."
             : null;
     }

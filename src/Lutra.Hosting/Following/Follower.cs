@@ -64,7 +64,7 @@ internal sealed class Follower : IFollower, IDisposable
         }
         catch (Exception kept) when (kept is IOException or UnauthorizedAccessException)
         {
-            context.Warn($"Cannot delete the files of an interrupted copy: {kept.Message}");
+            context.Warn($"Cannot delete the files of an interrupted full sync: {kept.Message}");
         }
 
         await Task.WhenAll(MonitorAsync(context, stop), SurveyAsync(context, stop), LeadAsync(context, stop))

@@ -49,7 +49,7 @@ internal sealed class SourceCopy(SourceLink link, Mirrors mirrors, SourceCluster
         }
 
         if ((await context.Node.StatusAsync(stop)).OutOfSpace)
-            throw new LutraException(LutraError.NoSpace, "The copy waits for space. Free the leader's disk, or raise its quota.");
+            throw new LutraException(LutraError.NoSpace, "The full sync waits for space. Free the leader's disk, or raise its quota.");
         source.Downloads.Grow();
         if (await TryCopyAsync(position, stop) is { } changes)
             return changes;

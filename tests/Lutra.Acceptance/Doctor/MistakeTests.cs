@@ -140,7 +140,7 @@ public sealed class MistakeTests
         var clone = cluster.Run([], [.. cluster.CommandOf(3).Select(word => word
             .Replace(cluster.Address(3), cluster.PeerAddress(3), StringComparison.Ordinal)
             .Replace(cluster.DirectoryOf(3), cluster.PathOf("clone"), StringComparison.Ordinal))]);
-        Assert.Null((await cluster.FindsAsync("A second process ran as node 3", advice: "Stop the copy")).Command);
+        Assert.Null((await cluster.FindsAsync("A second process ran as node 3", advice: "Stop the clone")).Command);
 
         clone.Kill();
         await cluster.HealthyAsync();

@@ -142,7 +142,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
         var copies = Path.Combine(node.Backup, "copies");
         foreach (var branch in (int[])[2, 3])
             await new DirectoryDestination(copies).PutAsync($"{(own with { Branch = branch }).Directory}verified/1", new byte[1], default);
-        Assert.Contains("several histories", (await node.RunAsync(1, [.. revert[..^1], copies])).Errors, StringComparison.Ordinal);
+        Assert.Contains("several timelines", (await node.RunAsync(1, [.. revert[..^1], copies])).Errors, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -45,7 +45,7 @@ public sealed class RetentionChangeTests
         Assert.Equal("1", original.Restored("n", new() { Timeline = $"{name}", Revision = 2 }));
         Assert.Equal(BackupOptions.RetentionDefault, destination.Reader[name].FindPromise()?.Retention);
         Assert.Single(copy.LogLines, line => line.Contains("keeps its longer retention", StringComparison.Ordinal));
-        var warning = hasOriginalRestarted ? "wants to shorten the retention" : "does a copy of them run elsewhere";
+        var warning = hasOriginalRestarted ? "wants to shorten the retention" : "does a clone run elsewhere";
         Assert.Single(original.LogLines, line => line.Contains(warning, StringComparison.Ordinal));
     }
 

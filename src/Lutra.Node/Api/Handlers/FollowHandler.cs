@@ -52,14 +52,14 @@ internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOpt
     public async ValueTask ConfirmReadAsync(Consistency consistency, CancellationToken cancellationToken)
     {
         if (State is not { HasCopy: true } state)
-            throw new LutraException(LutraError.Unavailable, $"This cluster follows {Source}, and its copy is not complete yet.");
+            throw new LutraException(LutraError.Unavailable, $"This cluster follows {Source}, and its full sync is not complete yet.");
         if (consistency != Consistency.Linearizable)
             return;
         var (before, deadlineMillis) = (Revision, clock.NowMillis + options.RequestTimeoutMillis);
         if (options.Follower is not { } follower)
             throw Unconfirmed("this node was started without the source");
         if (!state.IsStreaming)
-            throw Unconfirmed("its copy is not current");
+            throw Unconfirmed("its data is not current");
         SourcePosition source;
         try
         {
@@ -180,5 +180,5 @@ internal sealed class FollowHandler(NodeLoop loop, NodeClock clock, LutraNodeOpt
 
     private LutraException Unconfirmed(string reason) => new(
         LutraError.Unavailable,
-        $"This cluster follows {Source} and cannot serve a linearizable read: {reason}. A serializable read returns its copy.");
+        $"This cluster follows {Source} and cannot serve a linearizable read: {reason}. A serializable read returns its data.");
 }

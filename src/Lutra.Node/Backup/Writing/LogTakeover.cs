@@ -98,9 +98,9 @@ internal sealed class LogTakeover(BackupContext context, Archive archive, Upload
     private void Branch(TimelineName timeline, BackupPoint applied, FoundLog found)
     {
         var reason = found == FoundLog.OfOriginal
-            ? "This node has started in another directory, so it may be a copy of one that still runs."
+            ? "This node has started in another directory, so it may be a clone of one that still runs."
             : $"The backup timeline {timeline} has writes that this cluster does not have. Were its data directories replaced by older "
-                + "copies, or does a copy of them run elsewhere?";
+                + "copies, or does a clone run elsewhere?";
         var branch = timeline with { Branch = log.Branches().Append(timeline).Max(name => name.Branch) + 1 };
         Start(branch, applied, after: -1, $"{reason} Starting the timeline {branch}.");
     }

@@ -45,7 +45,7 @@ internal sealed class RetentionChange(BackupContext context)
 
         string[] notices = [.. names.Where(name => name.StartsWith(RetentionPromise.NoticePrefix, StringComparison.Ordinal))];
         if (last is not null && notices.Any(notice => notice != OwnNotice))
-            Warn($"Another cluster, probably a copy of this one, wants to shorten the retention of the backup timeline {timeline.Name}.");
+            Warn($"Another cluster, probably a clone of this one, wants to shorten the retention of the backup timeline {timeline.Name}.");
         timeline.Delete(notices);
         waiting = null;
         return Own;
@@ -60,7 +60,7 @@ internal sealed class RetentionChange(BackupContext context)
             context.Log(new NodeEvent(
                 NodeEventLevel.Information,
                 $"The backup timeline {timeline.Name} has a longer retention than this node, which stays in force for "
-                + $"{waitMillis / 1000} s, in case this cluster is a copy."));
+                + $"{waitMillis / 1000} s, in case this cluster is a clone."));
         }
 
         var isNoticeDeleted = waiting is { HasNotice: true } && !hasNotice;
@@ -69,7 +69,7 @@ internal sealed class RetentionChange(BackupContext context)
         var hasWaited = nowMillis - sinceMillis >= waitMillis;
         if (!isNoticeDeleted && !(hasWaited && HasLaterBranch(timeline)))
             return hasWaited;
-        Warn($"The backup timeline {timeline.Name} keeps its longer retention, because this cluster may be a copy of one that needs it.");
+        Warn($"The backup timeline {timeline.Name} keeps its longer retention, because this cluster may be a clone of one that needs it.");
         return false;
     }
 

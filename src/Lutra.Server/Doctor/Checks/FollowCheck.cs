@@ -26,7 +26,7 @@ internal static class FollowCheck
             new Finding(
                 "standby_has_data", null, FindingLevel.Problem,
                 $"This cluster does not follow {state.Source}, because it has data of its own.",
-                $"It accepts writes. Remove the source from its options, or, to replace its data by a copy, {CopyAnew}")
+                $"It accepts writes. Remove the source from its options, or, to replace its data with the source's, {CopyAnew}")
             {
                 Over = "No node has a source that the cluster cannot follow.",
             },
@@ -84,7 +84,7 @@ internal static class FollowCheck
         {
             yield return new Finding(
                 "standby_behind", null, FindingLevel.Warning, $"This cluster is {FollowText.Lag(lag)} behind its source.",
-                "Linearizable reads fail, and a compaction in the source may force a new copy. Check the disks and the network.")
+                "Linearizable reads fail, and a compaction in the source may force a full sync. Check the disks and the network.")
             {
                 Over = "This cluster has caught up with its source.",
             };
@@ -97,11 +97,11 @@ internal static class FollowCheck
         {
             FollowPhases.Copying when state.Reason is { } reason => new Finding(
                 "standby_copying", null, FindingLevel.Warning, "This cluster is copying its source again.",
-                $"{reason} Until the copy is complete, " + (state is { Discarded: true, Revision: 1 }
+                $"{reason} Until the full sync is complete, " + (state is { Discarded: true, Revision: 1 }
                     ? "it serves no keys and cannot take over."
                     : $"it serves revision {state.Revision} and can take over only by force."))
             {
-                Over = "The new copy of the source has ended.",
+                Over = "The full sync has ended.",
             },
             FollowPhases.Diverged => new Finding(
                 "source_diverged", null, FindingLevel.Problem, $"The history of {state.Source} does not continue that of this cluster.",
@@ -135,7 +135,7 @@ internal static class FollowCheck
         if (state.ComparisonSkipped)
         {
             yield return new Finding(
-                "source_not_compared", null, FindingLevel.Note, "The copy is not compared with the source on a schedule.",
+                "source_not_compared", null, FindingLevel.Note, "The standby is not compared with the source on a schedule.",
                 "Only the source's leader answers, and a hash would delay all writes. List its other members, or run at a quiet time:",
                 "lutra follow compare");
         }
@@ -152,7 +152,7 @@ internal static class FollowCheck
             yield return new Finding(
                 "source_keys_differ", null, FindingLevel.Problem, FollowText.Of(differs),
                 "A takeover is refused. Check whether the members of the source agree, with 'etcdctl endpoint hashkv'. "
-                + $"To copy anew, {CopyAnew}")
+                + $"To start a new full sync, {CopyAnew}")
             {
                 Over = "The keys no longer differ from the source's.",
             };

@@ -55,7 +55,7 @@ internal static class RefusalCheck
         };
         var restart = $"If the current directory of node {member.Name} exists, start the node with it.";
         if (evidence.Reason == RefusalKind.OlderCopy)
-            restart = $"A copy catches up once all members are running; its log says what it waits for. {restart}";
+            restart = $"An older copy catches up once all members are running; its log says what it waits for. {restart}";
 
         // Members cannot be changed without a leader.
         return cluster.HasLeader
@@ -71,7 +71,7 @@ internal static class RefusalCheck
         RefusalKind.Clone => new Finding(
             "clone", refusal.Name, FindingLevel.Warning,
             $"A second process ran as node {refusal.Name} at {refusal.Address}, on a copy of its directory.",
-            "It was refused, and the member is intact. Stop the copy and delete its directory. This finding clears after a minute.")
+            "It was refused, and the member is intact. Stop the clone and delete its directory. This finding clears after a minute.")
         {
             Over = $"No second process runs as node {refusal.Name} any more.",
         },
