@@ -38,8 +38,19 @@ public sealed class HistoryCommandTests : IAsyncLifetime
         Assert.Contains("--yes", unconfirmed.Errors, StringComparison.Ordinal);
         Assert.Equal("restore", Json(await RunAsync(0, "undo", "4", "--prefix", "app/b", "--dry-run", "--yes", "-o", "json")).GetProperty("undo").GetString());
         Assert.Equal(4, node.Node.Revision.Value);
-        Assert.Contains("Restored 2 keys.", (await RunAsync(0, "undo", "4", "--yes")).Output, StringComparison.Ordinal);
+        var confirmed = await RunAsync(0, "undo", "4", "--yes");
+        Assert.Contains("Restored 2 keys.", confirmed.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("Would", confirmed.Output, StringComparison.Ordinal);
         Assert.Empty((await RunAsync(0, "diff", "--from", time, "-o", "plain")).Output);
+    }
+
+    [Fact]
+    public async Task A_confirmed_undo_warns_when_it_takes_a_key_from_its_lease()
+    {
+        await RunAsync(0, "put", "owner", "nobody");
+        await RunAsync(0, "put", "owner", "me", "--ttl", "1h");
+
+        Assert.Contains("takes 1 key away from a lease", (await RunAsync(0, "undo", "3", "--yes")).Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -25,7 +25,11 @@ internal abstract class Reversal<T>
         var plan = await PlanAsync(text, choices.IsDryRun, isJson, cancellationToken);
         if (plan.Keys == 0)
             return ReportNothing(text);
-        if (choices.IsDryRun || plan.Writes == 0)
+        var endsWithPlan = choices.IsDryRun || plan.Writes == 0;
+        var summary = endsWithPlan || !choices.IsConfirmed ? plan.Summary(Words, isDone: false) : [];
+        foreach (var line in summary.Concat(WarningsOf(plan)))
+            await text.WriteLineAsync(line);
+        if (endsWithPlan)
             return plan.ExitCode;
         if (!choices.IsConfirmed && !await Confirmation.AskAsync(Question, cancellationToken))
             return ExitCode.Error;
@@ -70,15 +74,18 @@ internal abstract class Reversal<T>
 
         if (plan.Keys > shown)
             await text.WriteLineAsync($"  ... and {Plural.Of(plan.Keys - shown, "more key")}; --dry-run lists all");
-        foreach (var line in plan.Summary(Words, isDone: false))
-            await text.WriteLineAsync(line);
+        return plan;
+    }
+
+    private IEnumerable<string> WarningsOf(RevertTally plan)
+    {
+        if (plan.LeaseWarning is { } warning)
+            yield return warning;
         if (plan.Writes > 0 && !plan.IsAtomic)
         {
-            await text.WriteLineAsync(
-                $"This is too large for one transaction, so clients will see it happen in batches. If it is interrupted, {ResumeAdvice}");
+            yield return "This is too large for one transaction, so clients will see it happen in batches. "
+                + $"If it is interrupted, {ResumeAdvice}";
         }
-
-        return plan;
     }
 
     private async Task<RevertTally> WriteAsync(long keys, bool isJson, CancellationToken cancellationToken)

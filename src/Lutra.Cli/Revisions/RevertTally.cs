@@ -18,6 +18,9 @@ internal sealed class RevertTally
 
     public bool IsAtomic => Pages == 1;
 
+    public string? LeaseWarning => detached == 0 ? null
+        : $"Warning: this takes {Plural.Of(detached, "key")} away from a lease, such as that of a lock's present holder.";
+
     public long this[UndoAction action] => counts[(int)action];
 
     public void Add(KeyRevert revert)
@@ -59,9 +62,6 @@ internal sealed class RevertTally
                 _ => $"{Verb("Skipped", "skip")} {keys} whose lease has ended. --drop-ended-leases restores such keys without a lease.",
             };
         }
-
-        if (detached > 0 && !isDone)
-            yield return $"Warning: this takes {Plural.Of(detached, "key")} away from a lease, such as that of a lock's present holder.";
 
         string Verb(string done, string planned) => isDone ? done : $"Would {planned}";
     }
