@@ -22,6 +22,9 @@ internal static class StoredNodes
     public static StoredNode? FindUnusedRestore(string directory, string label) =>
         ReadSoleOther(directory, label, locks: false) is { AwaitsFirstStart: true } restored ? restored : null;
 
+    /// <summary>The ids of the nodes in a folder.</summary>
+    public static string[] LabelsIn(string directory) => [.. FoldersIn(directory).Select(folder => Path.GetFileName(folder))];
+
     private static StoredNode? ReadSoleOther(string directory, string label, bool locks) =>
         FoldersIn(directory) is [var only] && Path.GetFileName(only) != label ? FolderTools.ReadNode(only, locks) : null;
 

@@ -38,6 +38,20 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
+    public async Task A_start_without_an_id_beside_other_nodes_names_them()
+    {
+        Assert.Null(DataFolder.ExplainEmptyStart(folder, "1", isLabelGiven: false));
+        await using var running = await StartAsync("a");
+        await (await StartAsync("b")).DisposeAsync();
+
+        Assert.Equal(
+            $"Node 1 starts empty. To start an existing node in {folder}, add --id a or --id b.",
+            DataFolder.ExplainEmptyStart(folder, "1", isLabelGiven: false));
+        Assert.Null(DataFolder.ExplainEmptyStart(folder, "1", isLabelGiven: true));
+        Assert.Null(DataFolder.ExplainEmptyStart(folder, "b", isLabelGiven: false));
+    }
+
+    [Fact]
     public async Task Only_a_restore_for_another_id_that_has_not_run_counts_as_unused()
     {
         await RestoreAsync("restored");

@@ -29,6 +29,16 @@ internal static class DataFolder
             : null;
     }
 
+    /// <summary>A note for a node that starts empty although the user may have meant another node in the folder; otherwise null.</summary>
+    public static string? ExplainEmptyStart(string directory, string label, bool isLabelGiven)
+    {
+        if (StoredNodes.FindUnusedRestore(directory, label) is { } restored)
+            return $"Node {label} starts empty: the snapshot in {directory} was restored for --id {restored.Label}.";
+        return !isLabelGiven && StoredNodes.LabelsIn(directory) is [_, ..] stored && !stored.Contains(label)
+            ? $"Node {label} starts empty. To start an existing node in {directory}, add --id {string.Join(" or --id ", stored)}."
+            : null;
+    }
+
     private static bool IsEtcd(string member) => File.Exists(Path.Combine(member, "snap", "db"))
         || (new DirectoryInfo(Path.Combine(member, "wal")) is { Exists: true } log && HasSegments(log));
 

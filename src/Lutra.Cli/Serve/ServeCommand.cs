@@ -60,8 +60,8 @@ internal static class ServeCommand
         var origin = node.OriginOf(OptionTable.Dir);
         if (DataFolder.FindMistake(node.Directory, origin, node.Label, node.ClusterName) is { } mistake)
             errors.Add(mistake);
-        return StoredNodes.FindUnusedRestore(node.Directory, node.Label) is { } restored
-            ? options with { Notes = [$"Node {node.Label} starts empty: the snapshot in {node.Directory} was restored for --id {restored.Label}."] }
+        return DataFolder.ExplainEmptyStart(node.Directory, node.Label, node.LabelGiven) is { } note
+            ? options with { Notes = [note] }
             : options;
     }
 }
