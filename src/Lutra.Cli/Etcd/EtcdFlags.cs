@@ -19,7 +19,7 @@ internal static class EtcdFlags
     private const string NoTracing = "there is no tracing";
     private const string NoDiscovery = "there is no discovery service";
     private const string Durations = "/metrics has the durations";
-    private const string OneConnection = "a node has no other connection to itself";
+    private const string OneConnection = "the JSON gateway makes no client connection";
 
     private static readonly string[] tracing =
         ["distributed-tracing-address", "distributed-tracing-service-name", "distributed-tracing-instance-id", "distributed-tracing-sampling-rate"];
@@ -36,7 +36,7 @@ internal static class EtcdFlags
         Url("advertise-client-urls", "the URLs that clients use; the first is `--addr` [`http://localhost:2379`]"),
         Url("listen-peer-urls", "where to listen for peers (`--peer-listen`), which may be the first client URL [`http://localhost:2380`]"),
         Url("initial-advertise-peer-urls", "the URLs that peers use (`--peer-addr`) [`http://localhost:2380`]"),
-        Url("listen-metrics-urls", "more addresses, which serve only `/metrics`, `/health`, `/livez` and `/readyz` (`--listen-metrics`)"),
+        Url("listen-metrics-urls", "more addresses, which serve only metrics, health checks and `/version` (`--listen-metrics`)"),
         Url("listen-client-http-urls", "more addresses for clients"),
 
         // The cluster.
@@ -108,7 +108,7 @@ internal static class EtcdFlags
 
         // HTTP.
         NoEffect("enable-grpc-gateway", Switch, "the JSON gateway is always on", "true"),
-        NoEffect("cors", Text, "pages of other origins can only read what needs no permission", "*"),
+        NoEffect("cors", Text, "cross-origin requests are never allowed", "*"),
         new("host-whitelist", Text, "more names for browsers without TLS, or `*` (`--allowed-hosts`); programs may use any [none]", Hosts),
         NoEffect("enable-pprof", Switch, "use dotnet-trace and dotnet-counters", "false"),
         NoEffect("metrics", Text, "all metrics are always collected", "basic", "extensive"),
@@ -138,7 +138,7 @@ internal static class EtcdFlags
         NoEffect("downgrade-check-time", Duration, "there are no downgrades", "5s"),
         NoEffect("memory-mlock", Switch, "limit swapping in the system instead (MemorySwapMax)", "false"),
         NoEffect("unsafe-no-fsync", Switch, "every write is synced; for tests, use a directory in memory such as /dev/shm", "false"),
-        new("feature-gates", Text, "known features are accepted, but cannot be switched; the log names those that are always the other way",
+        new("feature-gates", Text, "known features are accepted, but cannot be switched; the log names each setting that is ignored",
             EtcdFeatureGates.Take),
 
         // The v2 API and its proxy.

@@ -176,7 +176,7 @@ internal static class OptionTable
     { Property = "LutraServerOptions.MoreAddresses" };
 
     public static readonly ListOption ListenMetrics = new(
-        "listen-metrics", "Addresses that serve only /metrics, /health, /livez and /readyz. Only https:// ones have TLS")
+        "listen-metrics", "Addresses that serve only /metrics, /health, /livez, /readyz and /version. Only https:// ones have TLS")
     { Etcd = "listen-metrics-urls", Property = "LutraServerOptions.MetricsAddresses" };
 
     public static readonly TextOption AutoCompactionMode = new(
