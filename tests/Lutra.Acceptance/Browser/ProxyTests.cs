@@ -9,7 +9,7 @@ public sealed class ProxyTests
     /// <param name="location">Null: the one in the manual.</param>
     [Theory]
     [InlineData(null)]
-    [InlineData("location /lutra/ { proxy_pass http://127.0.0.1:3001/; proxy_set_header Host $host; gzip on; gzip_types *; }")]
+    [InlineData("location /lutra/ { proxy_pass http://127.0.0.1:2379/; proxy_set_header Host $host; gzip on; gzip_types *; }")]
     public async Task The_console_saves_behind_nginx_below_a_prefix(string? location)
     {
         Tools.Require("nginx");
@@ -22,7 +22,7 @@ public sealed class ProxyTests
             http {
                 access_log off; gzip_min_length 0;
                 {{string.Concat("client_body proxy fastcgi uwsgi scgi".Split(' ').Select(use => $"{use}_temp_path {folder}/temp;"))}}
-                server { listen 127.0.0.1:{{port}}; {{location.Replace(":3001", $":{cluster.Urls[0].Port}", StringComparison.Ordinal)}} }
+                server { listen 127.0.0.1:{{port}}; {{location.Replace(":2379", $":{cluster.Urls[0].Port}", StringComparison.Ordinal)}} }
             }
             """);
         using var nginx = LutraProcess.Run(["nginx", "-c", $"{folder}/nginx.conf"]);
