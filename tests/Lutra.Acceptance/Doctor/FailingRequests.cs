@@ -94,7 +94,8 @@ internal static class FailingRequests
         });
         Assert.EndsWith("raise --memory-limit.", (await cluster.FindsAsync("throttled")).Advice, StringComparison.Ordinal);
 
-        cluster.Start(1, "--memory-limit=2GiB");
+        // Without a retention, doctor would rightly warn of the history that several bursts leave.
+        cluster.Start(1, "--memory-limit=2GiB", "--auto-compaction-retention=1h");
         await cluster.HealthyAsync();
     }
 
