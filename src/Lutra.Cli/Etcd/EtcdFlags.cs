@@ -138,7 +138,7 @@ internal static class EtcdFlags
         NoEffect("downgrade-check-time", Duration, "there are no downgrades", "5s"),
         NoEffect("memory-mlock", Switch, "limit swapping in the system instead (MemorySwapMax)", "false"),
         NoEffect("unsafe-no-fsync", Switch, "every write is synced; for tests, use a directory in memory such as /dev/shm", "false"),
-        new("feature-gates", Text, "known features are accepted, but cannot be switched; the log names each setting that is ignored",
+        new("feature-gates", Text, "known features are accepted, but cannot be switched; the log notes values that Lutra cannot honour",
             EtcdFeatureGates.Take),
 
         // The v2 API and its proxy.

@@ -2,7 +2,7 @@ namespace Lutra.Storage.Tables;
 
 /// <summary>
 /// Merges the newest runs into one, one table at a time. After each table it drops the old tables whose keys were all merged, so a merge
-/// needs space for about one table and not for a second copy of the store. It can end after any table: the remaining set is always valid.
+/// needs space for a few tables and not for a second copy of the store. It can end after any table: the remaining set is always valid.
 /// </summary>
 /// <param name="sources">Newest first.</param>
 /// <param name="includesOldest">No older table remains.</param>
