@@ -35,7 +35,7 @@ internal sealed class Area
 
     private Area(string name, ImmutableArray<string> wanted, Func<LutraNodeOptions, LutraNodeOptions> tune) => (Name, this.wanted, this.tune) = (name, wanted, tune);
 
-    public static IReadOnlyList<string> DirectoryTree { get; } = [.. all.Select(area => area.Name)];
+    public static IReadOnlyList<string> Names { get; } = [.. all.Select(area => area.Name)];
 
     public string Name { get; }
 

@@ -18,13 +18,13 @@ public static class RandomScenario
     private static readonly int[] voters = [1, 2, 3, 3, 3, 3, 3, 5, 5, 7];
 
     /// <summary>All valid names in <see cref="Scenario.Faults"/>.</summary>
-    public static ImmutableArray<string> FaultNames => [.. FaultCatalogue.DirectoryTree, .. MistakeCatalogue.Names];
+    public static ImmutableArray<string> FaultNames => [.. FaultCatalogue.Names, .. MistakeCatalogue.Names];
 
     /// <summary>All valid names in <see cref="Scenario.Workloads"/>.</summary>
-    public static ImmutableArray<string> WorkloadNames => [.. WorkloadCatalogue.DirectoryTree];
+    public static ImmutableArray<string> WorkloadNames => [.. WorkloadCatalogue.Names];
 
     /// <summary>All valid names in <see cref="Scenario.Area"/>.</summary>
-    public static ImmutableArray<string> AreaNames => [.. Runs.Area.DirectoryTree];
+    public static ImmutableArray<string> AreaNames => [.. Runs.Area.Names];
 
     /// <param name="faultsFor">How long faults occur; null: random, from 10 to 60 s.</param>
     /// <param name="area">The area at which the scenario is aimed.</param>
@@ -42,9 +42,9 @@ public static class RandomScenario
         // Each name has its own random stream, so a new fault or workload does not change the others.
         var faults = FaultNames.RemoveAll(name => calm
             || DrawFor(seed, name).Chance(aim.OffProbability(name) ?? (MistakeCatalogue.Names.Contains(name) ? MistakeOff : FaultOff)));
-        var workloads = WorkloadCatalogue.DirectoryTree.Where(name => DrawFor(seed, name).Chance(WorkloadCatalogue.On(name))).ToImmutableArray();
+        var workloads = WorkloadCatalogue.Names.Where(name => DrawFor(seed, name).Chance(WorkloadCatalogue.On(name))).ToImmutableArray();
         return new Scenario(
-            seed, size, clients, faultsFor ?? length, faults, workloads.IsEmpty ? [random.OneOf(WorkloadCatalogue.DirectoryTree)] : workloads, bare, beyond)
+            seed, size, clients, faultsFor ?? length, faults, workloads.IsEmpty ? [random.OneOf(WorkloadCatalogue.Names)] : workloads, bare, beyond)
         {
             Area = area,
         };

@@ -34,7 +34,7 @@ internal static class WorkloadCatalogue
         new(QuotaWorkload.Title, context => new QuotaWorkload(context)) { On = LargeOn, Tune = QuotaWorkload.Limit },
     ];
 
-    public static IReadOnlyList<string> DirectoryTree { get; } = [.. All.Select(each => each.Name)];
+    public static IReadOnlyList<string> Names { get; } = [.. All.Select(each => each.Name)];
 
     public static IWorkload Create(string name, WorkloadContext context) => Of(name).Create(context);
 

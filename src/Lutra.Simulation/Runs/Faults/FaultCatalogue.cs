@@ -39,7 +39,7 @@ internal static class FaultCatalogue
         (CompactionFault.Title, context => new CompactionFault(context)),
     ];
 
-    public static IReadOnlyList<string> DirectoryTree { get; } = [.. all.Select(each => each.Name)];
+    public static IReadOnlyList<string> Names { get; } = [.. all.Select(each => each.Name)];
 
     public static Fault Create(string name, FaultContext context) => all.Single(each => each.Name == name).Create(context);
 }
