@@ -20,6 +20,7 @@ using Lutra.Cli.Members;
 using Lutra.Cli.Output;
 using Lutra.Cli.Recover;
 using Lutra.Cli.Revisions;
+using Lutra.Cli.Secrets;
 using Lutra.Cli.Serve;
 using Lutra.Cli.Shell;
 using Lutra.Cli.Sim;
@@ -80,6 +81,7 @@ internal static class CommandLine
         DelCommand.Create(),
         new EditCommand(),
         new ApplyCommand(),
+        SecretCommand.Create(),
         KeysCommand.Create(),
         TxnCommand.Create(),
         WatchCommand.Create(),

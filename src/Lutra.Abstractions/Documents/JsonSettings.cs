@@ -2,11 +2,12 @@ using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Lutra.Documents;
 
 /// <summary>Settings as JSON, with the comments, trailing commas and byte order mark that appsettings.json may have.</summary>
-internal static class JsonSettings
+internal static partial class JsonSettings
 {
     /// <exception cref="LutraException">The document is invalid or too large. The message names the line.</exception>
     public static SettingsDocument Read(ReadOnlySpan<byte> json) => new(ReadTree(json));
@@ -32,27 +33,36 @@ internal static class JsonSettings
         }
     }
 
-    /// <summary>Writes every value as a string, since the store keeps no types.</summary>
-    public static byte[] Write(SettingsNode root, bool indented)
+    /// <param name="typed">Write what looks like a boolean or a number without quotes. The store itself keeps no types.</param>
+    public static byte[] Write(SettingsNode root, bool indented, bool typed = false)
     {
         var buffer = new ArrayBufferWriter<byte>();
         var options = new JsonWriterOptions { Indented = indented, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
         using (var writer = new Utf8JsonWriter(buffer, options))
-            Write(writer, root);
+            Write(writer, root, typed);
         return [.. buffer.WrittenSpan, (byte)'\n'];
     }
 
-    private static void Write(Utf8JsonWriter writer, SettingsNode node)
+    // Readers would lose a part of 010, 1.10 or 12e3, and of a number with more digits than a double holds.
+    [GeneratedRegex(@"^(true|false|(?!-0\z)-?(?=(\.?[0-9]){1,15}\z)(0|[1-9][0-9]*)(\.(0|[0-9]*[1-9]))?)\z")]
+    private static partial Regex Literal();
+
+    private static void Write(Utf8JsonWriter writer, SettingsNode node, bool typed)
     {
         switch (node)
         {
+            case SettingsNode.Scalar { Text: { } text } when typed && Literal().IsMatch(text):
+                // WriteRawValue would not indent the elements of an array.
+                using (var literal = JsonDocument.Parse(text))
+                    literal.WriteTo(writer);
+                break;
             case SettingsNode.Scalar scalar:
                 writer.WriteStringValue(scalar.Text);
                 break;
             case SettingsNode.Sequence sequence:
                 writer.WriteStartArray();
                 foreach (var item in sequence.Items)
-                    Write(writer, item);
+                    Write(writer, item, typed);
                 writer.WriteEndArray();
                 break;
             case SettingsNode.Mapping mapping:
@@ -60,7 +70,7 @@ internal static class JsonSettings
                 foreach (var (name, value) in mapping.Members)
                 {
                     writer.WritePropertyName(name);
-                    Write(writer, value);
+                    Write(writer, value, typed);
                 }
 
                 writer.WriteEndObject();
@@ -94,12 +104,13 @@ internal static class JsonSettings
         private SettingsNode ReadNode(long at)
         {
             SettingsNode.CheckBounds(line, reader.CurrentDepth, ++nodes);
+            var source = (int)reader.TokenStartIndex..(int)reader.BytesConsumed;
             return reader.TokenType switch
             {
                 JsonTokenType.StartObject => new SettingsNode.Mapping(ReadMembers()) { Line = at },
                 JsonTokenType.StartArray => new SettingsNode.Sequence(ReadItems()) { Line = at },
-                JsonTokenType.String or JsonTokenType.Null => new SettingsNode.Scalar(ReadString()) { Line = at },
-                _ => new SettingsNode.Scalar(Encoding.UTF8.GetString(reader.ValueSpan)) { Line = at },
+                JsonTokenType.String or JsonTokenType.Null => new SettingsNode.Scalar(ReadString(), source) { Line = at },
+                _ => new SettingsNode.Scalar(Encoding.UTF8.GetString(reader.ValueSpan), source) { Line = at },
             };
         }
 

@@ -3,7 +3,8 @@ using System.Text;
 namespace Lutra.Documents;
 
 /// <param name="Path">The key without its prefix.</param>
-internal readonly record struct Setting(string Path, string Value, long Line);
+/// <param name="Source">See <see cref="SettingsNode.Scalar.Source"/>. A YAML alias has the source of its anchor.</param>
+internal readonly record struct Setting(string Path, string Value, long Line, Range Source);
 
 /// <summary>The keys and values that a file asks for.</summary>
 internal sealed class SettingsDocument
@@ -67,7 +68,7 @@ internal sealed class SettingsDocument
             case SettingsNode.Scalar when settings.Count == KeysMax:
                 throw Fault(node.Line, $"a document can have at most {KeysMax} keys. Split it by prefix.", LutraError.TooLarge);
             case SettingsNode.Scalar scalar:
-                settings.Add(new Setting(path, scalar.Text ?? "", node.Line));
+                settings.Add(new Setting(path, scalar.Text ?? "", node.Line, scalar.Source));
                 break;
             case SettingsNode.Sequence sequence:
                 for (var index = 0; index < sequence.Items.Count; index++)

@@ -15,7 +15,8 @@ internal abstract record SettingsNode
     public long Line { get; init; }
 
     /// <param name="Text">As it was spelled; null for a null.</param>
-    public sealed record Scalar(string? Text) : SettingsNode;
+    /// <param name="Source">Where the file spells it, with its quotes. The offsets count bytes in JSON, and otherwise characters.</param>
+    public sealed record Scalar(string? Text, Range Source = default) : SettingsNode;
 
     public sealed record Sequence(IReadOnlyList<SettingsNode> Items) : SettingsNode;
 

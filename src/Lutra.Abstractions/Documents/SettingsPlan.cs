@@ -44,7 +44,7 @@ internal sealed class SettingsPlan
     public IReadOnlyList<KeyValue> Kept => kept;
 
     /// <summary>The keys of the document that have a lease. They keep it.</summary>
-    public IEnumerable<KeyValue> Expiring => stored.Keys.Where(each => each.Lease != 0 && named.Contains(each.Key));
+    public IEnumerable<KeyValue> Expiring => stored.AllKeys.Where(each => each.Lease != 0 && named.Contains(each.Key));
 
     /// <summary>How many keys already have the document's value.</summary>
     public int Unchanged { get; private set; }
@@ -80,21 +80,21 @@ internal sealed class SettingsPlan
         : new DeleteOperation(KeyRange.Single(change.Key));
 
     // Locks and registrations under the prefix may come and go while somebody reads the preview.
-    private IEnumerable<KeyValue> Guarded(StoredSettings state) => state.Keys.Where(each => each.Lease == 0 || named.Contains(each.Key));
+    private IEnumerable<KeyValue> Guarded(StoredSettings state) => state.AllKeys.Where(each => each.Lease == 0 || named.Contains(each.Key));
 
     private StoredSettings After(StoredSettings before, Revision revision)
     {
         var changed = new SortedSet<ReadOnlyMemory<byte>>(changes.Select(static each => each.Key), StoredSettings.KeyOrder);
         var written = changes.Where(static each => each.After is not null)
             .Select(each => each.After! with { CreateRevision = each.Before?.CreateRevision ?? revision, ModRevision = revision });
-        return new StoredSettings(before.Prefix, revision, before.Keys.Where(each => !changed.Contains(each.Key)).Concat(written));
+        return new StoredSettings(before.Prefix, revision, before.AllKeys.Where(each => !changed.Contains(each.Key)).Concat(written));
     }
 
     /// <returns>The document's names in .NET's configuration.</returns>
     private Dictionary<string, (long Line, bool IsNew)> PlanPuts(SettingsDocument document)
     {
         // A variable does not tell how its key is spelled: a_b also stands for a stored a-b.
-        var existing = stored.Keys.ToLookup(each => Identity(stored.PathOf(each)), StringComparer.Ordinal);
+        var existing = stored.AllKeys.ToLookup(each => Identity(stored.PathOf(each)), StringComparer.Ordinal);
         var names = new Dictionary<string, (long Line, bool IsNew)>(StringComparer.OrdinalIgnoreCase);
         var lines = new Dictionary<string, long>(StringComparer.Ordinal);
         foreach (var setting in document.Settings)
@@ -105,7 +105,8 @@ internal sealed class SettingsPlan
                 throw Duplicate(setting, lines[identity]);
 
             // Names may differ only in case where that is usual, as in http_proxy and HTTP_PROXY, or if the store already has both.
-            if (!names.TryAdd(name, (setting.Line, before is null)) && !document.IsEnvironment && (before is null || names[name].IsNew))
+            var isCaseSensitive = document.IsEnvironment || name.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase);
+            if (!names.TryAdd(name, (setting.Line, before is null)) && !isCaseSensitive && (before is null || names[name].IsNew))
                 throw Duplicate(setting, names[name].Line);
             PlanPut(setting, before);
         }

@@ -5,23 +5,34 @@ using System.Text.Unicode;
 
 namespace Lutra.Documents;
 
-/// <summary>The keys under a prefix at one revision.</summary>
-internal sealed class StoredSettings(string prefix, Revision revision, IEnumerable<KeyValue> keys)
+/// <summary>The settings under a prefix at one revision.</summary>
+internal sealed class StoredSettings
 {
     public const int KeysMax = 4 * SettingsDocument.KeysMax;
 
     public static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder =
         Comparer<ReadOnlyMemory<byte>>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
 
-    public string Prefix { get; } = SettingNames.Folder(prefix);
+    public StoredSettings(string prefix, Revision revision, IEnumerable<KeyValue> keys)
+    {
+        (Prefix, Range, Revision) = (SettingNames.Folder(prefix), RangeOf(prefix), revision);
+        AllKeys = [.. keys.OrderBy(static each => each.Key, KeyOrder)];
+        Keys = [.. AllKeys.Where(IsSetting)];
+    }
 
-    public KeyRange Range { get; } = RangeOf(prefix);
+    public string Prefix { get; }
 
-    public Revision Revision { get; } = revision;
+    public KeyRange Range { get; }
 
-    public ImmutableArray<KeyValue> Keys { get; } = [.. keys.OrderBy(static each => each.Key, KeyOrder)];
+    public Revision Revision { get; }
 
-    /// <summary>Identifies this state of the prefix: a put raises its newest revision, and a deletion lowers its count.</summary>
+    /// <summary>The keys that are settings. See <see cref="IsSetting"/>.</summary>
+    public ImmutableArray<KeyValue> Keys { get; }
+
+    /// <summary>Includes the keys that are not settings. A writer needs them, so that it never detaches one from its lease.</summary>
+    public ImmutableArray<KeyValue> AllKeys { get; }
+
+    /// <summary>Identifies this state of the settings: a put raises their newest revision, and a deletion lowers their count.</summary>
     public string Tag => $"{Keys.Select(static each => each.ModRevision.Value).DefaultIfEmpty().Max()}-{Keys.Length}";
 
     /// <param name="at">None: the current revision.</param>
@@ -47,30 +58,48 @@ internal sealed class StoredSettings(string prefix, Revision revision, IEnumerab
         return new StoredSettings(prefix, at, found);
     }
 
+    /// <summary>
+    /// False for the entries of locks and elections, for cooldowns, and for the empty keys with which Consul marks folders. Other leased
+    /// keys, such as service registrations, are settings.
+    /// </summary>
+    public static bool IsSetting(KeyValue candidate)
+    {
+        var key = candidate.Key.Span;
+        var name = key[(key.LastIndexOf((byte)'/') + 1)..];
+        var isFolderMarker = name.IsEmpty && candidate.Value.IsEmpty;
+        var isCooldown = candidate.Lease != 0 && name.EndsWith(".cooldown"u8);
+        return !isFolderMarker && !isCooldown && !LockQueue.IsEntry(name, candidate.Lease);
+    }
+
+    /// <exception cref="LutraException">An environment variable cannot have the value of this key.</exception>
+    public static string VariableValueOf(KeyValue key) => key.Value.Span.Contains((byte)0)
+        ? throw Unfit(key, "has a NUL in its value, so it cannot be an environment variable.")
+        : TextOf(key);
+
     public string PathOf(KeyValue key) => Encoding.UTF8.GetString(key.Key.Span[Range.From.Length..]);
 
     /// <exception cref="LutraException">A key or value is not text, or a key has too many levels.</exception>
     public SettingsNode.Mapping ToTree() => new(MembersOf(Keys.Select(key => new Leaf(NamesOf(key), TextOf(key))), depth: 0));
 
     /// <exception cref="LutraException">A key cannot be a variable, or two keys would be the same one.</exception>
-    public SortedDictionary<string, string> ToVariables()
+    public SortedDictionary<string, string> ToVariables() =>
+        new(ByVariable().ToDictionary(static each => each.Key, static each => VariableValueOf(each.Value)), StringComparer.Ordinal);
+
+    /// <summary>The keys by the names of their environment variables.</summary>
+    /// <exception cref="LutraException">A key has no name, or two keys would be the same variable.</exception>
+    public Dictionary<string, KeyValue> ByVariable()
     {
-        var variables = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var keys = new Dictionary<string, KeyValue>(StringComparer.Ordinal);
         foreach (var key in Keys)
         {
-            var (name, value) = (SettingNames.Variable(PathOf(key)), TextOf(key));
+            var name = SettingNames.Variable(PathOf(key));
             if (name.Length == 0)
                 throw Unfit(key, "has no name after the prefix, so it cannot be an environment variable.");
-            if (value.Contains('\0', StringComparison.Ordinal))
-                throw Unfit(key, "has a NUL in its value, so it cannot be an environment variable.");
-            if (!variables.TryAdd(name, value))
-            {
-                var first = Keys.First(each => SettingNames.Variable(PathOf(each)) == name);
-                throw Unfit(first, $"and {SettingNames.Quote(key.KeyText())} are both the variable {name}. Rename or delete one.");
-            }
+            if (!keys.TryAdd(name, key))
+                throw Unfit(keys[name], $"and {SettingNames.Quote(key.KeyText())} are both the variable {name}. Rename or delete one.");
         }
 
-        return variables;
+        return keys;
     }
 
     private static KeyRange RangeOf(string prefix) => KeyRange.Prefix(Encoding.UTF8.GetBytes(SettingNames.Folder(prefix)));

@@ -3,6 +3,7 @@ using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Documents;
+using Lutra.Secrets;
 
 namespace Lutra.Cli.Client;
 
@@ -15,6 +16,9 @@ internal sealed class GetCommand : ClientCommand
         Description = "With --prefix: write a settings file for lutra apply. A missing / is added to the prefix",
     };
 
+    private readonly Option<bool> typed = new("--typed") { Description = "With --format json: write booleans and numbers without quotes" };
+    private readonly Option<bool> decrypt = new("--decrypt") { Description = "Print secrets in plain text. Needs their private key" };
+    private readonly SecretKeyOption secretKey = new();
     private readonly RevisionOptions revision = RevisionOptions.OfRead();
     private readonly Option<bool> local = new("--local") { Description = "Read from the connected node without contacting the leader; may be stale" };
 
@@ -24,6 +28,9 @@ internal sealed class GetCommand : ClientCommand
         Add(key);
         Add(prefix);
         Add(format);
+        Add(typed);
+        Add(decrypt);
+        Add(secretKey);
         revision.AddTo(this);
         Add(local);
     }
@@ -39,15 +46,20 @@ internal sealed class GetCommand : ClientCommand
             throw new LutraException(LutraError.InvalidArgument, "--format needs --prefix. For one key as JSON, use -o json.");
         if (asFile is not (null or DocumentFormat.Json) && writer.IsJson)
             throw new LutraException(LutraError.InvalidArgument, "--format and -o json ask for different formats.");
+        if (parsed.GetValue(typed) && asFile != DocumentFormat.Json)
+            throw new LutraException(LutraError.InvalidArgument, "--typed needs --format json.");
+        if (parsed.GetValue(secretKey) is { Length: > 0 } && !parsed.GetValue(decrypt))
+            throw new LutraException(LutraError.InvalidArgument, $"{secretKey.Name} needs --decrypt.");
 
+        var secrets = parsed.GetValue(decrypt) ? secretKey.Of(parsed) : null;
         var options = new ReadOptions(parsed.GetValue(local) ? Consistency.Local : Consistency.Linearizable);
         var at = await revision.ResolveAsync(client, parsed, options, cancellationToken);
         if (start is not null)
         {
             var all = new RangeOperation(KeyRange.Prefix(TextFormat.ToBytes(start)), Revision: at);
             var keys = asFile is { } chosen
-                ? Print(await StoredSettings.ReadAsync(client, start, options, at, cancellationToken), chosen)
-                : await KeyListing.PrintAsync(client, all, options, writer, cancellationToken);
+                ? Print(await StoredSettings.ReadAsync(client, start, options, at, cancellationToken), chosen, parsed.GetValue(typed), secrets)
+                : await KeyListing.PrintAsync(client, all, options, writer, secrets, cancellationToken);
             if (keys == 0)
                 ErrorOutput.Write($"No key begins with {SettingNames.Quote(asFile is null ? start : SettingNames.Folder(start))}.");
             return keys == 0 ? ExitCode.NotFound : ExitCode.Ok;
@@ -63,17 +75,20 @@ internal sealed class GetCommand : ClientCommand
             return ExitCode.NotFound;
         }
 
+        var shown = secrets?.Decrypt(found.KeyValues[0]) ?? found.KeyValues[0];
         if (writer.IsJson)
-            ResultWriter.Json(ResultWriter.Json(found.KeyValues[0]));
+            ResultWriter.Json(ResultWriter.Json(shown));
         else
-            writer.WriteValue(found.KeyValues[0].Value.Span);
+            writer.WriteValue(shown.Value.Span);
         return ExitCode.Ok;
     }
 
     /// <returns>The number of keys.</returns>
-    private static int Print(StoredSettings stored, DocumentFormat format)
+    private static int Print(StoredSettings stored, DocumentFormat format, bool typed, SecretKeyRing? secrets)
     {
-        Console.Out.Write(DocumentFile.Write(stored, format));
+        if (secrets is not null)
+            stored = new StoredSettings(stored.Prefix, stored.Revision, stored.Keys.Select(secrets.Decrypt));
+        Console.Out.Write(DocumentFile.Write(stored, format, typed));
         if (stored.Keys.Length > SettingsDocument.KeysMax)
             ErrorOutput.Note($"this file has {stored.Keys.Length} keys, and lutra apply takes at most {SettingsDocument.KeysMax}.");
         return stored.Keys.Length;

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
+using Lutra.Secrets;
 
 namespace Lutra.Cli.Client;
 
@@ -8,12 +9,15 @@ internal static class KeyListing
 {
     private const int PageSize = 1000;
 
+    /// <param name="secrets">Null: print secrets as they are stored.</param>
     /// <returns>The number of keys.</returns>
     public static async Task<int> PrintAsync(
-        ILutraClient client, RangeOperation range, ReadOptions options, ResultWriter writer, CancellationToken cancellationToken)
+        ILutraClient client, RangeOperation range, ReadOptions options, ResultWriter writer, SecretKeyRing? secrets,
+        CancellationToken cancellationToken)
     {
         var found = await new RangePager(client, options) { PageKeysMax = PageSize }
             .KeysAsync(range, cancellationToken)
+            .Select(each => secrets?.Decrypt(each) ?? each)
             .ToListAsync(cancellationToken);
         if (writer.IsJson)
             ResultWriter.Json(new JsonArray([.. found.Select(each => ResultWriter.Json(each, withValue: !range.KeysOnly))]));

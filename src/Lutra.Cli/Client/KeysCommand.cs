@@ -50,7 +50,7 @@ internal sealed class KeysCommand : ClientCommand
         }
 
         var read = new RangeOperation(wanted, parsed.GetValue(limit), at, KeysOnly: !parsed.GetValue(values));
-        await KeyListing.PrintAsync(client, read, options, writer, cancellationToken);
+        await KeyListing.PrintAsync(client, read, options, writer, secrets: null, cancellationToken);
         return ExitCode.Ok;
     }
 }

@@ -18,14 +18,14 @@ internal static class ChangePreview
     private const int ValueLength = 100;
 
     /// <param name="isWhole">Shorten neither the list nor the values.</param>
-    public static void Write(TextWriter text, IEnumerable<PreviewedChange> changes, int unchanged, bool isWhole)
+    public static void Write(TextWriter text, IEnumerable<PreviewedChange> changes, int unchanged, bool isWhole, bool showsValues = true)
     {
         var counts = new Dictionary<char, int> { ['+'] = 0, ['~'] = 0, ['-'] = 0 };
         var omitted = 0;
         foreach (var change in changes)
         {
             if (++counts[change.Sign] <= ChangesShown || isWhole)
-                text.WriteLine(Line(change, isWhole));
+                text.WriteLine(showsValues ? Line(change, isWhole) : $"{change.Sign} {change.Name}");
             else
                 omitted++;
         }

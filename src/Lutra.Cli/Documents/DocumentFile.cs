@@ -51,9 +51,12 @@ internal static class DocumentFile
         };
     }
 
-    public static string Write(StoredSettings stored, DocumentFormat format) => format switch
+    public static DocumentFormat FormatOf(string path, byte[] utf8) => FormatOfName(path) ?? FormatOfText(Decode(utf8));
+
+    /// <param name="typed">Write JSON with booleans and numbers.</param>
+    public static string Write(StoredSettings stored, DocumentFormat format, bool typed = false) => format switch
     {
-        DocumentFormat.Json => Encoding.UTF8.GetString(JsonSettings.Write(stored.ToTree(), indented: true)),
+        DocumentFormat.Json => Encoding.UTF8.GetString(JsonSettings.Write(stored.ToTree(), indented: true, typed)),
         DocumentFormat.Yaml => YamlSettings.Write(stored.ToTree()),
         _ => EnvSettings.Write(stored.ToVariables()),
     };

@@ -8,15 +8,20 @@ namespace Lutra.Cli.Documents;
 internal sealed partial class EnvSettings
 {
     private readonly StringReader lines;
+    private readonly string text;
     private long number;
 
-    private EnvSettings(StringReader lines) => this.lines = lines;
+    // Offsets in the text.
+    private int lineEnd;
+    private int nextLineStart;
+
+    private EnvSettings(string text, StringReader lines) => (this.text, this.lines) = (text, lines);
 
     /// <exception cref="LutraException">The file is invalid or too large. The message names the line.</exception>
     public static SettingsDocument Read(string text)
     {
         using var lines = new StringReader(text);
-        return new SettingsDocument(new EnvSettings(lines).ReadAll(), isEnvironment: true);
+        return new SettingsDocument(new EnvSettings(text, lines).ReadAll(), isEnvironment: true);
     }
 
     public static string Write(IEnumerable<KeyValuePair<string, string>> variables) =>
@@ -65,17 +70,23 @@ internal sealed partial class EnvSettings
             var (first, rest) = (number, line[assignment.Length..]);
             var value = rest.TrimStart(' ', '\t') is [('"' or '\'') and var quote, .. var quoted]
                 ? ReadQuoted(quote, quoted)
-                : Comment().Replace(rest, "").Trim(' ', '\t');
-            members.Add((assignment.Groups["name"].Value, new SettingsNode.Scalar(value) { Line = first }));
+                : ReadUnquoted(rest);
+            members.Add((assignment.Groups["name"].Value, value with { Line = first }));
         }
 
         return new SettingsNode.Mapping(members);
     }
 
-    /// <param name="start">What follows the opening quote on its line.</param>
-    private string ReadQuoted(char quote, string start)
+    private SettingsNode.Scalar ReadUnquoted(string rest)
     {
-        var (first, value) = (number, new StringBuilder());
+        var (value, start) = (Comment().Replace(rest, "").Trim(' ', '\t'), lineEnd - rest.TrimStart(' ', '\t').Length);
+        return new SettingsNode.Scalar(value, start..(start + value.Length));
+    }
+
+    /// <param name="start">What follows the opening quote on its line.</param>
+    private SettingsNode.Scalar ReadQuoted(char quote, string start)
+    {
+        var (first, opening, value) = (number, lineEnd - start.Length - 1, new StringBuilder());
         for (var line = start; line is not null; line = NextLine())
         {
             for (var at = 0; at < line.Length; at++)
@@ -83,7 +94,7 @@ internal sealed partial class EnvSettings
                 if (line[at] == quote)
                 {
                     return line.AsSpan(at + 1).TrimStart() is [] or ['#', ..]
-                        ? value.ToString()
+                        ? new SettingsNode.Scalar(value.ToString(), opening..(lineEnd - line.Length + at + 1))
                         : throw SettingsDocument.Fault(first, $"the quote {quote} is closed on line {number}, but more text follows it.");
                 }
 
@@ -102,7 +113,10 @@ internal sealed partial class EnvSettings
     private string? NextLine()
     {
         number++;
-        var line = lines.ReadLine();
+        if (lines.ReadLine() is not { } line)
+            return null;
+        lineEnd = nextLineStart + line.Length;
+        nextLineStart = lineEnd + (text.AsSpan(lineEnd) is ['\r', '\n', ..] ? 2 : 1);
         return line.AsSpan().Contains('\0') ? throw SettingsDocument.Fault(number, "a variable cannot contain NUL.") : line;
     }
 }

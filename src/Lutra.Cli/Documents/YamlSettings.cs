@@ -98,13 +98,16 @@ internal sealed partial class YamlSettings
     private SettingsNode Expand(YamlValue value, long line, int depth)
     {
         SettingsNode.CheckBounds(line, depth, ++nodes);
+
+        // The message omits the tag, which may be a password that begins with an exclamation mark.
         if (value.Tag is { } tag && !StandardTag().IsMatch(tag))
-            throw SettingsDocument.Fault(line, $"the tag {SettingNames.Quote(tag)} is not supported. Put it in quotes if it is text.");
+            throw SettingsDocument.Fault(line, "the tag after ! is not supported. Put it in quotes if it is text.");
         return value switch
         {
             YamlMap map => new SettingsNode.Mapping(MembersOf(map, depth + 1)) { Line = line },
             YamlList list => new SettingsNode.Sequence([.. list.Items.Select(item => Expand(item, item.Line, depth + 1))]) { Line = line },
-            YamlText text when !text.IsNull || text.Tag == "tag:yaml.org,2002:str" => new SettingsNode.Scalar(text.Text) { Line = line },
+            YamlText text when !text.IsNull || text.Tag == "tag:yaml.org,2002:str" =>
+                new SettingsNode.Scalar(text.Text, text.Source) { Line = line },
             _ => new SettingsNode.Scalar(Text: null) { Line = line },
         };
     }

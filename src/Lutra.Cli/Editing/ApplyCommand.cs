@@ -4,6 +4,7 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Output;
 using Lutra.Documents;
+using Lutra.Secrets;
 
 namespace Lutra.Cli.Editing;
 
@@ -22,6 +23,7 @@ internal sealed class ApplyCommand : ClientCommand
     };
 
     private readonly ApplyOptions options = new("Also delete the keys under the prefix that the file lacks, unless they have a lease");
+    private readonly ShowValuesOption showValues = new();
 
     public ApplyCommand()
         : base("apply", "Makes a prefix match a JSON, YAML or .env file")
@@ -30,6 +32,7 @@ internal sealed class ApplyCommand : ClientCommand
         Add(prefix);
         Add(format);
         options.AddTo(this);
+        Add(showValues);
     }
 
     protected override async Task<ExitCode> RunAsync(
@@ -45,7 +48,7 @@ internal sealed class ApplyCommand : ClientCommand
 
         // Standard output has only JSON, if that was asked for.
         var text = writer.IsJson ? Console.Error : Console.Out;
-        ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, isWhole: options.IsDryRun(parsed));
+        ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, isWhole: options.IsDryRun(parsed), showValues.Of(parsed));
         foreach (var note in NotesOf(plan, document, CanUndo(client)))
             ErrorOutput.Note(note);
 
@@ -94,6 +97,9 @@ internal sealed class ApplyCommand : ClientCommand
             yield return $"a / within a name is {SettingNames.EscapedSlash} in its key and in .NET's configuration: {escaped}.";
         if (document.IsEnvironment && Describe(puts.Where(each => each.Value.Span.IndexOf("${"u8) >= 0)) is { } literal)
             yield return $"${{NAME}} is stored as text, and is not expanded: {literal}.";
+        var overSecrets = plan.Changes.Where(each => each.Before is { } old && SecretValue.IsMarked(old.Text())).Select(each => each.After);
+        if (Describe(overSecrets.OfType<KeyValue>().Where(each => !SecretValue.IsMarked(each.Text()))) is { } exposed)
+            yield return $"encrypted in the store, but plain text in the file: {exposed}.";
         if (Describe(plan.Kept.Where(each => each.Lease == 0)) is { } others)
             yield return $"not in the file, and deleted only with --prune: {others}.";
         if (Describe(plan.Kept.Where(each => each.Lease != 0)) is { } leased)

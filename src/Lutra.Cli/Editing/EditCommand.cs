@@ -1,9 +1,12 @@
 using System.CommandLine;
+using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Secrets;
 
 namespace Lutra.Cli.Editing;
 
@@ -33,6 +36,8 @@ internal sealed class EditCommand : ClientCommand
                 return Fail(ExitCode.Error, $"The editor '{editor.Command}' failed, so nothing was saved. VISUAL or EDITOR chooses it.");
             if (!hasUnsavedText)
                 return Report(writer, before.ModRevision, hasChanged: false);
+            if (DoubtOf(before, after) is { } doubt && !await ConfirmAsync(doubt, cancellationToken))
+                return Fail(ExitCode.Error, "Nothing was saved.");
 
             var put = new PutOperation(before.Key, after, before.Lease);
             var isUnchanged = AtomicWrite.IsAt(before.Key, before.ModRevision.Value);
@@ -67,6 +72,34 @@ internal sealed class EditCommand : ClientCommand
             _ => throw new LutraException(
                 LutraError.InvalidArgument, "The value is not text. Use 'lutra get KEY > FILE' and 'lutra put KEY - < FILE'."),
         };
+    }
+
+    private static string? DoubtOf(KeyValue before, byte[] after)
+    {
+        if (SecretValue.IsMarked(before.Text()) && !SecretValue.IsMarked(Encoding.UTF8.GetString(after)))
+            return "the value was encrypted, and your text is not.";
+        var wasJson = before.Text().TrimStart() is ['{' or '[', ..] && JsonFaultOf(before.Value) is null;
+        return wasJson && JsonFaultOf(after) is { } fault ? $"the value was valid JSON, and your text is not. {fault}" : null;
+    }
+
+    private static string? JsonFaultOf(ReadOnlyMemory<byte> json)
+    {
+        try
+        {
+            using var parsed = JsonDocument.Parse(json);
+            return null;
+        }
+        catch (JsonException invalid)
+        {
+            return $"See line {invalid.LineNumber + 1}.";
+        }
+    }
+
+    // A script cannot answer, so it only gets the warning.
+    private static async Task<bool> ConfirmAsync(string doubt, CancellationToken cancellationToken)
+    {
+        ErrorOutput.Note(doubt);
+        return Console.IsInputRedirected || Console.IsOutputRedirected || await Confirmation.AskAsync("Save it anyway?", cancellationToken);
     }
 
     // The extension selects the editor's syntax highlighting.

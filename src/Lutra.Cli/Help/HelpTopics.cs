@@ -250,6 +250,21 @@ internal static class HelpTopics
         ["data"] = new(["lutra data inspect lutra-data"]),
         ["data inspect"] = new(
             ["lutra data inspect lutra-data", "lutra data inspect lutra-data/1 -o json"], "0 no corruption found; 1 a file is corrupt or unreadable."),
+        ["secret"] = new(["lutra secret keygen shop", "lutra secret encrypt shop.yaml Db/Password --public-key-file shop.pub"]),
+        ["secret keygen"] = new(["lutra secret keygen shop"]),
+        ["secret encrypt"] = new(
+            [
+                "lutra secret encrypt shop.yaml Db/Password --public-key-file shop.pub",
+                "lutra secret encrypt .env '*_TOKEN' --public-key-file shop.pub",
+                "lutra secret encrypt --public-key-file shop.pub < token.txt",
+            ],
+            "0; 1 the file cannot be written; 2 invalid command line, key or file, or no such setting.",
+            "A file keeps its comments and layout, and values that are already encrypted stay as they are. Without a file, it prints "
+            + "the encrypted value as one line. run, watch and get --decrypt decrypt it with --secret-key-file."),
+        ["secret rotate"] = new(
+            ["lutra secret rotate .env --secret-key-file old.key --public-key-file new.pub"],
+            "0; 1 the file cannot be written; 2 invalid command line, key or file, or a secret cannot be decrypted.",
+            "Add the new private key to the key file of every program before you apply the result."),
         ["cert"] = new(["lutra cert init 1=localhost 2=localhost 3=localhost"]),
         ["cert secret"] = new(["lutra cert secret"]),
         ["cert init"] = new(

@@ -16,10 +16,9 @@ internal static class PasswordInput
         return (name, password is null ? Read($"{prompt} {name}: ") : Checked(password));
     }
 
-    private static string Read(string prompt)
+    /// <summary>Reads a line from the terminal without echo.</summary>
+    public static string Prompt(string prompt)
     {
-        if (Console.IsInputRedirected)
-            return Checked(Console.In.ReadLine());
         Console.Error.Write(prompt);
         var typed = new StringBuilder();
         while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
@@ -31,8 +30,10 @@ internal static class PasswordInput
         }
 
         Console.Error.WriteLine();
-        return Checked(typed.ToString());
+        return typed.ToString();
     }
+
+    private static string Read(string prompt) => Checked(Console.IsInputRedirected ? Console.In.ReadLine() : Prompt(prompt));
 
     private static string Checked(string? password) => password is { Length: > 0 } given
         ? given

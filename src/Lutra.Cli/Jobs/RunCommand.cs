@@ -8,27 +8,17 @@ namespace Lutra.Cli.Jobs;
 /// <summary>Runs a program with stored settings as its environment.</summary>
 internal sealed class RunCommand : JobCommand
 {
-    private readonly Option<string[]> prefix = new("--prefix")
-    {
-        Description = "The keys to pass. May be repeated; a later prefix overrides an earlier one",
-    };
-
+    private readonly EnvironmentOptions settings = new();
     private readonly Option<bool> restart = new("--restart") { Description = "Restart the program when its variables change" };
     private readonly DurationOption grace = new("--grace", "The time between SIGTERM and SIGKILL [default: 10s]");
-    private readonly Option<string[]> only = new("--only")
-    {
-        Description = "Take only these variables from the store, separated by commas. They must exist, and are never ignored",
-        HelpName = "NAMES",
-    };
 
     private RunCommand()
         : base("run", "Runs a program with a prefix as its environment")
     {
         Add(Words);
-        Add(prefix);
+        settings.AddTo(this);
         Add(restart);
         Add(grace);
-        Add(only);
     }
 
     public static Command Create() => new RunCommand();
@@ -36,10 +26,7 @@ internal sealed class RunCommand : JobCommand
     protected override Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        if (parsed.GetValue(prefix) is not { Length: > 0 } prefixes || prefixes.Contains(""))
-            throw Usage("Specify a prefix, as in: lutra run --prefix shop/ -- COMMAND");
-        string[] names = [.. (parsed.GetValue(only) ?? []).SelectMany(list => list.Split(',', StringSplitOptions.TrimEntries))];
-        var environment = new StoredEnvironment(client, prefixes, names);
+        var environment = settings.Of(client, parsed);
         var graceTime = parsed.GetValue(grace) ?? JobOptions.DefaultGrace;
         if (graceTime < TimeSpan.Zero)
             throw Usage("--grace must not be negative.");

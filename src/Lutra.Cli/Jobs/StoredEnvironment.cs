@@ -1,12 +1,18 @@
 using System.Text;
 using Lutra.Cli.Output;
 using Lutra.Documents;
+using Lutra.Secrets;
 
 namespace Lutra.Cli.Jobs;
 
+/// <param name="Revision">The revision at which all prefixes were read.</param>
+/// <param name="Variables">They include decrypted secrets, so neither they nor a hash of them may be stored or logged.</param>
+internal sealed record EnvironmentState(Revision Revision, SortedDictionary<string, string> Variables);
+
 /// <summary>The environment variables that some prefixes give a program. A later prefix overrides an earlier one.</summary>
+/// <param name="overrides">Further prefixes, which come last and may have no keys.</param>
 /// <param name="only">If not empty, the only names to take. They are taken even if they are inherited or load code.</param>
-internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, string[] only)
+internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, string[] overrides, string[] only, SecretKeyRing secrets)
 {
     // Linux's limit for one variable, and half of its usual one for all. They are checked before the running program is stopped.
     private const int VariableBytesMax = 128 * 1024;
@@ -26,23 +32,77 @@ internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, 
 
     private readonly HashSet<string> reported = [];
 
-    public IEnumerable<KeyRange> Ranges => prefixes.Select(prefix => new StoredSettings(prefix, default, []).Range);
+    public IEnumerable<KeyRange> Ranges => prefixes.Concat(overrides).Select(prefix => new StoredSettings(prefix, default, []).Range);
+
+    /// <inheritdoc cref="ReadAtAsync"/>
+    public async Task<SortedDictionary<string, string>> ReadAsync(CancellationToken cancellationToken) =>
+        (await ReadAtAsync(Revision.None, cancellationToken)).Variables;
 
     /// <summary>Reads all prefixes at one revision.</summary>
-    /// <exception cref="LutraException">A prefix has no keys, or keys that cannot be variables.</exception>
-    public async Task<SortedDictionary<string, string>> ReadAsync(CancellationToken cancellationToken)
+    /// <param name="revision">None: the current revision.</param>
+    /// <exception cref="LutraException">A prefix has no keys, or keys that cannot be variables or cannot be decrypted.</exception>
+    public async Task<EnvironmentState> ReadAtAsync(Revision revision, CancellationToken cancellationToken)
     {
-        var variables = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        var revision = Revision.None;
-        foreach (var prefix in prefixes)
+        var sources = new Dictionary<string, KeyValue>(StringComparer.Ordinal);
+        foreach (var prefix in prefixes.Concat(overrides))
         {
             var stored = await StoredSettings.ReadAsync(client, prefix, default, revision, cancellationToken);
-            if (stored.Keys.IsEmpty)
+            if (stored.Keys.IsEmpty && prefixes.Contains(prefix))
                 throw new LutraException(LutraError.KeyNotFound, $"The prefix {SettingNames.Quote(stored.Prefix)} has no keys.");
-            revision = stored.Revision;
-            var taken = stored.Keys.Where(key => Takes(SettingNames.Variable(stored.PathOf(key))));
-            foreach (var (name, value) in new StoredSettings(prefix, revision, taken).ToVariables())
-                variables[name] = value;
+            if (revision == Revision.None)
+                revision = stored.Revision;
+            AddLayer(stored, sources);
+        }
+
+        return new EnvironmentState(revision, VariablesOf(sources));
+    }
+
+    // .NET ignores the case of names, and would choose at random between Db__Host and DB__HOST. Other programs need the exact name.
+    // All spellings of a nested name therefore stay, and get the overriding value.
+    private static ILookup<string, string> NestedSpellings(IEnumerable<string> names) => names
+        .Where(name => SettingNames.PathOfVariable(name) != name)
+        .ToLookup(SettingNames.Variable, StringComparer.OrdinalIgnoreCase);
+
+    // .NET looks up a connection string by its exact name. Other sections get no second name, because programs may enumerate them.
+    private static string[] NamesOf(string path) =>
+        SettingNames.Configuration(path).StartsWith("ConnectionStrings:", StringComparison.OrdinalIgnoreCase)
+            ? [SettingNames.Variable(path), string.Join('-', path.Split('-').Select(SettingNames.Variable))]
+            : [SettingNames.Variable(path)];
+
+    /// <param name="sources">The key that gives each variable its value.</param>
+    private void AddLayer(StoredSettings layer, Dictionary<string, KeyValue> sources)
+    {
+        var earlier = NestedSpellings(sources.Keys);
+        foreach (var key in layer.Keys)
+        {
+            foreach (var name in earlier[SettingNames.Variable(layer.PathOf(key))])
+                sources[name] = key;
+        }
+
+        var taken = layer.Keys.Where(key => NamesOf(layer.PathOf(key)).Any(Takes));
+        foreach (var key in new StoredSettings(layer.Prefix, layer.Revision, taken).ByVariable().Values)
+        {
+            foreach (var name in NamesOf(layer.PathOf(key)).Where(Takes))
+                sources[name] = key;
+        }
+    }
+
+    // Decrypting comes after layering, so that an overridden or ignored secret needs no private key.
+    private SortedDictionary<string, string> VariablesOf(Dictionary<string, KeyValue> sources)
+    {
+        var inherited = NestedSpellings(only.Length > 0 ? [] : Environment.GetEnvironmentVariables().Keys.Cast<string>());
+        var variables = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (name, key) in sources)
+        {
+            if (inherited[SettingNames.Variable(name)].Min(StringComparer.Ordinal) is { } spelling)
+            {
+                ReportIgnored(name, $"{spelling} is already set in the environment");
+                variables[name] = Environment.GetEnvironmentVariable(spelling) ?? "";
+            }
+            else
+            {
+                variables[name] = StoredSettings.VariableValueOf(secrets.Decrypt(key));
+            }
         }
 
         if (only.FirstOrDefault(name => !variables.ContainsKey(name)) is { } missing)
@@ -69,8 +129,14 @@ internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, 
         var reason = LoadsCode(name) ? "it could choose what code runs"
             : Environment.GetEnvironmentVariable(name) is not null ? "it is already set in the environment"
             : null;
-        if (reason is not null && reported.Add(name))
-            ErrorOutput.Note($"The stored {name} is ignored, because {reason}. See --only.");
+        if (reason is not null)
+            ReportIgnored(name, reason);
         return reason is null;
+    }
+
+    private void ReportIgnored(string name, string reason)
+    {
+        if (reported.Add(name))
+            ErrorOutput.Note($"The stored {name} is ignored, because {reason}. See --only.");
     }
 }

@@ -17,6 +17,7 @@ internal sealed class WatchCommand : JobCommand
     private readonly Option<bool> previous = new("--prev") { Description = "Also show the previous value" };
     private readonly Option<bool> noPuts = new("--no-puts") { Description = "Do not show puts" };
     private readonly Option<bool> noDeletes = new("--no-deletes") { Description = "Do not show deletions" };
+    private readonly WatchInputOptions input = new();
 
     private WatchCommand()
         : base("watch", "Prints changes of keys, or runs a command after them")
@@ -31,6 +32,7 @@ internal sealed class WatchCommand : JobCommand
         Add(previous);
         Add(noPuts);
         Add(noDeletes);
+        Array.ForEach(input.All, Add);
     }
 
     public static Command Create() => new WatchCommand();
@@ -42,10 +44,12 @@ internal sealed class WatchCommand : JobCommand
         if (HasCommand(parsed))
         {
             Refuse(parsed, "cannot be combined with a command", from, to, revision, previous, noPuts, noDeletes);
-            var job = new WatchJob(client, parsed.GetValue(key)!, isPrefix: !RangeOf(parsed).IsSingleKey);
+            var isPrefix = !RangeOf(parsed).IsSingleKey;
+            var job = new WatchJob(client, parsed.GetValue(key)!, isPrefix, input.Of(parsed, isPrefix));
             return await SuperviseAsync(parsed, "KEY", job.RunAsync);
         }
 
+        Refuse(parsed, "needs a command after --", input.All);
         var watch = new WatchOperation(
             RangeOf(parsed), new Revision(parsed.GetValue(revision)), parsed.GetValue(previous), parsed.GetValue(noPuts), parsed.GetValue(noDeletes));
         try

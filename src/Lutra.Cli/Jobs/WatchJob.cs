@@ -9,7 +9,7 @@ using Lutra.Documents;
 namespace Lutra.Cli.Jobs;
 
 /// <summary>Runs a command whenever a key or prefix differs from the state that the command last succeeded with.</summary>
-internal sealed class WatchJob(ILutraClient client, string key, bool isPrefix)
+internal sealed class WatchJob(ILutraClient client, string key, bool isPrefix, WatchInput input)
 {
     private const int RetrySecondsMax = 60;
 
@@ -64,7 +64,8 @@ internal sealed class WatchJob(ILutraClient client, string key, bool isPrefix)
             return state.Keys is [var only] ? only.Value : default;
         if (state.Keys.FirstOrDefault(found => !FitsJson(found)) is { } unfit)
             ErrorOutput.Note($"The input lacks keys that are binary or nested too deep, such as {ResultWriter.Text(unfit.Key.Span)}.");
-        return JsonSettings.Write(new StoredSettings(key, state.Revision, state.Keys.Where(FitsJson)).ToTree(), indented: false);
+        var settings = new StoredSettings(key, state.Revision, state.Keys.Where(FitsJson));
+        return JsonSettings.Write(settings.ToTree(), indented: false, input.IsTyped);
     }
 
     private async Task<State> ReadAsync(CancellationToken cancellationToken)
@@ -72,11 +73,11 @@ internal sealed class WatchJob(ILutraClient client, string key, bool isPrefix)
         if (isPrefix)
         {
             var stored = await StoredSettings.ReadAsync(client, key, default, default, cancellationToken);
-            return new State(stored.Revision, stored.Keys);
+            return new State(stored.Revision, [.. stored.Keys.Select(input.Secrets.Decrypt)]);
         }
 
         var found = await client.RangeAsync(new RangeOperation(range), default, cancellationToken);
-        return new State(found.Revision, found.KeyValues);
+        return new State(found.Revision, [.. found.KeyValues.Select(input.Secrets.Decrypt)]);
     }
 
     private sealed record State(Revision Revision, ImmutableArray<KeyValue> Keys)

@@ -22,7 +22,7 @@ internal abstract class Reversal<T>
     {
         // Standard output has only JSON, if that was asked for.
         var text = isJson ? Console.Error : Console.Out;
-        var plan = await PlanAsync(text, choices.IsDryRun, isJson, cancellationToken);
+        var plan = await PlanAsync(text, choices, isJson, cancellationToken);
         if (plan.Keys == 0)
             return ReportNothing(text);
         var endsWithPlan = choices.IsDryRun || plan.Writes == 0;
@@ -50,7 +50,7 @@ internal abstract class Reversal<T>
     /// <summary>Called if the plan has no key.</summary>
     protected abstract ExitCode ReportNothing(TextWriter text);
 
-    private async Task<RevertTally> PlanAsync(TextWriter text, bool listsAll, bool isJson, CancellationToken cancellationToken)
+    private async Task<RevertTally> PlanAsync(TextWriter text, ReversalChoices choices, bool isJson, CancellationToken cancellationToken)
     {
         var (plan, shown) = (new RevertTally(), 0L);
         await RunPassAsync(isDryRun: true, plan, item =>
@@ -58,13 +58,13 @@ internal abstract class Reversal<T>
             if (plan.Keys == 1)
                 text.WriteLine(Heading(item));
             var revert = RevertOf(item);
-            if (listsAll || plan[revert.Action] <= KeysShown)
+            if (choices.IsDryRun || plan[revert.Action] <= KeysShown)
             {
                 shown++;
-                if (listsAll && isJson)
+                if (choices.IsDryRun && isJson)
                     Console.Out.WriteLine(JsonOf(item).ToJsonString());
                 else
-                    text.WriteLine(RevertTally.Line(revert));
+                    text.WriteLine(RevertTally.Line(revert, choices.ShowsValues));
             }
             else if (plan.Keys % KeysPerReport == 0)
             {

@@ -31,13 +31,14 @@ internal sealed class RevertTally
         detached += isWrite && after is { Lease: not 0 } && after.Lease != before?.Lease ? 1 : 0;
     }
 
-    public static string Line(KeyRevert revert)
+    public static string Line(KeyRevert revert, bool showsValue)
     {
         var (key, (before, after)) = (ResultWriter.Text(revert.Difference.Key.Span), revert.Difference);
+        var value = showsValue && before is not null ? $"  {ChangeText.Short(before)}" : "";
         return revert.Action switch
         {
-            UndoAction.Restore when before is not null => $"  restore  {key}  {ChangeText.Short(before)}{ChangeText.LeaseNote(before)}",
-            UndoAction.RestoreWithoutLease when before is not null => $"  restore  {key}  {ChangeText.Short(before)}  (without its lease)",
+            UndoAction.Restore when before is not null => $"  restore  {key}{value}{ChangeText.LeaseNote(before)}",
+            UndoAction.RestoreWithoutLease when before is not null => $"  restore  {key}{value}  (without its lease)",
             UndoAction.Delete => $"  delete   {key}{ChangeText.LeaseNote(after)}",
             UndoAction.AlreadyUndone => $"  keep     {key}  (already as before)",
             UndoAction.ChangedSince => $"  refuse   {key}  (changed since)",

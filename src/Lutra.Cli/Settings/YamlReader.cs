@@ -45,8 +45,12 @@ internal sealed class YamlReader(Scanner scanner, int depthMax)
             throw Fault(next, $"there are more than {ValuesMax} values");
         var value = next switch
         {
-            AnchorAlias alias => anchors.GetValueOrDefault(alias.Value) ?? throw Fault(next, $"the anchor {alias.Value} is not defined"),
-            Scalar scalar => new YamlText(next.Start.Line, scalar.Value, scalar.Style == ScalarStyle.Plain),
+            // The message omits the name, which may be a password that begins with an asterisk.
+            AnchorAlias alias => anchors.GetValueOrDefault(alias.Value) ?? throw Fault(next, "the anchor after * is not defined"),
+            Scalar scalar => new YamlText(next.Start.Line, scalar.Value, scalar.Style == ScalarStyle.Plain)
+            {
+                Source = (int)next.Start.Index..(int)next.End.Index,
+            },
             SequenceStart => ReadList(next, depth + 1),
             MappingStart => ReadMap(next, depth + 1),
             _ => throw Fault(next, "a value is missing"),

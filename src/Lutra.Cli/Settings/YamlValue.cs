@@ -29,6 +29,9 @@ internal abstract record YamlValue(long Line)
 /// <param name="IsPlain">It has no quotes, so it may be a number, a truth value or null.</param>
 internal sealed record YamlText(long Line, string Text, bool IsPlain) : YamlValue(Line)
 {
+    /// <summary>Its characters in the document, with its anchor, tag and quotes.</summary>
+    public Range Source { get; init; }
+
     public bool IsNull => IsPlain && Text is "" or "~" or "null" or "Null" or "NULL";
 
     /// <summary>The truth value in any spelling of YAML 1.1; null if it is none.</summary>

@@ -17,7 +17,7 @@ public static class LutraConfigurationExtensions
     /// <exception cref="LutraException">The keys are not optional, and the store is unavailable or denies the read.</exception>
     public static IConfigurationBuilder AddLutra(
         this IConfigurationBuilder builder, string endpoints, string prefix, bool optional = false, bool reloadOnChange = false) =>
-        builder.Add(new LutraConfigurationSource(() => LutraClient.Connect(endpoints), OwnsStore: true, prefix, optional, reloadOnChange));
+        builder.AddLutra(endpoints, prefix, new LutraConfigurationOptions { Optional = optional, ReloadOnChange = reloadOnChange });
 
     /// <summary>
     /// Adds keys of a store that the caller owns, such as a client with TLS and credentials. See <see cref="AddLutra(IConfigurationBuilder,
@@ -26,5 +26,17 @@ public static class LutraConfigurationExtensions
     /// <exception cref="LutraException">The keys are not optional, and the store is unavailable or denies the read.</exception>
     public static IConfigurationBuilder AddLutra(
         this IConfigurationBuilder builder, ILutraClient store, string prefix, bool optional = false, bool reloadOnChange = false) =>
-        builder.Add(new LutraConfigurationSource(() => store, OwnsStore: false, prefix, optional, reloadOnChange));
+        builder.AddLutra(store, prefix, new LutraConfigurationOptions { Optional = optional, ReloadOnChange = reloadOnChange });
+
+    /// <summary>Adds all keys with a prefix, and decrypts the secrets among them with the private keys of the options.</summary>
+    /// <exception cref="LutraException">The keys are not optional and cannot be read, or a secret cannot be decrypted.</exception>
+    public static IConfigurationBuilder AddLutra(
+        this IConfigurationBuilder builder, string endpoints, string prefix, LutraConfigurationOptions options) =>
+        builder.Add(new LutraConfigurationSource(() => LutraClient.Connect(endpoints), OwnsStore: true, prefix, options));
+
+    /// <summary>Adds keys of a store that the caller owns, and decrypts the secrets among them.</summary>
+    /// <exception cref="LutraException">The keys are not optional and cannot be read, or a secret cannot be decrypted.</exception>
+    public static IConfigurationBuilder AddLutra(
+        this IConfigurationBuilder builder, ILutraClient store, string prefix, LutraConfigurationOptions options) =>
+        builder.Add(new LutraConfigurationSource(() => store, OwnsStore: false, prefix, options));
 }

@@ -1,5 +1,7 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Lutra.Documents;
+using Lutra.Secrets;
 using Microsoft.Extensions.Configuration;
 
 namespace Lutra.Extensions.Hosting;
@@ -15,12 +17,19 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     private readonly int prefixSizeBytes;
     private readonly CancellationTokenSource ending = new();
     private readonly Lock gate = new();
+    private readonly SecretKeyRing secrets;
+
+    // Decrypting takes milliseconds, so a change of one key does not repeat it for the others.
+    private readonly ConditionalWeakTable<KeyValue, string> texts = [];
+    private string? reported;
     private Revision readAt;
     private Task? following;
 
     public LutraConfigurationProvider(LutraConfigurationSource source)
     {
         this.source = source;
+        secrets = new SecretKeyRing(
+            source.Options.SecretKeyFiles, $"{nameof(LutraConfigurationOptions)}.{nameof(LutraConfigurationOptions.SecretKeyFiles)}");
         store = source.Open();
         var prefix = Encoding.UTF8.GetBytes(source.Prefix);
         (range, prefixSizeBytes) = (KeyRange.Prefix(prefix), prefix.Length);
@@ -28,18 +37,10 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
 
     public override void Load()
     {
-        try
-        {
-            // The host listens only after this. If the keys may come later, it does not wait for its own node to find a majority.
-            var mayComeLater = source is { IsOptional: true, ReloadsOnChange: true } && following is null && store is IEmbeddedStore;
-            Blocking.Run(mayComeLater ? ReadSoonAsync : ReadBestAsync);
-        }
-        catch (LutraException) when (source.IsOptional)
-        {
-            // With reloading, the keys come as soon as a server answers.
-        }
-
-        if (source.ReloadsOnChange)
+        var previous = readAt;
+        if (TryRead() is { } found)
+            Publish(found.KeyValues.Where(StoredSettings.IsSetting), found.Revision, previous);
+        if (source.Options.ReloadOnChange)
             following ??= Task.Run(FollowAsync);
     }
 
@@ -51,32 +52,45 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
             Blocking.Run(store.DisposeAsync);
     }
 
-    private async ValueTask ReadBestAsync() =>
+    private RangeResult? TryRead()
+    {
+        try
+        {
+            // The host listens only after this. If the keys may come later, it does not wait for its own node to find a majority.
+            var mayComeLater = source.Options is { Optional: true, ReloadOnChange: true } && following is null && store is IEmbeddedStore;
+            return Blocking.Run<RangeResult?>(mayComeLater ? ReadSoonAsync : ReadBestAsync);
+        }
+        catch (LutraException) when (source.Options.Optional)
+        {
+            // With reloading, the keys come as soon as a server answers.
+            return null;
+        }
+    }
+
+    private async ValueTask<RangeResult?> ReadBestAsync() =>
         await ReadAsync(await store.BestReadOptionsAsync(range, ending.Token).ConfigureAwait(false), ending.Token).ConfigureAwait(false);
 
-    private async ValueTask ReadSoonAsync()
+    private async ValueTask<RangeResult?> ReadSoonAsync()
     {
         foreach (var consistency in (Consistency[])[Consistency.Linearizable, Consistency.Local])
         {
             using var timeout = new CancellationTokenSource(StartTimeout);
-            var reading = ReadAsync(new ReadOptions(consistency), timeout.Token).AsTask();
-            await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var reading = ReadAsync(new ReadOptions(consistency), timeout.Token);
+            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (reading.IsCompletedSuccessfully)
-                return;
+                return await reading.ConfigureAwait(false);
         }
+
+        return null;
     }
 
-    private async ValueTask ReadAsync(ReadOptions options, CancellationToken cancellationToken)
-    {
-        var previous = readAt;
-        var found = await store.RangeAsync(new RangeOperation(range), options, cancellationToken).ConfigureAwait(false);
-        Publish(found.KeyValues.Select(entry => KeyValuePair.Create(PathOf(entry), entry.Text())), found.Revision, previous);
-    }
+    private async Task<RangeResult> ReadAsync(ReadOptions options, CancellationToken cancellationToken) =>
+        await store.RangeAsync(new RangeOperation(range), options, cancellationToken).ConfigureAwait(false);
 
     private Task FollowAsync()
     {
         // By path, because several keys can spell the same setting, and deleting one must uncover the other.
-        var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var values = new SortedDictionary<string, KeyValue>(StringComparer.Ordinal);
         var previous = readAt;
         return new ListAndWatch(store, range) { MayBeginLocally = true }.FollowAsync(
             batch =>
@@ -87,20 +101,26 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
             interrupted: _ => previous = readAt, ending.Token);
     }
 
-    private void Apply(WatchBatch batch, SortedDictionary<string, string> values, Revision previous)
+    private void Apply(WatchBatch batch, SortedDictionary<string, KeyValue> values, Revision previous)
     {
         foreach (var change in batch.Events)
         {
-            if (change.IsDelete)
+            if (change.IsDelete || !StoredSettings.IsSetting(change.Current))
                 values.Remove(PathOf(change.Current));
             else
-                values[PathOf(change.Current)] = change.Current.Text();
+                values[PathOf(change.Current)] = change.Current;
         }
 
         try
         {
-            if (Publish(values, batch.Revision, previous))
+            var hasChanged = Publish(values.Values, batch.Revision, previous);
+            reported = null;
+            if (hasChanged)
                 OnReload();
+        }
+        catch (LutraException undecryptable)
+        {
+            Report(undecryptable);
         }
         catch (AggregateException)
         {
@@ -108,12 +128,24 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         }
     }
 
-    // Returns whether a setting has changed.
-    private bool Publish(IEnumerable<KeyValuePair<string, string>> values, Revision revision, Revision previous)
+    private void Report(LutraException failure)
+    {
+        if (Interlocked.Exchange(ref reported, failure.Message) == failure.Message)
+            return;
+
+        // The handler runs apart from the loop, so that the correction arrives even if the handler blocks or throws.
+        if (source.Options.OnReloadError is { } handler)
+            _ = Task.Run(() => handler(failure));
+        else
+            Console.Error.WriteLine($"Lutra keeps the previous configuration. {failure.Message}");
+    }
+
+    // Returns whether a setting has changed. Changes nothing if a secret cannot be decrypted.
+    private bool Publish(IEnumerable<KeyValue> settings, Revision revision, Revision previous)
     {
         var data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
-        foreach (var (path, value) in values)
-            data[SettingOf(path)] = value;
+        foreach (var setting in settings)
+            data[SettingOf(PathOf(setting))] = texts.GetValue(setting, each => secrets.Decrypt(each.KeyText(), each.Text()));
         lock (gate)
         {
             // A reload and the watch can overtake each other. A revision below one that was seen before the read means a replaced store.

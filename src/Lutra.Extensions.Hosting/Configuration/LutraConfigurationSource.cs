@@ -2,7 +2,8 @@ using Microsoft.Extensions.Configuration;
 
 namespace Lutra.Extensions.Hosting;
 
-internal sealed record LutraConfigurationSource(Func<ILutraClient> Open, bool OwnsStore, string Prefix, bool IsOptional, bool ReloadsOnChange) : IConfigurationSource
+internal sealed record LutraConfigurationSource(Func<ILutraClient> Open, bool OwnsStore, string Prefix, LutraConfigurationOptions Options)
+    : IConfigurationSource
 {
     public IConfigurationProvider Build(IConfigurationBuilder builder) => new LutraConfigurationProvider(this);
 }

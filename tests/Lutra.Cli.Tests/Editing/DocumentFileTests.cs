@@ -20,7 +20,7 @@ public sealed class DocumentFileTests
     [Theory]
     [InlineData("a: 1\na: 2", "Line 2: 'a' is already set on line 1")]
     [InlineData("a: 1\n---\nb: 2", "Line 3: a second YAML document")]
-    [InlineData("a: 1\nb: !secret c", "Line 2: the tag '!secret'")]
+    [InlineData("a: 1\nb: !secret c", "Line 2: the tag after ! is")]
     [InlineData("a: 1\nb: &b [*b]", "Line 2: invalid YAML")]
     [InlineData("a:\n\tb: 1\n", "Line 2: invalid YAML")]
     [InlineData("a:\n  b: 1\n\tc: 1\n", "Line 3: invalid YAML")]

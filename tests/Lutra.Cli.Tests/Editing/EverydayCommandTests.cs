@@ -34,7 +34,7 @@ public sealed class EverydayCommandTests : IAsyncLifetime
 
         Assert.Equal(
             "- shop/Gone = old\n~ shop/Mail/Host = old -> new\n+ shop/Mail/Tls = no\n1 to create, 1 to change, 1 to delete; 1 unchanged.",
-            await RunAsync(0, "apply FILE --prefix shop --prune --dry-run --yes"));
+            await RunAsync(0, "apply FILE --prefix shop --prune --dry-run --yes --show-values"));
         await RunAsync(2, "apply FILE --yes --prefix --dry-run");
         Assert.Equal(before, Node.Revision);
         await RunAsync(0, "apply FILE --prefix shop --prune --yes");
@@ -58,6 +58,81 @@ public sealed class EverydayCommandTests : IAsyncLifetime
             Assert.True(run.Exit == 0, run.Errors);
             Assert.Equal(!isEtcd, (run.Output + run.Errors).Contains("lutra undo", StringComparison.Ordinal));
         }
+    }
+
+    [Theory]
+    [InlineData("apply FILE --prefix shop --prune")]
+    [InlineData("undo 3")]
+    [InlineData("revert --prefix shop/ --to 2")]
+    public async Task A_preview_outside_a_terminal_has_values_only_on_request(string command)
+    {
+        Assert.SkipUnless(Console.IsOutputRedirected, "The tests run in a terminal.");
+        await Node.PutAsync("shop/Password", "hunter1");
+        await Node.PutAsync("shop/Password", "hunter2");
+        await File.WriteAllTextAsync(file, "Token: hunter3");
+        Assert.Contains("hunter", await RunAsync(0, $"{command} --dry-run --show-values"), StringComparison.Ordinal);
+        Assert.Contains("hunter", await RunAsync(0, $"{command} --dry-run -o json"), StringComparison.Ordinal);
+        foreach (var mode in (string[])["--dry-run", "--yes"])
+        {
+            var preview = await RunAsync(0, $"{command} {mode}");
+            Assert.Contains("shop/Password", preview, StringComparison.Ordinal);
+            Assert.DoesNotContain("hunter", preview, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_document_lacks_locks_cooldowns_and_folder_markers_but_nothing_else()
+    {
+        var lease = (await Node.GrantLeaseAsync(600, 0xabc)).Lease;
+        foreach (var key in (string[])["shop/job/abc", "shop/job.cooldown", "shop/web/abd"])
+            await Node.PutAsync(new PutOperation(Encoding.UTF8.GetBytes(key), "x"u8.ToArray(), lease));
+        foreach (var key in (string[])["shop/", "shop/web/", "shop/abc", "shop/own.cooldown"])
+            await Node.PutAsync(key, "");
+
+        await File.WriteAllTextAsync(file, await RunAsync(0, "get --prefix shop --format env"));
+        Assert.Equal(["abc=", "own.cooldown=", "web__abd=x"], await File.ReadAllLinesAsync(file));
+        Assert.StartsWith("No changes", await RunAsync(0, "apply FILE --prefix shop --prune"), StringComparison.Ordinal);
+        Assert.Equal(7, (await RunAsync(0, "get --prefix shop")).Split('\n').Length);
+
+        await File.WriteAllTextAsync(file, "job.cooldown: y");
+        await RunAsync(0, "apply FILE --prefix shop --yes");
+        Assert.Equal(lease, (await Node.GetAsync("shop/job.cooldown"))!.Lease);
+    }
+
+    [Fact]
+    public async Task Typed_json_has_the_booleans_and_numbers_that_keep_their_spelling()
+    {
+        const string Json = """{"a":[false,true,0,-8080,0.25,1.0],"b":["no","010","1.10","12e3","-0","1234567890123456","1\n",""]}""";
+        await File.WriteAllTextAsync(file, Json);
+        await RunAsync(0, "apply FILE --prefix shop --yes");
+        Assert.Equal(Json, JsonNode.Parse(await RunAsync(0, "get --prefix shop --format json --typed"))!.ToJsonString());
+        using var http = new HttpClient();
+        var document = await http.GetStringAsync(new Uri($"http://{served.Address}/config/shop?typed"));
+        Assert.Equal(Json, JsonNode.Parse(document)!.ToJsonString());
+        Assert.Contains("\"false\"", await RunAsync(0, "get --prefix shop --format json"), StringComparison.Ordinal);
+        await RunAsync(2, "get --prefix shop --format env --typed");
+    }
+
+    [Theory]
+    [InlineData("http_proxy: a\nHTTP_PROXY: b", 0)]
+    [InlineData("port: 1\nPORT: 2", 2)]
+    public async Task Only_proxy_variables_may_differ_in_case_in_yaml(string yaml, int exit)
+    {
+        await File.WriteAllTextAsync(file, yaml);
+        await RunAsync(exit, "apply FILE --prefix shop --yes");
+    }
+
+    [Theory]
+    [InlineData("[1]", "[1,]", true)]
+    [InlineData("[1]", "[2]", false)]
+    [InlineData("1", "auto", false)]
+    [InlineData("lutra:jwe:a", "hunter2", true)]
+    public async Task An_edit_warns_of_broken_json_and_of_an_exposed_secret(string before, string after, bool warns)
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows() || !Console.IsOutputRedirected, "It needs a shell, and would ask in a terminal.");
+        await Node.PutAsync("a", before);
+        Environment.SetEnvironmentVariable("VISUAL", $"echo '{after}' >");
+        Assert.Equal(warns, (await RunAsync(0, "edit a")).Contains("your text is not", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
         var damaged = node.Node.Revision;
         var plan = await node.RunAsync(1, [.. revert, "--until", until]);
         Assert.All(
-            ["refuse   app/fixed", $"restore  app/lock  held  (lease {lease})", "delete   app/new", "skip     app/session", "takes 1 key"],
+            ["refuse   app/fixed", $"restore  app/lock  (lease {lease})", "delete   app/new", "skip     app/session", "takes 1 key"],
             part => Assert.Contains(part, plan.Output, StringComparison.Ordinal));
         var listed = (await node.RunAsync(4, [.. revert, "--dry-run", "-o", "json"])).Output.TrimEnd().Split('\n');
         Assert.Equal(

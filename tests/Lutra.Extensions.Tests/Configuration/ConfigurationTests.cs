@@ -35,6 +35,19 @@ public sealed class ConfigurationTests(RunningStore store)
     }
 
     [Fact]
+    public async Task Cooldowns_and_folder_markers_are_not_settings()
+    {
+        await store.Node.PutAsync("team/Db/", "");
+        using var manager = new ConfigurationManager();
+        manager.AddLutra(store.Node, "team/", reloadOnChange: true);
+        Assert.Empty(manager.AsEnumerable());
+        await store.Node.PutExpiringAsync("team/job.cooldown", "web1", TimeSpan.FromHours(1));
+        await store.Node.PutExpiringAsync("team/Leased", "1", TimeSpan.FromHours(1));
+        await Poll.UntilAsync(() => manager["Leased"] == "1");
+        Assert.Single(manager.AsEnumerable());
+    }
+
+    [Fact]
     public async Task Deleting_one_spelling_of_a_setting_uncovers_the_other()
     {
         await store.Node.PutAsync("spelled/Port", "1");

@@ -11,6 +11,12 @@ namespace Lutra.Extensions.Tests.Manual;
 /// <summary>The code of docs/dotnet/services.md, which <see cref="DotnetPageTests"/> runs.</summary>
 internal static class ServicesPage
 {
+    public static void AddSecrets(WebApplicationBuilder builder, string endpoints, string keyFile)
+    {
+        var options = new LutraConfigurationOptions { ReloadOnChange = true, SecretKeyFiles = [keyFile] };
+        builder.Configuration.AddLutra(endpoints, "shop/", options);
+    }
+
     public static async Task RunAsync(WebApplicationBuilder builder, string endpoints, string url)
     {
         builder.AddLutraNode();

@@ -27,7 +27,7 @@ internal static class ConfigRoutes
 
     private static async Task GetAsync(RestCall call)
     {
-        var query = call.ParseQuery(["prefix", "revision", "at", "consistency"]);
+        var query = call.ParseQuery(["prefix", "revision", "at", "consistency", "typed"]);
         using var documents = new DocumentCall(call, query);
 
         // The keys and their tree are garbage by the time the response waits for a slow client.
@@ -46,7 +46,7 @@ internal static class ConfigRoutes
         SetHeaders(call, stored);
         if (Matches(precondition.NoneMatch, stored) == true)
             return false;
-        documents.Output.Body.Write(JsonSettings.Write(stored.ToTree(), indented: true));
+        documents.Output.Body.Write(JsonSettings.Write(stored.ToTree(), indented: true, query.Flag("typed")));
         return true;
     }
 

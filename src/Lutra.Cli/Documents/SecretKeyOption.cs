@@ -1,0 +1,23 @@
+using System.CommandLine;
+using Lutra.Secrets;
+
+namespace Lutra.Cli.Documents;
+
+/// <summary>Names files of private keys. No option or variable takes a key itself, because other programs would see it.</summary>
+internal sealed class SecretKeyOption : Option<string[]>
+{
+    private const string Variable = "LUTRA_SECRET_KEY_FILE";
+
+    public SecretKeyOption()
+        : base("--secret-key-file")
+    {
+        Description = $"A file with private keys that decrypt secrets. May be repeated [{Variable}]";
+        HelpName = "FILE";
+    }
+
+    public SecretKeyRing Of(ParseResult parsed)
+    {
+        string[] inherited = Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } path ? [path] : [];
+        return new SecretKeyRing(parsed.GetValue(this) is { Length: > 0 } given ? given : inherited, Name);
+    }
+}

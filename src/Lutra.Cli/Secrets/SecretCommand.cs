@@ -1,0 +1,46 @@
+using System.CommandLine;
+using System.Text;
+using Lutra.Cli.Output;
+
+namespace Lutra.Cli.Secrets;
+
+/// <summary>Base of the commands of <c>lutra secret</c>, none of which contacts a server.</summary>
+internal abstract class SecretCommand : Command
+{
+    protected SecretCommand(string name, string description)
+        : base(name, description) => SetAction(GuardAsync);
+
+    public static Command Create() => new("secret", "Encrypts secrets before they reach the store")
+    {
+        new SecretKeygenCommand(),
+        new SecretEncryptCommand(),
+        new SecretRotateCommand(),
+    };
+
+    protected static LutraException Usage(string message) => new(LutraError.InvalidArgument, message);
+
+    protected abstract Task RunAsync(ParseResult parsed, CancellationToken cancellationToken);
+
+    private async Task<int> GuardAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await RunAsync(parsed, cancellationToken);
+            return (int)ExitCode.Ok;
+        }
+        catch (LutraException refusal)
+        {
+            return (int)ErrorOutput.Report(refusal);
+        }
+        catch (DecoderFallbackException)
+        {
+            // The message of the exception quotes bytes of the input.
+            return (int)ErrorOutput.Report(Usage("The input is not UTF-8 or UTF-16 text. Encode a binary secret with base64 first."));
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            ErrorOutput.Write(FileNames.Shorten(fault.Message));
+            return (int)ExitCode.Error;
+        }
+    }
+}

@@ -1,0 +1,34 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using Lutra.Cli.Output;
+using Lutra.Secrets;
+
+namespace Lutra.Cli.Secrets;
+
+internal sealed class SecretKeygenCommand : SecretCommand
+{
+    private const int KeyBits = 3072;
+
+    private readonly Argument<string> name = new("name") { Description = "Writes the private key NAME.key and the public key NAME.pub" };
+
+    public SecretKeygenCommand()
+        : base("keygen", "Creates a key pair") => Add(name);
+
+    protected override Task RunAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        var stem = parsed.GetRequiredValue(name);
+        if (Path.GetFileName(stem) is "" or "-")
+            throw Usage("Specify a name for the files, as in: lutra secret keygen shop");
+        var (privateFile, publicFile) = ($"{stem}.key", $"{stem}.pub");
+        if (Array.Find([privateFile, publicFile], Path.Exists) is { } existing)
+            throw Usage($"{FileNames.Show(existing)} already exists, and secrets may depend on it. Choose another name.");
+
+        using var key = RSA.Create(KeyBits);
+        var heading = $"Key id: {SecretKeyFile.IdOf(key)}\n";
+        OutputFile.WriteText(privateFile, $"{heading}{key.ExportPkcs8PrivateKeyPem()}\n", isSecret: true);
+        OutputFile.WriteText(publicFile, $"{heading}{key.ExportSubjectPublicKeyInfoPem()}\n", isSecret: false);
+        Console.Out.WriteLine($"{FileNames.Show(publicFile)} encrypts, and can be shared.");
+        Console.Out.WriteLine($"{FileNames.Show(privateFile)} decrypts. Back it up, and keep it out of git and out of the store.");
+        return Task.CompletedTask;
+    }
+}

@@ -1,0 +1,69 @@
+using Lutra.Acceptance.Processes;
+using static Lutra.Acceptance.Jobs.JobSite;
+
+namespace Lutra.Acceptance.Jobs;
+
+public sealed class SecretTests(JobNode node) : IClassFixture<JobNode>, IDisposable
+{
+    private readonly JobSite site = new() { Endpoints = node.Address };
+
+    public void Dispose() => site.Dispose();
+
+    [Theory]
+    [InlineData("run", "--restart -- sh -c 'echo $P$V >>log; exec sleep 300'")]
+    [InlineData("watch", "-- sh -c 'tr -dc a-z0-9\\\\n >>log'")]
+    public async Task A_program_is_undisturbed_by_bad_secrets_and_by_rotation(string command, string rest)
+    {
+        var (first, second) = (await EncryptAsync("old"), await EncryptAsync("new"));
+        await node.Client.PutAsync($"{command}/P", first);
+        Assert.Contains($"'{command}/P'", await site.RunAsync($"lutra {command} --prefix {command} {rest}", 2), StringComparison.Ordinal);
+        var wrapper = site.Start($"lutra {command} --prefix {command} --secret-key-file old.key {rest}");
+        await site.LogsAsync(wrapper, "hunter2");
+        await node.Client.PutAsync($"{command}/P", first[..^10]);
+        await SaysAsync(wrapper, "damaged");
+        await node.Client.PutAsync($"{command}/P", second);
+        await SaysAsync(wrapper, "not in --secret-key-file");
+
+        await site.RunAsync("cat new.key >>old.key");
+        await site.RunAsync($"lutra lock {command}/job --cooldown 1h -- lutra put {command}/P {second}");
+        await node.Client.PutAsync($"{command}/V", "x");
+        await site.LogsAsync(wrapper, "hunter2x");
+        Assert.Equal(["hunter2", "hunter2x"], site.Log);
+        Assert.DoesNotContain("hunter2", wrapper.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Get_decrypts_only_with_its_flag()
+    {
+        var secret = await EncryptAsync("shop");
+        await node.Client.PutAsync("get/P", secret);
+        foreach (var form in (string[])["get/P", "--prefix get/", "--prefix get/ --format env"])
+        {
+            var line = $"env LUTRA_SECRET_KEY_FILE=shop.key lutra get {form}";
+            Assert.Contains(secret, await site.RunAsync(line), StringComparison.Ordinal);
+            Assert.Contains("hunter2", await site.RunAsync($"{line} --decrypt"), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Another_implementation_reads_and_writes_the_format()
+    {
+        if (!File.Exists("/usr/bin/python3") || Tool.Run("/usr/bin/python3", "-c", "import jwcrypto").ExitCode != 0)
+            Tools.Missing("Python lacks jwcrypto", "jwcrypto");
+        site.Script("peer", """
+            exec /usr/bin/python3 -W ignore - "$1" <<END
+            import sys
+            from jwcrypto import jwe, jwk
+            key, read = jwk.JWK.from_pem(open("shop.key", "rb").read()), jwe.JWE()
+            read.deserialize(sys.argv[1].removeprefix("lutra:jwe:"), key)
+            header = {"alg": "RSA-OAEP", "enc": "A256CBC-HS512", "kid": key.thumbprint()}
+            print("lutra:jwe:" + jwe.JWE(read.payload.upper(), header, recipient=key).serialize(compact=True))
+            END
+            """);
+        await node.Client.PutAsync("peer", await site.RunAsync($"peer {await EncryptAsync("shop")}"));
+        Assert.Equal("HUNTER2", await site.RunAsync("lutra get peer --decrypt --secret-key-file shop.key"));
+    }
+
+    private Task<string> EncryptAsync(string newKey) => site.RunAsync(
+        $"sh -ec 'lutra secret keygen {newKey} >/dev/null; echo hunter2 | lutra secret encrypt --public-key-file {newKey}.pub'");
+}

@@ -1,0 +1,85 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Lutra.Cli.Tests.BadInput;
+
+namespace Lutra.Cli.Tests.Secrets;
+
+[Collection(nameof(CommandSweepTests))]
+public sealed class SecretCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>
+{
+    [Theory]
+    [InlineData("{ // ü🦦\n\"Db\": {\"P\": \"a\\\"ü\" , \"N\": 12 },\"x\":1}", "db",
+        "{ // ü🦦\n\"Db\": {\"P\": \"<a\"ü>\" , \"N\": \"<12>\" },\"x\":1}")]
+    [InlineData("# ü🦦\r\nDb:\r\n  P: a b  # c\r\n  P2: d\r\n", "Db:P", "# ü🦦\r\nDb:\r\n  P: \"<a b>\"  # c\r\n  P2: d\r\n")]
+    [InlineData("a:\n  k: | # c\n    x\n    y\n\n  # d\n  b: 1\n", "a/k", "a:\n  k: \"<x\ny\n>\" # c\n\n  # d\n  b: 1\n")]
+    [InlineData("a: >-\r\n  x\r\n  y\r\nb: u\r\n  v", "*", "a: \"<x y>\"\r\nb: \"<u v>\"")]
+    [InlineData("a: &p !!str 'x''y'\nb: *p\n", "b", "a: &p !!str \"<x'y>\"\nb: *p\n")]
+    [InlineData("a: [x, {b: \"y\"}, ~, '']\n", "a/", "a: [\"<x>\", {b: \"<y>\"}, ~, '']\n")]
+    [InlineData("# ü\r\n export DB__P = a#b # c\r\nB=1", "DB__P", "# ü\r\n export DB__P = <a#b> # c\r\nB=1")]
+    [InlineData("A_KEY=\"x\ny\"# c\nB=1\nC_KEY='z'", "*_key", "A_KEY=\"<x\ny>\"# c\nB=1\nC_KEY='<z>'")]
+    public async Task Only_the_chosen_values_change_and_only_once(string text, string name, string expected)
+    {
+        var file = keys.PathOf("settings");
+        foreach (var encoding in (Encoding[])[new UTF8Encoding(false), Encoding.UTF8, Encoding.Unicode])
+        {
+            await File.WriteAllTextAsync(file, text, encoding);
+            await RunTwiceAsync($"encrypt @settings {name} --public-key-file @old.pub", "old.key", encoding);
+            await RunTwiceAsync("rotate @settings --secret-key-file @old.key --public-key-file @new.pub", "new.key", encoding);
+        }
+
+        async Task RunTwiceAsync(string line, string key, Encoding encoding)
+        {
+            await RunAsync(0, line);
+            var content = await File.ReadAllBytesAsync(file);
+            Assert.Equal(
+                encoding.GetString(encoding.Preamble) + expected,
+                Regex.Replace(encoding.GetString(content), @"lutra:jwe:[\w.-]+", found => $"<{keys.Ring(key).Decrypt("a", found.Value)}>"));
+            await RunAsync(0, line);
+            Assert.Equal(content, await File.ReadAllBytesAsync(file));
+        }
+    }
+
+    [Theory]
+    [InlineData("a: hunter2", "@settings a typo", "no setting 'typo'")]
+    [InlineData("a: hunter2", "hunter2", "never from an argument")]
+    [InlineData("a: !hunter2", "@settings a", "Line 1")]
+    [InlineData("a: *hunter2", "@settings a", "Line 1")]
+    [InlineData("a: lutra:jwe:hunter2", "@settings a", "damaged")]
+    [InlineData("a: &p hunter2\n*p : b", "@settings a", "other settings")]
+    public async Task A_mistake_changes_nothing_and_quotes_no_value(string text, string arguments, string message)
+    {
+        await File.WriteAllTextAsync(keys.PathOf("settings"), text);
+        var errors = await RunAsync(2, $"encrypt {arguments} --public-key-file @old.pub");
+        Assert.Contains(message, errors, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", errors, StringComparison.Ordinal);
+        Assert.Equal(text, await File.ReadAllTextAsync(keys.PathOf("settings")));
+    }
+
+    [Fact]
+    public async Task A_remaining_copy_of_a_secret_is_reported()
+    {
+        await File.WriteAllTextAsync(keys.PathOf("settings"), "a: hunter2\nb: hunter3\nurl: postgres://shop:hunter2@db");
+        var errors = await RunAsync(0, "encrypt @settings a b --public-key-file @old.pub");
+        Assert.Contains("'a' also occurs", errors, StringComparison.Ordinal);
+        Assert.DoesNotContain("'b' also occurs", errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_new_key_is_private_and_is_never_overwritten()
+    {
+        await RunAsync(0, "keygen @shop");
+        var secret = keys.Encrypt("hunter2", "shop.pub");
+        await RunAsync(2, "keygen @shop");
+        Assert.Equal("hunter2", keys.Ring("shop.key").Decrypt("a", secret));
+        if (!OperatingSystem.IsWindows())
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(keys.PathOf("shop.key")));
+    }
+
+    /// <param name="line">An @ stands for the directory of the keys.</param>
+    private async Task<string> RunAsync(int exit, string line)
+    {
+        var run = await CommandRun.OfAsync(["secret", .. line.Split(' ').Select(word => word[0] == '@' ? keys.PathOf(word[1..]) : word)]);
+        Assert.True(run.Exit == exit, $"lutra secret {line} ended with {run.Exit}: {run.Errors}");
+        return run.Errors;
+    }
+}
