@@ -65,7 +65,7 @@ internal sealed class CountBuckets
         return shown = new KeyCounts(starts, [.. pages]);
     }
 
-    /// <summary>Splits buckets with too many keys, so that no count has to read many.</summary>
+    /// <summary>Splits buckets with too many keys, so that no count has to read many, and drops those that a queue has emptied.</summary>
     /// <param name="view">A view of the counted state.</param>
     public void SplitOverfull(TableView view, long revision)
     {
@@ -74,6 +74,7 @@ internal sealed class CountBuckets
         for (var bucket = 0; bucket < starts.Length; bucket++)
         {
             var end = bucket + 1 < starts.Length ? starts[bucket + 1] : [];
+            var count = pages[bucket / KeyCounts.PageBuckets][bucket % KeyCounts.PageBuckets];
             if (overfull.Contains(bucket))
             {
                 CoveragePoints.BucketSplit.Hit();
@@ -81,10 +82,10 @@ internal sealed class CountBuckets
                 newCounts.Add(0);
                 Cut(new LiveKeyCursor(view, new KeyRange(starts[bucket], end), revision), newStarts, newCounts, bucketKeys);
             }
-            else
+            else if (count > 0 || bucket == 0)
             {
                 newStarts.Add(starts[bucket]);
-                newCounts.Add(pages[bucket / KeyCounts.PageBuckets][bucket % KeyCounts.PageBuckets]);
+                newCounts.Add(count);
             }
         }
 

@@ -4,7 +4,7 @@ namespace Lutra.Keyspace;
 /// Remembers how many keys follow the pages that were read lately, so that a reader of a large range, page by page at one revision, does not
 /// have the rest counted again for each page. Thread-safe.
 /// </summary>
-internal sealed class CountCache
+internal sealed class CountCache(ulong clearedAt)
 {
     private const int CountsMax = 64;
     private const int KeyBytesMax = 1024;
@@ -12,6 +12,9 @@ internal sealed class CountCache
     private readonly Lock gate = new();
     private readonly Known[] known = new Known[CountsMax];
     private int next;
+
+    /// <summary>Identifies the history; see <see cref="StateRecord.ClearedAt"/>.</summary>
+    public ulong ClearedAt => clearedAt;
 
     /// <summary>The number of live keys from <paramref name="from"/> to before <paramref name="end"/>, or null.</summary>
     /// <param name="end">Empty: the end of the store.</param>

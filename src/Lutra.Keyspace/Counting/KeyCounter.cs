@@ -24,15 +24,15 @@ internal sealed class KeyCounter(int bucketKeys)
     private CountBuckets? buckets;
     private Shown[] shown = [];
     private ulong lastChange;
-    private RangeCaches? caches;
+    private CountCache? cache;
 
     public long FarKeys => (long)bucketKeys * FarBuckets;
 
-    /// <summary>What readers have found out about the revisions of a state's history. Thread-safe.</summary>
-    public RangeCaches CachesOf(in StateRecord state)
+    /// <summary>What readers have counted in the history of a state. Thread-safe.</summary>
+    public CountCache CacheOf(in StateRecord state)
     {
-        if (Volatile.Read(ref caches) is not { } found || found.ClearedAt != state.ClearedAt)
-            Volatile.Write(ref caches, found = new RangeCaches(state.ClearedAt, new CountCache(), new QueueHeads(bucketKeys)));
+        if (Volatile.Read(ref cache) is not { } found || found.ClearedAt != state.ClearedAt)
+            Volatile.Write(ref cache, found = new CountCache(state.ClearedAt));
         return found;
     }
 
@@ -135,7 +135,7 @@ internal sealed class KeyCounter(int bucketKeys)
         buckets = null;
         Volatile.Write(ref building, null);
         Volatile.Write(ref shown, []);
-        Volatile.Write(ref caches, null);
+        Volatile.Write(ref cache, null);
     }
 
     private void TakeOver()
@@ -151,8 +151,3 @@ internal sealed class KeyCounter(int bucketKeys)
 
     private sealed record Shown(LogPosition Applied, KeyCounts Counts);
 }
-
-/// <param name="ClearedAt">Identifies the history; see <see cref="StateRecord.ClearedAt"/>.</param>
-/// <param name="Known">Counts of ranges at one revision, for readers that go on with them.</param>
-/// <param name="Heads">Where the live keys of some ranges begin.</param>
-internal sealed record RangeCaches(ulong ClearedAt, CountCache Known, QueueHeads Heads);

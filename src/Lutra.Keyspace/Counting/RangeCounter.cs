@@ -3,7 +3,7 @@ using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace;
 
-/// <summary>Spares a cursor reading the keys that are not part of its response, if their number is known, and the tombstones before them.</summary>
+/// <summary>Spares a cursor reading the keys that are not part of its response, if their number is known.</summary>
 /// <param name="applied">The position of <paramref name="state"/>.</param>
 /// <param name="at">The revision to count at.</param>
 /// <param name="pinNewest">Pins the newest view, to build counts that are missing.</param>
@@ -11,10 +11,9 @@ internal sealed class RangeCounter(KeyCounter counter, LogPosition applied, KeyR
 {
     private readonly byte[] end = range.End!.Value.ToArray();
     private readonly byte[] start = range.From.ToArray();
-    private readonly RangeCaches caches = counter.CachesOf(state);
+    private readonly CountCache known = counter.CacheOf(state);
     private KeyCounts? newest = at == state.Revision ? counter.At(applied) : null;
     private long? total;
-    private long tombstones;
 
     // The first key after the response, and the number of keys before it.
     private (byte[] From, long Before)? rest;
@@ -32,21 +31,10 @@ internal sealed class RangeCounter(KeyCounter counter, LogPosition applied, KeyR
         newest = counter.At(applied);
     }
 
-    /// <summary>The key at which a scan may start, because no earlier one of the range is live.</summary>
-    public byte[] Start(TableView view, ref long budget)
-    {
-        var head = caches.Heads.Find(view, start, at, state.Floor, ref budget);
-        tombstones = head?.Tombstones ?? 0;
-        return head?.First ?? start;
-    }
-
-    /// <summary>A scan passed this many more tombstones, and has found no live key before <paramref name="key"/>.</summary>
-    public void Skipped(long count, ReadOnlySpan<byte> key) => caches.Heads.Add(start, key, at, tombstones += count);
-
     /// <param name="first">The first live key of the range.</param>
     public void Begin(ReadOnlySpan<byte> first) =>
         total = start is [] or [0] && end.Length == 0 && at == state.Revision ? state.Keys
-            : newest is null ? caches.Known.Find(at, first, end) : null;
+            : newest is null ? known.Find(at, first, end) : null;
 
     /// <summary>Called for each key after the response until it returns the number of keys in the range.</summary>
     /// <param name="before">The number of keys before this one.</param>
@@ -61,7 +49,7 @@ internal sealed class RangeCounter(KeyCounter counter, LogPosition applied, KeyR
     public void End(long count)
     {
         if (rest is var (from, before) && count - before >= counter.FarKeys)
-            caches.Known.Add(at, from, end, count - before);
+            known.Add(at, from, end, count - before);
         rest = null;
     }
 }

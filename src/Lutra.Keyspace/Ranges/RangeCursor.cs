@@ -82,19 +82,12 @@ internal sealed class RangeCursor : ResultCursor
     /// <returns>False if it paused before the end of the range.</returns>
     private bool Scan(TableView view, IKeySink sink, ref long budget, long memoryBytesMax)
     {
-        if (counter is not null && seen == 0 && next.Equals(from.AsMemory(1)))
-            next = counter.Start(view, ref budget);
         var walk = new LiveKeyCursor(view, new KeyRange(next, end), at) { Budget = budget - LookupCost };
-        var (isInterrupted, isEmpty) = (false, seen == 0);
+        var isInterrupted = false;
         for (bool onlyCounts; (onlyCounts = OnlyCounts) ? walk.MoveNextKey() : walk.MoveNext(ScansValues); seen++)
         {
             if (seen == 0)
-            {
-                counter?.Skipped(walk.Tombstones, walk.Key);
                 counter?.Begin(walk.Key);
-                isEmpty = false;
-            }
-
             if (onlyCounts)
             {
                 More = !range.CountOnly;
@@ -111,8 +104,6 @@ internal sealed class RangeCursor : ResultCursor
         }
 
         budget = walk.Budget;
-        if (isEmpty)
-            counter?.Skipped(walk.Tombstones, walk.IsPaused ? walk.Key : end!.Value.Span);
         if (isInterrupted || walk.IsPaused)
         {
             next = walk.Key.ToArray();

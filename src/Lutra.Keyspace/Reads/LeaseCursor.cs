@@ -27,12 +27,16 @@ internal sealed class LeaseCursor : ResultCursor
     public override void Read(TableView view, IKeySink sink, ref long budget, long memoryBytesMax)
     {
         var cursor = view.OpenKeys();
-        for (var isValid = cursor.Seek(next); isValid && cursor.Key.StartsWith(prefix); isValid = cursor.Next())
+        for (var isValid = cursor.Seek(next); isValid && cursor.Key.StartsWith(prefix);)
         {
-            if (budget-- > 0 && Offer(cursor, sink))
-                continue;
-            next = cursor.Key.ToArray();
-            return;
+            var isLive = LeaseReader.TryReadLive(cursor, out _);
+            if (budget-- <= 0 || (isLive && !Offer(cursor, sink)))
+            {
+                next = cursor.Key.ToArray();
+                return;
+            }
+
+            isValid = isLive ? cursor.Next() : cursor.SkipDeleted(ulong.MaxValue);
         }
 
         IsDone = true;
@@ -42,8 +46,6 @@ internal sealed class LeaseCursor : ResultCursor
 
     private bool Offer(KeyCursor cursor, IKeySink sink)
     {
-        if (!cursor.TryGet(ulong.MaxValue, out _, out var record) || KeyspaceMergePass.IsEnded(prefix[0], record.Span))
-            return true;
         var key = cursor.Key[TableKeys.LeaseBytes..];
         check?.Invoke(KeyRange.Single(key.ToArray()));
         return new KeyVersion { Lease = TableKeys.ReadLease(cursor.Key) }.TryAddTo(sink, key, withValue: false);

@@ -27,12 +27,18 @@ internal static class LeaseReader
         var head = new byte[TableKeys.LeaseBytes];
         TableKeys.WriteLeaseKeys(head, lease);
         var cursor = tables.OpenKeys();
-        for (var found = cursor.Seek([.. head, .. from.Span]); found && cursor.Key.StartsWith(head); found = cursor.Next())
+        for (var found = cursor.Seek([.. head, .. from.Span]); found && cursor.Key.StartsWith(head);)
         {
-            if (cursor.TryGet(ulong.MaxValue, out _, out var value) && !AttachmentRecord.IsDetached(value.Span))
+            var isLive = TryReadLive(cursor, out _);
+            if (isLive)
                 yield return cursor.Key[TableKeys.LeaseBytes..].ToArray();
+            found = isLive ? cursor.Next() : cursor.SkipDeleted(ulong.MaxValue);
         }
     }
+
+    /// <summary>Reads the record of the lease or the attached key at a cursor. False if that has ended.</summary>
+    public static bool TryReadLive(KeyCursor cursor, out ReadOnlyMemory<byte> record) =>
+        cursor.TryGet(ulong.MaxValue, out _, out record) && !KeyspaceMergePass.IsEnded(cursor.Key[0], record.Span);
 
     /// <summary>False for 0, which stands for no lease.</summary>
     public static bool HasEnded(TableView tables, long lease) => lease != 0 && Find(tables, lease) is null;
@@ -54,16 +60,13 @@ internal static class LeaseReader
             return leases;
         Span<byte> key = stackalloc byte[TableKeys.LeaseBytes];
         TableKeys.WriteLease(key, unchecked(after + 1));
-        using var cursor = tables.OpenCursor();
-        var last = after;
-        for (var found = cursor.Seek(key, ulong.MaxValue); found && cursor.Key[0] == TableKeys.Leases && leases.Count < countMax; found = cursor.Next())
+        var cursor = tables.OpenKeys();
+        for (var found = cursor.Seek(key); found && cursor.Key[0] == TableKeys.Leases && leases.Count < countMax;)
         {
-            var lease = TableKeys.ReadLease(cursor.Key);
-            if (lease == last)
-                continue;
-            last = lease;
-            if (LeaseRecord.Read(cursor.Value) is { } record)
-                leases.Add(new GrantedLease(lease, record.TtlSeconds, record.RemainingSeconds));
+            var isLive = TryReadLive(cursor, out var bytes);
+            if (isLive && LeaseRecord.Read(bytes) is { } record)
+                leases.Add(new GrantedLease(TableKeys.ReadLease(cursor.Key), record.TtlSeconds, record.RemainingSeconds));
+            found = isLive ? cursor.Next() : cursor.SkipDeleted(ulong.MaxValue);
         }
 
         return leases;

@@ -18,6 +18,7 @@ internal sealed class LiveKeyCursor
     private readonly ReadOnlyMemory<byte>? end;
     private readonly ReadPoint at;
     private bool hasBegun;
+    private long tombstones;
 
     public LiveKeyCursor(TableView view, KeyRange range, long revision)
         : this(view, range, new ReadPoint(revision))
@@ -33,14 +34,14 @@ internal sealed class LiveKeyCursor
         this.at = at;
     }
 
-    /// <summary>The work that is left before it pauses. Each key costs 1, live or not, and so do <see cref="BytesPerCost"/> bytes of a value.</summary>
+    /// <summary>
+    /// The work that is left before it pauses. Each key that it visits costs 1, live or not, and so do <see cref="BytesPerCost"/> bytes of
+    /// a value.
+    /// </summary>
     public long Budget { get; set; } = long.MaxValue;
 
     /// <summary>Whether the last move ended for lack of budget. <see cref="Key"/> is then where another cursor continues.</summary>
     public bool IsPaused { get; private set; }
-
-    /// <summary>The number of tombstones that it has skipped.</summary>
-    public long Tombstones { get; private set; }
 
     /// <summary>Valid until the next move.</summary>
     public ReadOnlySpan<byte> Key => cursor.Key[1..];
@@ -66,7 +67,7 @@ internal sealed class LiveKeyCursor
     {
         var isValid = hasBegun ? cursor.Next() : cursor.Seek(from);
         hasBegun = true;
-        for (; isValid && IsInRange(cursor.Key); isValid = cursor.Next())
+        for (; isValid && IsInRange(cursor.Key); isValid = cursor.SkipDeleted((ulong)at.WholeRevision))
         {
             IsPaused = Budget-- <= 0;
             if (IsPaused)
@@ -86,7 +87,7 @@ internal sealed class LiveKeyCursor
             return false;
         Version = KeyVersion.Read(version, value, part);
         Budget -= (part == ValuePart.All ? Version.ValueBytes : value.Length) / BytesPerCost;
-        if (Version.IsTombstone && ++Tombstones % TombstoneSample == 0 && Version.ModRevision < StateRecord.Load(view).Floor)
+        if (Version.IsTombstone && ++tombstones % TombstoneSample == 0 && Version.ModRevision < StateRecord.Load(view).Floor)
             view.ReportSkipped(TombstoneSample);
         return true;
     }

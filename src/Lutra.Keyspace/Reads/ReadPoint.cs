@@ -6,6 +6,9 @@ internal readonly record struct ReadPoint(long Revision, uint Changes = uint.Max
 {
     public bool IsWholeRevision => Changes == uint.MaxValue;
 
+    /// <summary>The newest revision whose changes are all visible.</summary>
+    public long WholeRevision => IsWholeRevision ? Revision : Revision - 1;
+
     /// <summary>Whether the version comes later. A revision changes a key at most once, so the previous revision has the visible one.</summary>
     public bool Hides(in KeyVersion version) => version.ModRevision == Revision && version.Sub >= Changes;
 }

@@ -36,6 +36,8 @@ public sealed class KeyspaceMergeRule : IMergeRule
     /// <summary>The first byte of a client's value tells whether it is a tombstone, and nothing else matters.</summary>
     bool IMergeRule.AllowsBlob(ReadOnlySpan<byte> key) => key[0] == TableKeys.User;
 
+    bool IMergeRule.MayBeSkipped(ReadOnlySpan<byte> key) => key[0] is TableKeys.User or TableKeys.Leases or TableKeys.LeaseKeys;
+
     private static bool IsNewest(TableView view, ReadOnlySpan<byte> key, ulong version, ulong versionMax) =>
         view.TryGetVersion(key, versionMax, out var newest) && newest == version;
 }

@@ -19,6 +19,9 @@ public interface IMergeRule
     /// the first bytes of the value, at least four.
     /// </summary>
     bool AllowsBlob(ReadOnlySpan<byte> key) => false;
+
+    /// <summary>Whether readers may skip deleted keys of this kind. <see cref="IsDeletion"/> must be exact for them.</summary>
+    internal bool MayBeSkipped(ReadOnlySpan<byte> key) => false;
 }
 
 /// <summary>

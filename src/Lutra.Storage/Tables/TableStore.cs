@@ -23,6 +23,7 @@ public sealed class TableStore : IDisposable
     private const int EntryOverheadBytes = 32;
 
     private readonly TableOptions options;
+    private readonly IMergeRule rule;
     private readonly CurrentTableVersion current;
     private readonly TableMaintenance maintenance;
     private readonly TableScrubber scrubber;
@@ -37,10 +38,12 @@ public sealed class TableStore : IDisposable
     private long? read;
 
     private TableStore(
-        TableOptions options, CurrentTableVersion current, TableMaintenance maintenance, TableScrubber scrubber, BlockCache cache)
+        TableOptions options, IMergeRule rule, CurrentTableVersion current, TableMaintenance maintenance, TableScrubber scrubber,
+        BlockCache cache)
     {
         this.scrubber = scrubber;
         this.options = options;
+        this.rule = rule;
         this.current = current;
         this.maintenance = maintenance;
         this.cache = cache;
@@ -79,7 +82,7 @@ public sealed class TableStore : IDisposable
                 files, scheduler, options, rule, events, manifest, nextNumber, current, () => Pin(current, cache, maintenance!), OpenTable, retired);
             maintenance.Wake();
             var scrubber = new TableScrubber(files, scheduler, current, maintenance.CheckManifest, maintenance.ReportDamage);
-            return new TableStore(options, current, maintenance, scrubber, cache);
+            return new TableStore(options, rule, current, maintenance, scrubber, cache);
         }
         finally
         {
@@ -170,6 +173,8 @@ public sealed class TableStore : IDisposable
         var sizeBytes = EntryOverheadBytes + key.Length + value.Length;
         batchBytes += sizeBytes;
         sliceBytes += sizeBytes;
+        if (rule.MayBeSkipped(key))
+            current.Gaps.OnPut(key, version, rule.IsDeletion(key, value));
         if (current.Spilled is { } spilled)
             spilled.Put(key, version, value);
         else
@@ -247,7 +252,7 @@ public sealed class TableStore : IDisposable
     public TableView PinUnpublished()
     {
         var held = HoldUnpublished();
-        return new TableView(held, held.Active.Count, Applied, cache, maintenance);
+        return new TableView(new Published(held, held.Active.Count, Applied, current.Gaps.Sequence), current.Gaps, cache, maintenance);
     }
 
     /// <summary>A view of the published state, unchanged until it is disposed. Thread-safe and lock-free.</summary>
@@ -293,7 +298,12 @@ public sealed class TableStore : IDisposable
     internal void ReportDamage(DamagedFileException damage) => maintenance.ReportDamage(damage);
 
     /// <summary>Remembers damage that is not being repaired, until a whole round of the scrubber finds none. Thread-safe.</summary>
-    internal void NoteDamage(DamagedFileException damage) => scrubber.Note(damage);
+    internal void NoteDamage(DamagedFileException damage)
+    {
+        // A write must not be accepted because its check skips the damage: the replay after a restart would not skip it.
+        current.Gaps.Forget();
+        scrubber.Note(damage);
+    }
 
     /// <summary>The first damage that is remembered, or null. Thread-safe.</summary>
     internal DamagedFileException? Damage => scrubber.Damage;
@@ -363,11 +373,8 @@ public sealed class TableStore : IDisposable
         current.Latest.TableVersion.Release();
     }
 
-    private static TableView Pin(CurrentTableVersion current, BlockCache cache, TableMaintenance maintenance)
-    {
-        var held = current.Hold();
-        return new TableView(held.TableVersion, held.Visible, held.Applied, cache, maintenance);
-    }
+    private static TableView Pin(CurrentTableVersion current, BlockCache cache, TableMaintenance maintenance) =>
+        new(current.Hold(), current.Gaps, cache, maintenance);
 
     private TableVersion HoldUnpublished() => current.Successor is { } successor
         ? new TableVersion(successor, [], [], Durable)

@@ -27,6 +27,8 @@ internal sealed class DropBelowFloorRule : IMergeRule
 
     public bool AllowsBlob(ReadOnlySpan<byte> key) => true;
 
+    bool IMergeRule.MayBeSkipped(ReadOnlySpan<byte> key) => true;
+
     private sealed class Pass(DropBelowFloorRule rule, ulong floor, bool includesOldest) : IMergePass
     {
         private byte[]? keyBelowFloor;

@@ -10,6 +10,8 @@ internal sealed class MemtableKeySource(Memtable memtable, uint visible) : KeySo
 
     public override ReadOnlySpan<byte> Key => memtable.KeyOf(node);
 
+    public override ulong Version => memtable.VersionOf(node);
+
     public override void Seek(ReadOnlySpan<byte> key) => node = FirstVisible(memtable.FirstFrom(key, ulong.MaxValue));
 
     public override void Next() => node = FirstVisible(memtable.AfterKey(node));

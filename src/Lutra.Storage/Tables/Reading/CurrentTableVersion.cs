@@ -27,10 +27,13 @@ internal sealed class CurrentTableVersion
     public CurrentTableVersion(TableOptions options, Table[] tables, LogPosition durable)
     {
         this.options = options;
-        published = new Published(new TableVersion(NewMemtable(), [], tables, durable), 0, durable);
+        Gaps = new GapIndex(options);
+        published = new Published(new TableVersion(NewMemtable(), [], tables, durable), 0, durable, Gaps.Sequence);
     }
 
     public Published Latest => Volatile.Read(ref published);
+
+    public GapIndex Gaps { get; }
 
     /// <inheritdoc cref="TableStore.Format"/>
     public TableFormat Format { get; set; } = TableFormat.Version2;
@@ -90,6 +93,7 @@ internal sealed class CurrentTableVersion
             if (spilled is not null)
                 throw new InvalidOperationException("A spilled batch cannot clear the store.");
             batchIsOpen = true;
+            Gaps.OnReplacing();
             return Successor = new Memtable { HidesOlder = true };
         }
     }
@@ -119,7 +123,7 @@ internal sealed class CurrentTableVersion
             if (spilled is { } batch)
                 PublishSpilled(batch, applied);
             else
-                Volatile.Write(ref published, new Published(published.TableVersion, published.TableVersion.Active.Count, applied));
+                PublishState(published.TableVersion, applied);
             return RotateWhereDue();
         }
     }
@@ -192,8 +196,9 @@ internal sealed class CurrentTableVersion
         {
             isInstalling = false;
             var old = published.TableVersion;
+            Gaps.OnReplacing();
             Interlocked.Increment(ref installationSteps);
-            Volatile.Write(ref published, new Published(new TableVersion(NewMemtable(), [], tables, applied), 0, applied));
+            PublishState(new TableVersion(NewMemtable(), [], tables, applied), applied);
             Interlocked.Increment(ref installationSteps);
             old.Release();
             flushIsRequested = false;
@@ -222,7 +227,7 @@ internal sealed class CurrentTableVersion
         (Successor, successor.Applied) = (null, applied);
         var version = new TableVersion(NewMemtable(), [successor, .. old.Waiting], old.Tables, old.Durable);
         Interlocked.Increment(ref installationSteps);
-        Volatile.Write(ref published, new Published(version, 0, applied));
+        PublishState(version, applied);
         Interlocked.Increment(ref installationSteps);
         old.Release();
         RotateWhereDue();
@@ -235,13 +240,16 @@ internal sealed class CurrentTableVersion
             throw new InvalidOperationException("A spilled batch is published only after it is durable.");
         var old = published.TableVersion;
         var version = new TableVersion(NewMemtable(), [], [.. batch.Tables(), .. old.Tables], applied);
-        Volatile.Write(ref published, new Published(version, 0, applied));
+        PublishState(version, applied);
         old.Release();
         batch.Dispose();
         spilled = null;
         // Flushing the empty memtable writes nothing, and reports the new durable position.
         flushIsRequested = true;
     }
+
+    private void PublishState(TableVersion version, LogPosition applied) =>
+        Volatile.Write(ref published, new Published(version, version.Active.Count, applied, Gaps.Sequence));
 
     private Memtable NewMemtable() => new(pool: chunks);
 
@@ -254,7 +262,7 @@ internal sealed class CurrentTableVersion
     private void Replace(TableVersion version)
     {
         var old = published.TableVersion;
-        Volatile.Write(ref published, new Published(version, published.Visible, published.Applied));
+        Volatile.Write(ref published, published with { TableVersion = version });
         old.Release();
     }
 
@@ -271,7 +279,7 @@ internal sealed class CurrentTableVersion
         flushIsRequested = false;
         version.Active.Applied = applied;
         var rotated = new TableVersion(NewMemtable(), [version.Active, .. version.Waiting], version.Tables, version.Durable);
-        Volatile.Write(ref published, new Published(rotated, 0, applied));
+        Volatile.Write(ref published, published with { TableVersion = rotated, Visible = 0 });
         version.Release();
         return true;
     }

@@ -11,10 +11,12 @@ public sealed class KeyCursor
     // The indexes of those at the current key, newest first; none at the end.
     private readonly int[] nearest;
     private int nearestCount;
+    private TombstoneRun tombstones;
 
-    internal KeyCursor(KeySource[] sources)
+    internal KeyCursor(KeySource[] sources, TombstoneRun tombstones)
     {
         this.sources = sources;
+        this.tombstones = tombstones;
         nearest = new int[sources.Length];
     }
 
@@ -29,6 +31,7 @@ public sealed class KeyCursor
     /// <summary>Moves to the first key at or after <paramref name="key"/>.</summary>
     public bool Seek(ReadOnlySpan<byte> key)
     {
+        tombstones.End();
         foreach (var source in sources)
             source.Seek(key);
         return FindNearest();
@@ -36,8 +39,27 @@ public sealed class KeyCursor
 
     public bool Next()
     {
-        foreach (var source in Nearest)
-            sources[source].Next();
+        tombstones.End();
+        return Step();
+    }
+
+    /// <summary>
+    /// Like <see cref="Next"/>, for a reader that has found the current key deleted or absent at <paramref name="versionMax"/>. It may
+    /// skip further such keys. Only within a range for which <see cref="IMergeRule.MayBeSkipped"/> holds.
+    /// </summary>
+    internal bool SkipDeleted(ulong versionMax)
+    {
+        var newest = sources[Nearest[0]];
+        if (newest.Version > versionMax)
+            return Next();
+        if (!tombstones.TrySkip(newest.Key, newest.Version, versionMax, out var end))
+            return Step();
+        foreach (var source in sources)
+        {
+            if (source.IsValid && source.Key.SequenceCompareTo(end.Span) < 0)
+                source.Seek(end.Span);
+        }
+
         return FindNearest();
     }
 
@@ -62,6 +84,13 @@ public sealed class KeyCursor
 
         (version, value) = (0, default);
         return false;
+    }
+
+    private bool Step()
+    {
+        foreach (var source in Nearest)
+            sources[source].Next();
+        return FindNearest();
     }
 
     // There are few sources: comparing all of them is cheaper than keeping them sorted.

@@ -8,6 +8,9 @@ internal abstract class KeySource
     /// <summary>Valid until the source moves.</summary>
     public abstract ReadOnlySpan<byte> Key { get; }
 
+    /// <summary>The newest version of the current key in this source.</summary>
+    public abstract ulong Version { get; }
+
     /// <summary>Moves to the first key at or after <paramref name="key"/>.</summary>
     public abstract void Seek(ReadOnlySpan<byte> key);
 

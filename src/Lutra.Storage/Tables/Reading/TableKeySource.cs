@@ -9,6 +9,8 @@ internal sealed class TableKeySource(TableRun run, BlobTables blobs) : KeySource
 
     public override ReadOnlySpan<byte> Key => cursor.Key;
 
+    public override ulong Version => cursor.Version;
+
     public override void Seek(ReadOnlySpan<byte> key) => cursor.Seek(key, ulong.MaxValue);
 
     public override void Next() => cursor.Next();

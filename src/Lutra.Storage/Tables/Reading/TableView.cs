@@ -7,21 +7,21 @@ namespace Lutra.Storage.Tables;
 public sealed class TableView : IDisposable
 {
     private readonly uint visible;
+    private readonly long sequence;
+    private readonly GapIndex gaps;
     private readonly BlockCache cache;
     private readonly TableMaintenance maintenance;
     private readonly long read;
     private TableVersion? version;
 
-    /// <param name="version">The view releases it.</param>
-    /// <param name="visible">The number of visible puts in the active memtable.</param>
-    internal TableView(TableVersion version, uint visible, LogPosition applied, BlockCache cache, TableMaintenance maintenance)
+    /// <param name="state">The view releases its version.</param>
+    internal TableView(Published state, GapIndex gaps, BlockCache cache, TableMaintenance maintenance)
     {
-        this.version = version;
-        this.visible = visible;
+        (version, visible, Applied, sequence) = state;
+        this.gaps = gaps;
         this.cache = cache;
         this.maintenance = maintenance;
         read = cache.Enter();
-        Applied = applied;
     }
 
     /// <summary>The log position of this view.</summary>
@@ -57,7 +57,7 @@ public sealed class TableView : IDisposable
     public TableCursor OpenLatest() => new([new MemtableCursor(Held.Active, visible)]);
 
     /// <summary>A cursor over distinct keys, without a position until it seeks.</summary>
-    public KeyCursor OpenKeys() => new(Held.OpenKeys(visible));
+    public KeyCursor OpenKeys() => new(Held.OpenKeys(visible), new TombstoneRun(gaps, sequence));
 
     /// <summary>Like <see cref="OpenCursor"/>, for reading everything once, without the block cache. Values are valid until it moves.</summary>
     public TableCursor OpenScan() => new(Held.OpenCursors(visible, new ScanMemory()));
