@@ -53,9 +53,19 @@ internal sealed class LockQueue(ILutraClient client, string name)
         var page = new RangeOperation(
             Range, FirstPage, Sort: SortTarget.CreateRevision, Descending: newestFirst, KeysOnly: keysOnly, MaxCreateRevision: upTo);
         HashSet<Revision> seen = [];
+        var hasSeenLease = false;
         while (true)
         {
             var found = await client.RangeAsync(page, cancellationToken: cancellationToken).ConfigureAwait(false);
+
+            // etcd 3.7 omits leases along with the values, and then an entry cannot be told from other data.
+            hasSeenLease |= found.KeyValues.Any(static candidate => candidate.Lease != 0);
+            if (page.KeysOnly && !hasSeenLease && found.KeyValues.Any(candidate => MayBeEntry(candidate.Key.Span)))
+            {
+                page = page with { KeysOnly = false, Limit = Math.Min(page.Limit, ValuesPerPage) };
+                continue;
+            }
+
             yield return ([.. found.KeyValues.Where(candidate => IsEntry(candidate) && seen.Add(candidate.CreateRevision))], found.Revision);
             if (found.KeyValues.Length < page.Limit)
                 yield break;
@@ -65,7 +75,7 @@ internal sealed class LockQueue(ILutraClient client, string name)
             var isStuck = last == (newestFirst ? page.MaxCreateRevision : page.MinCreateRevision);
             page = page with
             {
-                Limit = isStuck ? page.Limit * 2 : Math.Max(page.Limit, keysOnly ? KeysPerPage : ValuesPerPage),
+                Limit = isStuck ? page.Limit * 2 : Math.Max(page.Limit, page.KeysOnly ? KeysPerPage : ValuesPerPage),
                 MaxCreateRevision = newestFirst ? last : upTo,
                 MinCreateRevision = newestFirst ? default : last,
             };

@@ -28,9 +28,6 @@ internal sealed class QueueEntry : IAsyncDisposable
     /// <summary>The revision that created the entry. Lower revisions come first.</summary>
     public Revision Revision { get; private set; }
 
-    /// <summary>Whether there was no other key below the name when this entry joined, so that it held the lock at once.</summary>
-    public bool WasAlone { get; private set; }
-
     /// <summary>A transaction condition that is true while the entry exists.</summary>
     public Compare IsHeld => CreatedAt(KeyRange.Single(Key), Revision);
 
@@ -60,7 +57,7 @@ internal sealed class QueueEntry : IAsyncDisposable
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Lease.Lost);
         try
         {
-            var isFirst = WasAlone || await WaitAsync(timedOut, reading.Token).ConfigureAwait(false)
+            var isFirst = await WaitAsync(timedOut, reading.Token).ConfigureAwait(false)
                 || !await WithdrawAsync(reading.Token).ConfigureAwait(false);
             if (isFirst)
                 _ = WatchOwnKeyAsync();
@@ -153,17 +150,13 @@ internal sealed class QueueEntry : IAsyncDisposable
     {
         var own = KeyRange.Single(Key);
         var put = new PutOperation(Key, value, Lease.Id);
-        var behindOthers = new TransactionOperation([CreatedAt(own, Revision.None)], [put], [new RangeOperation(own, KeysOnly: true)]);
-        var enter = new TransactionOperation([CreatedAt(queue.Range, Revision.None)], [put], [behindOthers]);
+        var enter = new TransactionOperation([CreatedAt(own, Revision.None)], [put], [new RangeOperation(own, KeysOnly: true)]);
         while (true)
         {
             try
             {
                 var result = await client.TransactAsync(enter, cancellationToken: cancellationToken).ConfigureAwait(false);
-                WasAlone = result.Succeeded;
-                Revision = result.Results is [TransactionResult { Results: [RangeResult earlier] }]
-                    ? earlier.KeyValues[0].CreateRevision
-                    : result.Revision;
+                Revision = result.Results is [RangeResult earlier] ? earlier.KeyValues[0].CreateRevision : result.Revision;
                 return;
             }
             catch (LutraException unknown) when (unknown.Error == LutraError.OutcomeUnknown && !Lease.Lost.IsCancellationRequested)

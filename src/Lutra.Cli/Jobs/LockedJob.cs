@@ -77,7 +77,7 @@ internal sealed class LockedJob(ILutraClient client, string name)
             try
             {
                 entry = await QueueEntry.TakeAsync(client, name, Value, options, stopping);
-                if (!entry.WasAlone && !timer.IsCancellationRequested)
+                if (!timer.IsCancellationRequested)
                     await ReportHolderAsync(" Waiting.", stopping);
                 if (!await entry.TryHoldAsync(timer.Token, stopping))
                     break;

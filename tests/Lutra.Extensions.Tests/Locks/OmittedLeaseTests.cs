@@ -1,0 +1,34 @@
+using Lutra.Extensions.Tests.Support;
+
+namespace Lutra.Extensions.Tests.Locks;
+
+/// <summary>Locks on a store that omits leases from keys-only ranges, as etcd 3.7 does.</summary>
+public sealed class OmittedLeaseTests(RunningStore store)
+{
+    [Fact]
+    public async Task A_lock_waits_for_its_holder_but_not_for_data_that_is_named_like_an_entry()
+    {
+        var name = $"locks/{Guid.NewGuid()}";
+        await using var client = new WithoutLeases(store.Node);
+        for (var number = 1; number <= 30; number++)
+            await store.Node.PutAsync($"{name}/{number}", "data");
+        var holder = await client.Locks.AcquireAsync(name);
+        Assert.Null(await client.Locks.TryAcquireAsync(name));
+        Assert.Null(await client.Locks.TryAcquireWithinAsync(name, TimeSpan.FromMilliseconds(1)));
+
+        var waiting = client.Locks.AcquireAsync(name).AsTask();
+        await holder.DisposeAsync();
+        await using var next = await waiting;
+        Assert.True(next.FencingToken > holder.FencingToken);
+    }
+
+    private sealed class WithoutLeases(ILutraClient inner) : OlderClient(inner)
+    {
+        public override async ValueTask<RangeResult> RangeAsync(
+            RangeOperation range, ReadOptions options = default, CancellationToken cancellationToken = default)
+        {
+            var found = await base.RangeAsync(range, options, cancellationToken);
+            return range.KeysOnly ? found with { KeyValues = [.. found.KeyValues.Select(key => key with { Lease = 0 })] } : found;
+        }
+    }
+}
