@@ -1,4 +1,5 @@
 using Lutra.Bench;
+using Lutra.Bench.Aged;
 using Lutra.Bench.Compare;
 using Lutra.Bench.Following;
 using Lutra.Bench.Load;
@@ -18,6 +19,7 @@ return args switch
     ["users", var lutra, .. var rest] => await UsersBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["access-log", var lutra, .. var rest] => await AccessLogBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["compare", var lutra, .. var rest] => await CompareBench.RunAsync(lutra, rest),
+    ["aged", var lutra, .. var rest] => await AgedBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["kubernetes", var lutra, ("etcd" or "lutra") and var store, .. var rest] => await KubernetesBench.RunAsync(lutra, store, rest),
     ["recovery", var lutra, .. var rest] => await RecoveryBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["slow", var lutra, .. var rest] => await SlowBench.RunAsync(lutra, rest),
@@ -36,7 +38,7 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine("bench/run compare | kubernetes etcd | kubernetes lutra | recovery | scale | backup | noisy-neighbours | "
-        + "access-log | slow | "
+        + "aged | access-log | slow | "
         + "follow lag | follow cost | follow large | follow back | commit | caches | rest | lock | idle | watchers | leases | users");
     return 2;
 }

@@ -6,6 +6,9 @@ internal static class Stores
     /// <summary>The etcd that ETCD_BIN names, or the installed one.</summary>
     public static string EtcdProgram => Environment.GetEnvironmentVariable("ETCD_BIN") ?? "etcd";
 
+    /// <summary>The program of an earlier release that LUTRA_BASELINE names, or null.</summary>
+    public static string? Baseline => Environment.GetEnvironmentVariable("LUTRA_BASELINE") is { Length: > 0 } program ? program : null;
+
     public static string[] EtcdFlags => ["--log-level=error", "--quota-backend-bytes=17179869184"];
 
     /// <summary>With TLS, etcd uses its faster gRPC server only if HTTP has a port of its own.</summary>

@@ -3,7 +3,10 @@ using Lutra.Bench.Load;
 
 namespace Lutra.Bench.Compare;
 
-/// <summary>Measures etcd and Lutra in alternating pairs of runs, and prints the medians of Lutra's figures divided by etcd's.</summary>
+/// <summary>
+/// Measures etcd and Lutra in alternating pairs of runs, and prints the medians of Lutra's figures divided by etcd's. With a
+/// <see cref="Stores.Baseline"/>, a second row divides them by those of that release.
+/// </summary>
 internal static class CompareBench
 {
     /// <summary>If other programs used more of a core than this, the row is marked.</summary>
@@ -37,21 +40,31 @@ internal static class CompareBench
 
     private static async Task CompareAsync(string lutra, ComparedWorkload workload, Deployment deployment, int pairs)
     {
-        var (ours, ratios) = (new List<Measurement>(), new List<Measurement>());
+        List<Measurement> ours = [], ratios = [], baselineRatios = [];
         for (var pair = 1; pair <= pairs; pair++)
         {
             var etcd = await workload.MeasureAsync(folder => deployment.StartEtcdAsync(folder));
             ours.Add(await workload.MeasureAsync(directory => deployment.StartLutraAsync(lutra, directory)));
             ratios.Add(ours[^1].DividedBy(etcd));
+            if (Stores.Baseline is { } baseline)
+                baselineRatios.Add(ours[^1].DividedBy(await workload.MeasureAsync(folder => deployment.StartLutraAsync(baseline, folder))));
             await Console.Error.WriteLineAsync(string.Create(
                 CultureInfo.InvariantCulture,
                 $"{workload.Name}, pair {pair} of {pairs}: etcd {etcd.PerSecond:0}/s at {etcd.CpuMicros:0} µs, Lutra {ours[^1].PerSecond:0}/s at {ours[^1].CpuMicros:0} µs"));
         }
 
+        WriteRow(workload.Name, ours, ratios);
+        if (baselineRatios.Count > 0)
+            WriteRow($"{workload.Name}, against the baseline", ours, baselineRatios);
+    }
+
+    private static void WriteRow(string name, List<Measurement> ours, List<Measurement> ratios)
+    {
         var ratio = Measurement.Median(ratios);
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"| {workload.Name}{(ratio.OtherCores > OthersMax ? " (busy machine)" : "")} | {Measurement.Median(ours).PerSecond:0} | {ratio.PerSecond:0.00} "
-            + $"| {ratio.P99Micros:0.00} | {ratio.CpuMicros:0.00} | {ratio.PeakBytes:0.00} | {ratio.DeviceBytes:0.00} | {ratio.DiskBytes:0.00} |"));
+            $"| {name}{(ratio.OtherCores > OthersMax ? " (busy machine)" : "")} | {Measurement.Median(ours).PerSecond:0} "
+            + $"| {ratio.PerSecond:0.00} | {ratio.P99Micros:0.00} | {ratio.CpuMicros:0.00} | {ratio.PeakBytes:0.00} "
+            + $"| {ratio.DeviceBytes:0.00} | {ratio.DiskBytes:0.00} |"));
     }
 }
