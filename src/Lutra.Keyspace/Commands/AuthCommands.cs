@@ -35,7 +35,12 @@ internal sealed record ReplaceAccountsCommand(
     ulong AuthRevision,
     ImmutableArray<(string Name, UserAccount? Account)> Users,
     ImmutableArray<(string Name, RoleAccount? Account)> Roles,
-    ImmutableArray<(string Name, Issuer? Account)> Issuers) : AuthCommand;
+    ImmutableArray<(string Name, Issuer? Account)> Issuers) : AuthCommand
+{
+    /// <summary>Whether it needs <see cref="KeyspaceLimits.IssuerClaimsFeatureLevel"/>.</summary>
+    public bool HasSubjectOrNestedClaim =>
+        Issuers.Any(issuer => issuer.Account?.Settings is { SubjectClaim: not null } or { GroupsClaim: ['/', ..] });
+}
 
 /// <summary>
 /// Issues a token, made of <paramref name="RandomPart"/> and the entry's index, after a node has verified the password. It is refused if

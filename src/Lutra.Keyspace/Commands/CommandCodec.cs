@@ -207,7 +207,8 @@ public static class CommandCodec
     };
 
     private static ushort FeatureLevelOf(EnvelopeParts parts, Command command) =>
-        command is ReplaceAccountsCommand || parts.HasFlag(EnvelopeParts.External) ? (ushort)KeyspaceLimits.IssuersFeatureLevel
+        command is ReplaceAccountsCommand { HasSubjectOrNestedClaim: true } ? (ushort)KeyspaceLimits.IssuerClaimsFeatureLevel
+        : command is ReplaceAccountsCommand || parts.HasFlag(EnvelopeParts.External) ? (ushort)KeyspaceLimits.IssuersFeatureLevel
         : command is GrantLeaseCommand { IsBound: true } ? (ushort)KeyspaceLimits.BoundLeasesFeatureLevel
         : command is FollowCommand ? (ushort)KeyspaceLimits.FollowingFeatureLevel
         : command is AlarmCommand ? (ushort)KeyspaceLimits.AlarmFeatureLevel

@@ -6,10 +6,15 @@ namespace Lutra.Keyspace.Auth;
 /// <summary>The encoding of an issuer with its bindings. See <c>docs/formats.md</c>.</summary>
 internal static class IssuerRecord
 {
+    // Only issuers with a subject claim have this format, so that all others stay readable while releases are mixed.
+    private const byte WithSubjectClaim = 3;
+
     public static void Write(ByteWriter target, Issuer issuer)
     {
-        target.Byte(AuthRecords.There);
-        foreach (var field in issuer.Settings.Fields())
+        var hasSubjectClaim = issuer.Settings.SubjectClaim is not null;
+        var fields = issuer.Settings.Fields();
+        target.Byte(hasSubjectClaim ? WithSubjectClaim : AuthRecords.There);
+        foreach (var field in hasSubjectClaim ? fields : fields[..^1])
             target.Text(field ?? "");
         target.Varint((ulong)issuer.Bindings.Length);
         foreach (var binding in issuer.Bindings)
@@ -26,11 +31,12 @@ internal static class IssuerRecord
         if (AuthRecords.IsGone(bytes.Span))
             return null;
         var source = new ByteReader(bytes);
-        if (source.Byte() != AuthRecords.There)
+        var format = source.Byte();
+        if (format is not (AuthRecords.There or WithSubjectClaim))
             throw new FormatException("unsupported format of an issuer record");
         var settings = new IssuerSettings(
             Text(ref source) ?? "", Text(ref source), Text(ref source), Text(ref source), Text(ref source), Text(ref source),
-            Text(ref source));
+            Text(ref source), format == WithSubjectClaim ? Text(ref source) ?? "" : null);
         var bindings = ImmutableArray.CreateBuilder<Binding>(source.Count(itemBytesMin: 4, KeyspaceLimits.BindingsOfIssuerMax));
         while (bindings.Count < bindings.Capacity)
         {

@@ -10,17 +10,18 @@ internal sealed record Issuer(string Name, IssuerSettings Settings, ImmutableArr
 /// <param name="Url">The claim <c>iss</c> of its tokens, or <c>spiffe://TRUST-DOMAIN</c>.</param>
 /// <param name="KeysUrl">Without it and <paramref name="KeysFile"/>, the key set is discovered from <paramref name="Url"/>.</param>
 /// <param name="CaFile">For fetching the key set, like <paramref name="TokenFile"/>.</param>
-/// <param name="GroupsClaim">Null: <c>groups</c>.</param>
+/// <param name="GroupsClaim">The name of a claim, or a JSON pointer if it begins with a slash. Null: <c>groups</c>.</param>
+/// <param name="SubjectClaim">A name or a pointer too. Null: <c>sub</c>.</param>
 internal sealed record IssuerSettings(
     string Url, string? Audience = null, string? KeysUrl = null, string? KeysFile = null, string? CaFile = null, string? TokenFile = null,
-    string? GroupsClaim = null)
+    string? GroupsClaim = null, string? SubjectClaim = null)
 {
     public const string SpiffeScheme = "spiffe://";
 
     public bool IsSpiffe => Url.StartsWith(SpiffeScheme, StringComparison.Ordinal);
 
     /// <summary>The fields in the order in which they are stored.</summary>
-    public string?[] Fields() => [Url, Audience, KeysUrl, KeysFile, CaFile, TokenFile, GroupsClaim];
+    public string?[] Fields() => [Url, Audience, KeysUrl, KeysFile, CaFile, TokenFile, GroupsClaim, SubjectClaim];
 }
 
 /// <summary>The numbers are stored in the tables.</summary>

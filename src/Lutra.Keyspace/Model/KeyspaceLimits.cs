@@ -6,7 +6,7 @@ namespace Lutra.Keyspace;
 public static class KeyspaceLimits
 {
     /// <summary>The highest feature level that this build knows. A log entry that needs a higher one stops the node.</summary>
-    public const uint FeatureLevel = 6;
+    public const uint FeatureLevel = 7;
 
     /// <summary>From this level on entries name their caller and change users and roles.</summary>
     public const uint AuthFeatureLevel = 2;
@@ -52,6 +52,9 @@ public static class KeyspaceLimits
 
     /// <summary>From this level on each user has its own idempotency keys.</summary>
     internal const uint UserIdempotencyFeatureLevel = 6;
+
+    /// <summary>From this level on an issuer may name the claim of its subjects, and nested claims.</summary>
+    internal const uint IssuerClaimsFeatureLevel = 7;
 
     /// <summary>The limit for keys and for the ends of ranges.</summary>
     public const int KeyBytesMax = LutraLimits.KeySizeBytesMax;

@@ -1,5 +1,4 @@
 using Lutra.Keyspace;
-using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Following;
@@ -37,18 +36,18 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
             Refusal.ThrowIf(FollowState.RefusalOfWrites(follower.Source));
         }
 
-        // Older members cannot decode a bound lease. An ordinary one only lasts longer.
-        if (command is GrantLeaseCommand { IsBound: true } grant && loop.Replica is not { Keyspace.FeatureLevel: >= KeyspaceLimits.BoundLeasesFeatureLevel })
-            command = grant with { IsBound = false };
+        var keyspace = loop.Replica?.Keyspace;
+        var gate = new FeatureGate(keyspace?.FeatureLevel);
+        command = gate.Admit(command);
+        var loggedCaller = gate.AllowsCallers ? keyspace?.Auth.WithBoundGroups(caller) ?? caller : Caller.Nobody;
         var number = (ulong)Interlocked.Increment(ref lastNumber);
-        var envelope = new CommandEnvelope(new ProposalId(origin, number), clock.WallMillis, idempotencyKey, EncodableCaller(caller, command));
+        var envelope = new CommandEnvelope(new ProposalId(origin, number), clock.WallMillis, idempotencyKey, loggedCaller);
         if (CommandRules.Check(envelope, command, options.OperationsMax) is { } refused)
             throw new LutraException(refused.Error, refused.Message);
-        var encoded = CommandCodec.Encode(envelope, command, loop.Replica?.Keyspace.FeatureLevel ?? 0, out var uncompressedBytes);
+        var encoded = CommandCodec.Encode(envelope, command, gate.Level ?? 0, out var uncompressedBytes);
         if (CommandRules.CheckSize(uncompressedBytes, commandBytesMax) is { } tooLarge)
             throw new LutraException(tooLarge.Error, tooLarge.Message);
-        if (loop.Replica is not { Keyspace.FeatureLevel: >= KeyspaceLimits.LargeRequestsFeatureLevel })
-            CheckForOlderMembers(command, encoded.Length, uncompressedBytes);
+        gate.CheckSize(command, options.OperationsMax, uncompressedBytes, fitsSegment: encoded.Length <= segmentEntryBytesMax);
         if (loop.Replica is { Storage.CanBeRepaired: false } alone)
             RequireIntact(alone.Tables, alone.Keyspace, command, envelope);
         measures.Made.Add();
@@ -88,40 +87,5 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
         {
             throw new LutraException(LutraError.Stopped, "The node has stopped. Nothing was changed.", closed);
         }
-    }
-
-    // Older members have only the default limits, and do not extend a segment for an entry.
-    private void CheckForOlderMembers(Command command, int encodedBytes, int uncompressedBytes)
-    {
-        var isLong = options.OperationsMax > KeyspaceLimits.OperationsMax
-            && command is WriteCommand write && OperationRules.Check(write.Operation) is not null;
-        if (isLong || uncompressedBytes > KeyspaceLimits.CommandBytesMax || encodedBytes > segmentEntryBytesMax)
-        {
-            throw new LutraException(
-                LutraError.TooLarge,
-                "A request of this size needs release 0.4.0 or later on all members, and not all have confirmed that yet.");
-        }
-    }
-
-    // Older nodes cannot decode callers and alarms, so these wait until the cluster has agreed on a feature level that has them.
-    private Caller EncodableCaller(in Caller caller, Command command)
-    {
-        if (command is FollowCommand && loop.Replica is not { Keyspace.FeatureLevel: >= KeyspaceLimits.FollowingFeatureLevel })
-        {
-            throw new LutraException(
-                LutraError.Unavailable, "Following needs release 0.4.0 or later on all members, and not all have confirmed that.");
-        }
-        if (command is ReplaceAccountsCommand && loop.Replica is not { Keyspace.FeatureLevel: >= KeyspaceLimits.IssuersFeatureLevel })
-        {
-            throw new LutraException(
-                LutraError.Unavailable, "Applying accounts needs release 0.5.0 or later on all members, and not all have confirmed that.");
-        }
-        if (command is AlarmCommand && loop.Replica is { Keyspace.FeatureLevel: < KeyspaceLimits.AlarmFeatureLevel })
-            throw new LutraException(LutraError.Unavailable, "Not all members have confirmed support for alarms yet. Nothing was changed; try again.");
-        if (loop.Replica is not { Keyspace.FeatureLevel: < KeyspaceLimits.AuthFeatureLevel })
-            return loop.Replica?.Keyspace.Auth.WithBoundGroups(caller) ?? caller;
-        return command is AuthCommand
-            ? throw new LutraException(LutraError.Unavailable, "Not all members have confirmed support for authentication yet. Nothing was changed; try again.")
-            : Caller.Nobody;
     }
 }

@@ -53,7 +53,8 @@ internal sealed class AuthDraw(Random random)
 
     public Caller Identity() => Caller.External("ci", Name(), Roles())!.Value;
 
-    private Issuer Issuer() => new("ci", new(Name(), Name()), [new((BindingKind)random.Next(3), Name(), Roles())]);
+    private Issuer Issuer() => new(
+        "ci", new(Name(), Name(), SubjectClaim: random.Next(2) == 0 ? null : Name()), [new((BindingKind)random.Next(3), Name(), Roles())]);
 
     private ImmutableArray<string> Roles() => [.. Enumerable.Range(0, random.Next(4)).Select(_ => Name()).Distinct().Order(NameOrder.Instance)];
 }

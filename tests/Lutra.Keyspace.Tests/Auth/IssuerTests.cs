@@ -66,6 +66,23 @@ public sealed class IssuerTests : IDisposable
         Assert.DoesNotContain(fixture.TableEntries(), entry => entry.Key[0] == TableKeys.Issuers);
     }
 
+    [Theory]
+    [InlineData(null, "g", 6, "01" + "0175" + "0161" + "00000000" + "0167" + "00")]
+    [InlineData(null, "/g", 7, "01" + "0175" + "0161" + "00000000" + "022F67" + "00")]
+    [InlineData("s", null, 7, "03" + "0175" + "0161" + "00000000" + "00" + "0173" + "00")]
+    public void Claims_are_durable_and_only_new_ones_need_feature_level_7(string? subject, string? groups, int level, string record)
+    {
+        var settings = new IssuerSettings("u", "a", GroupsClaim: groups, SubjectClaim: subject);
+        fixture.Do(new SetFeatureLevelCommand((uint)level));
+        fixture.Change(Nothing with { Issuers = [("ci", new("ci", settings, []))] });
+        Assert.Equal(level, fixture.Log[^1].Payload.Span[2]);
+        Assert.EndsWith(record, Convert.ToHexString(fixture.Log[^1].Payload.Span), StringComparison.Ordinal);
+
+        fixture.Merge();
+        fixture.ReopenTables();
+        Assert.Equal(settings, fixture.Store.Auth.Issuers["ci"].Settings);
+    }
+
     [Fact]
     public void No_user_has_the_name_of_an_identity()
     {

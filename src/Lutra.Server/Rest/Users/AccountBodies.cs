@@ -18,7 +18,7 @@ internal sealed record UserEntry(
 
 internal sealed record IssuerEntry(
     string Name, string Url, string? Audience = null, string? KeysUrl = null, string? KeysFile = null, string? CaFile = null,
-    string? TokenFile = null, string? GroupsClaim = null);
+    string? TokenFile = null, string? GroupsClaim = null, string? SubjectClaim = null);
 
 internal sealed record BindingEntry(string Issuer, string? Subject = null, string? SubjectPrefix = null, string? Group = null)
 {

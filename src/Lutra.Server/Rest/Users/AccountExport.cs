@@ -16,7 +16,7 @@ internal static class AccountExport
         : new(user.Name, PasswordHash: withHash ? user.PasswordHash : null, Roles: [.. user.Roles]);
 
     private static IssuerEntry EntryOf(string name, IssuerSettings its) =>
-        new(name, its.Url, its.Audience, its.KeysUrl, its.KeysFile, its.CaFile, its.TokenFile, its.GroupsClaim);
+        new(name, its.Url, its.Audience, its.KeysUrl, its.KeysFile, its.CaFile, its.TokenFile, its.GroupsClaim, its.SubjectClaim);
 
     private static BindingEntry EntryOf(Issuer issuer, Binding binding) => new(issuer.Name)
     {

@@ -82,7 +82,7 @@ internal sealed class AccountPlan(AuthState state, AccountsBody file, bool prune
     private Issuer IssuerOf(IssuerEntry entry)
     {
         var settings = new IssuerSettings(
-            entry.Url, entry.Audience, entry.KeysUrl, entry.KeysFile, entry.CaFile, entry.TokenFile, entry.GroupsClaim);
+            entry.Url, entry.Audience, entry.KeysUrl, entry.KeysFile, entry.CaFile, entry.TokenFile, entry.GroupsClaim, entry.SubjectClaim);
         var isProtected = Uri.TryCreate(entry.KeysUrl ?? entry.Url, UriKind.Absolute, out var url)
             && url is { Scheme: "https", UserInfo: "" } or { Scheme: "http", UserInfo: "", IsLoopback: true };
         return isProtected || settings.IsSpiffe || entry.KeysFile is not null

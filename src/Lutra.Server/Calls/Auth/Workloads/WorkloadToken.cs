@@ -54,9 +54,4 @@ internal static class WorkloadToken
         _ when token.TryGetHeaderValue<object>("crit", out _) => "it has critical extensions",
         _ => null,
     };
-
-    /// <summary>Null if the subject is missing or invalid.</summary>
-    public static Caller? CallerOf(JsonWebToken token, Issuer issuer) => Caller.External(
-        issuer.Name, token.Subject,
-        token.Claims.Where(claim => claim.Type == (issuer.Settings.GroupsClaim ?? "groups")).Select(claim => claim.Value));
 }

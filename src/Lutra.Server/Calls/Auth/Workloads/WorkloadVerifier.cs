@@ -81,7 +81,7 @@ internal sealed class WorkloadVerifier(LutraNode node, TimeProvider time)
             var result = await WorkloadToken.ValidateAsync(token, issuer.Settings, keys);
             if (result.IsValid)
             {
-                var identity = WorkloadToken.CallerOf(token, issuer) ?? throw Refused(refusal, "its subject is missing or too long");
+                var identity = TokenIdentity.CallerOf(token, issuer, out var fault) ?? throw Refused(refusal, Printable(fault));
                 var caller = node.CreateCaller(identity, null, new(CredentialKind.WorkloadToken, token.ValidTo));
                 verified.Add(token.EncodedToken, new Verified(caller, issuer, keys));
                 return caller;
@@ -108,7 +108,7 @@ internal sealed class WorkloadVerifier(LutraNode node, TimeProvider time)
 
     private static string Quote(IEnumerable<string> names) => TextLimit.Shorten(string.Join(", ", names.Select(AuditText.Quote)), 2000);
 
-    private static IssuerSettings SourceOf(Issuer issuer) => issuer.Settings with { Audience = null, GroupsClaim = null };
+    private static IssuerSettings SourceOf(Issuer issuer) => issuer.Settings with { Audience = null, GroupsClaim = null, SubjectClaim = null };
 
     private static string Printable(string text) => PrintableText.Of(TextLimit.Shorten(text, 500));
 
