@@ -10,8 +10,8 @@ namespace Lutra.Server.WebConsole;
 /// <summary>Tells the page who the caller is, and which keys it may read. The node checks every request again.</summary>
 internal static class ConsoleCaller
 {
-    /// <summary>Null if the caller must sign in.</summary>
-    public static async ValueTask<Caller?> OfAsync(RestCall call, LutraNode node)
+    /// <summary>The caller is null if it must sign in. If it has sent a token, the refusal says why that was not enough.</summary>
+    public static async ValueTask<(Caller? Caller, string? Refusal)> OfAsync(RestCall call, LutraNode node)
     {
         try
         {
@@ -19,22 +19,25 @@ internal static class ConsoleCaller
             var credentials = RequestCredentials.OfHeader(call.Http.Request.Headers.Authorization, certificate);
             call.Record?.Claim(credentials);
             var found = await call.Api.Authenticator.AuthenticateAsync(node, call.Client, credentials, showsData: false, call.Aborted);
-            return node.Auth.CheckUser(found.Caller) is null ? found.Caller : null;
+            return node.Auth.CheckUser(found.Caller) is { } refusal
+                ? (null, credentials.Token is null ? null : refusal.Message)
+                : (found.Caller, null);
         }
         catch (LutraException refused) when (refused.Error is LutraError.InvalidToken or LutraError.LoginFailed or LutraError.AuthRevisionOld)
         {
             call.Record?.End(refused);
-            return null;
+            return (null, refused.Error == LutraError.InvalidToken ? refused.Message : null);
         }
     }
 
-    public static void Write(Utf8JsonWriter json, LutraNode? node, Caller? caller, bool hasLab)
+    public static void Write(Utf8JsonWriter json, LutraNode? node, Caller? caller, string? refusal, bool hasLab)
     {
         var auth = node?.Auth;
         var roles = auth is { IsEnabled: true } && caller is { Name: not null } known ? auth.RolesOf(known) : [];
         var isRoot = auth is not { IsEnabled: true } || roles.Contains(AuthState.Root);
         json.WriteStartObject();
         json.WriteBoolean("must_sign_in", auth is { IsEnabled: true } && caller is null);
+        json.WriteString("refusal", refusal);
         json.WriteString("node", node?.Options.Label);
         json.WriteString("user", caller?.Name);
         json.WriteBoolean("is_root", isRoot);

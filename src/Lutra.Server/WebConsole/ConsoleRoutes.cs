@@ -73,10 +73,10 @@ internal sealed class ConsoleRoutes
         call.RequireNoQuery();
         access.Check(call);
         var local = node();
-        var caller = local is null ? null : await ConsoleCaller.OfAsync(call, local);
+        var (caller, refusal) = local is null ? default : await ConsoleCaller.OfAsync(call, local);
         call.Http.Response.ContentType = MediaTypes.Json;
         await using var json = new Utf8JsonWriter(call.Http.Response.BodyWriter, LutraJson.WriterOptions);
-        ConsoleCaller.Write(json, local, caller, hasLab);
+        ConsoleCaller.Write(json, local, caller, refusal, hasLab);
     }
 
     private Task SendClusterAsync(RestCall call)

@@ -36,6 +36,24 @@ public sealed class EditingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_history_hides_locks_and_keeps_undo_in_view()
+    {
+        await cluster.Client.GrantLeaseAsync(600, lease: long.MaxValue);
+        await cluster.Client.PutAsync(new PutOperation("job/7fffffffffffffff"u8.ToArray(), default, long.MaxValue));
+        await cluster.Client.PutAsync(new PutOperation("service/abc"u8.ToArray(), default, long.MaxValue));
+        await cluster.Client.RevokeLeaseAsync(long.MaxValue);
+        var wide = await cluster.Client.PutAsync(new string('k', 120), new string('v', 120));
+
+        await console.Link("History").ClickAsync();
+        await Expect(console.Link("service/abc")).ToHaveCountAsync(2);
+        await Expect(console.Link("job/")).ToHaveCountAsync(0);
+        await Expect(console.Button($"Undo revision {wide.Revision.Value}")).ToBeInViewportAsync(new() { Ratio = 1 });
+        await console.Field("Show locks").CheckAsync();
+        await Expect(console.Link("job/")).ToHaveCountAsync(2);
+        console.HasNoComplaints();
+    }
+
+    [Fact]
     public async Task A_folder_is_exported_edited_deleted_and_imported()
     {
         var original = await StoredAsync();
@@ -51,6 +69,7 @@ public sealed class EditingTests : IAsyncLifetime
         await Document.FillAsync("{\n\"limits\": }");
         await ClickAsync("Review and save …");
         await Expect(console.Page.GetByText("Line 2")).ToBeVisibleAsync();
+        Assert.Equal("\"limits\": }", await Document.EvaluateAsync<string>("it => it.value.slice(it.selectionStart, it.selectionEnd)"));
         await Document.FillAsync("""{"limits": "<b>", "Mail": {"Port": 25}}""");
         await console.Link("Locks").ClickAsync();
         await ClickAsync("Keep editing", "Review and save …", "Save anyway");

@@ -79,7 +79,19 @@ export class FolderPane {
       await action();
     } catch (fault) {
       this.fault.textContent = fault.message;
+      const line = /^Line (\d+):/.exec(fault.message);
+      if (line)
+        this.selectLine(Number(line[1]));
     }
+  }
+
+  selectLine(number) {
+    const lines = this.input.value.split('\n', number);
+    const end = lines.join('\n').length;
+    // Browsers scroll to the cursor when a field gets the focus, but not to a new selection.
+    this.input.setSelectionRange(end, end);
+    this.input.focus();
+    this.input.setSelectionRange(end - lines.at(-1).length, end);
   }
 
   reveal() {

@@ -11,6 +11,9 @@ const revisionsAtOnce = 50;
 const rowsAtOnce = 200;
 const keysShown = 5;
 
+// A history of hidden locks would otherwise be read to its end before any row appears.
+const pagesAtOnce = 100;
+
 const views = {
   changes: { label: 'Who changed what', from: 'After', to: 'Until', columns: ['Revision', 'Time', 'User', 'Change', 'Key', 'Value', ''], read: readChanges, empty: 'No changes.' },
   diff: { label: 'Differences', from: 'Between', to: 'and', columns: ['Difference', 'Key', 'Before', 'After'], read: readDifferences, empty: 'No key differs.' },
@@ -27,9 +30,11 @@ export class HistoryPage {
     this.only = h('span', { class: 'chip' });
     [this.from, this.to] = [time('history-from'), time('history-to')];
     [this.fromLabel, this.toLabel] = [h('label', { for: 'history-from' }), h('label', { for: 'history-to' })];
+    this.locks = h('input', { type: 'checkbox', onchange: reload });
     this.result = h('div');
     place.append(h('section', {}, h('div', { class: 'title' }, h('h1', {}, 'History'), h('button', { onclick: reload }, 'Refresh')),
-      h('div', { class: 'tools' }, this.view, this.prefix, this.only, h('span', { class: 'time' }, this.fromLabel, this.from), h('span', { class: 'time' }, this.toLabel, this.to)),
+      h('div', { class: 'tools' }, this.view, this.prefix, this.only, h('label', {}, this.locks, ' Show locks'),
+        h('span', { class: 'time' }, this.fromLabel, this.from), h('span', { class: 'time' }, this.toLabel, this.to)),
       this.result));
     this.show(path);
   }
@@ -60,6 +65,7 @@ export class HistoryPage {
     this.reading?.abort();
     const { signal } = this.reading = new AbortController();
     const view = views[this.view.value];
+    this.locks.parentElement.hidden = view !== views.changes || Boolean(this.key);
     this.from.parentElement.hidden = !view.from;
     [this.fromLabel.textContent, this.toLabel.textContent] = [view.from ?? '', view.to];
     const rows = h('tbody');
@@ -76,7 +82,7 @@ export class HistoryPage {
       end.replaceChildren('Reading …');
       try {
         const [from, to] = [view.from && parseLocalTime(this.from.value), parseLocalTime(this.to.value)];
-        batches ??= view.read({ range, from, to, signal, button });
+        batches ??= view.read({ range, from, to, signal, button, showsLocks: this.locks.checked || Boolean(this.key) });
         const { done, value } = await batches.next();
         // A time means the end of its second.
         const isFuture = [from, to].some(time => time && Date.parse(time) > Date.now() + 1000);
@@ -105,13 +111,19 @@ const valueCell = (body, lead) => h('td', { class: 'preview' },
 
 const kindCell = (kind, text = kind) => h('td', {}, h('span', { class: `kind ${kind}` }, text));
 
+/** The key of a lock's holder or waiter ends with its own lease, in hexadecimal. */
+function isLockEntry({ type, kv, previous }) {
+  const lease = BigInt((type === 'put' ? kv : previous)?.lease ?? 0);
+  return lease !== 0n && show(field(kv, 'key')).endsWith(`/${BigInt.asUintN(64, lease).toString(16)}`);
+}
+
 /** Newest first. Each reader yields batches of rows, and returns the last one. */
-async function* readChanges({ range, from, to, signal, button }) {
+async function* readChanges({ range, from, to, signal, button, showsLocks }) {
   let query = { ...range, from_time: from, to_time: to, descending: 'true' };
   const groups = [];
-  while (true) {
+  for (let pages = 1; ; pages++) {
     const { changes, next, compact_revision: oldest } = await get('history', query, signal);
-    for (const change of changes) {
+    for (const change of changes.filter(each => showsLocks || !isLockEntry(each))) {
       if (groups.at(-1)?.[0].revision !== change.revision)
         groups.push([]);
       groups.at(-1).push(change);
@@ -126,6 +138,8 @@ async function* readChanges({ range, from, to, signal, button }) {
     query = skips ? { ...query, to_time: null, to_revision: last[0].revision - 1, page: null } : { ...query, page: next };
     while (groups.length > revisionsAtOnce)
       yield { rows: groups.splice(0, revisionsAtOnce).flatMap(group => revisionRows(group, button)) };
+    if (!isEnd && pages % pagesAtOnce === 0)
+      yield { rows: groups.splice(0, groups.length - 1).flatMap(group => revisionRows(group, button)) };
     if (isEnd)
       return { rows: groups.flatMap(group => revisionRows(group, button)), note: oldest > 0 && !from && `The history before revision ${count(oldest)} has been compacted.` };
   }

@@ -80,7 +80,10 @@ async function enter() {
   if (caller.must_sign_in) {
     leave();
     showTop();
-    showSignIn();
+    if (caller.refusal && !token.get())
+      showProxyRefusal();
+    else
+      showSignIn();
   } else {
     navigate();
   }
@@ -119,13 +122,23 @@ function showTop() {
     h('div', { class: 'session' },
       caller?.node && h('span', { class: 'soft', title: 'The connected node' }, `Node ${caller.node}`),
       isIn && caller.user && h('span', {}, caller.user),
-      isIn && caller.user && h('button', { class: 'quiet', 'data-key': 'out', onclick: signOut }, 'Sign out'),
+      isIn && caller.user && token.get() && h('button', { class: 'quiet', 'data-key': 'out', onclick: signOut }, 'Sign out'),
       h('button', { class: 'quiet', 'data-key': 'theme', onclick: switchTheme, 'aria-label': 'Switch between light and dark', title: 'Light or dark' }, '◐')));
+}
+
+/** The token came from a proxy, which would also replace the token of a sign-in with a password. */
+function showProxyRefusal() {
+  document.title = 'No access – Lutra';
+  main.replaceChildren(h('div', { class: 'sign-in' },
+    h('h1', {}, 'No access'),
+    h('p', { class: 'fault', role: 'alert' }, caller.refusal),
+    h('p', { class: 'soft' }, 'You signed in through a proxy. Ask an administrator to check the issuers and bindings of this cluster.'),
+    h('button', { onclick: () => location.reload() }, 'Try again')));
 }
 
 function showSignIn() {
   document.title = 'Sign in – Lutra';
-  const fault = h('p', { class: 'fault', role: 'alert' });
+  const fault = h('p', { class: 'fault', role: 'alert' }, caller.refusal);
   const form = h('form', {
     class: 'sign-in',
     onsubmit: async event => {
