@@ -9,7 +9,7 @@ internal static class LeadingOptions
 {
     private static readonly HashSet<string> WithValue = new(StringComparer.Ordinal)
     {
-        "--endpoints", "--server", "-s", "--output", "-o", "--timeout", "--cacert", "--cert", "--key", "--token-file",
+        "--endpoints", "--server", "-s", "--output", "-o", "--timeout", "--cacert", "--cert", "--key", "--token-file", "--token-command",
     };
 
     public static string[] Move(string[] args, Command root)

@@ -14,7 +14,7 @@ namespace Lutra.Client;
 /// retried at the others until <see cref="LutraClientOptions.Timeout"/>. A write that was sent but not answered is retried only with an
 /// idempotency key; else it fails with <see cref="LutraError.OutcomeUnknown"/>. A cancelled write may or may not be done.
 /// </summary>
-public sealed class LutraClient : ILutraClient, IDisposable
+public sealed class LutraClient : ILutraClient, ITokenClient, IDisposable
 {
     private const int GeneratedKeyBytes = 16;
 
@@ -73,6 +73,8 @@ public sealed class LutraClient : ILutraClient, IDisposable
 
     /// <inheritdoc/>
     public ILutraHistory History { get; }
+
+    string? ITokenClient.TokenFault => options.Credentials?.Tokens?.Fault;
 
     /// <inheritdoc/>
     public ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default)

@@ -8,8 +8,8 @@ internal static partial class Log
     [LoggerMessage(1, LogLevel.Information, "This process is the leader of '{Name}', with the fencing token {Token}.")]
     public static partial void Leads(this ILogger logger, string name, long token);
 
-    [LoggerMessage(2, LogLevel.Warning, "This process lost the leadership of '{Name}': its lease could not be renewed.")]
-    public static partial void LostLeadership(this ILogger logger, string name);
+    [LoggerMessage(2, LogLevel.Warning, "This process lost the leadership of '{Name}': its lease could not be renewed. {Cause}")]
+    public static partial void LostLeadership(this ILogger logger, string name, string cause);
 
     [LoggerMessage(3, LogLevel.Warning, "Cannot campaign in the election '{Name}': {Reason}")]
     public static partial void CannotLead(this ILogger logger, string name, string reason);

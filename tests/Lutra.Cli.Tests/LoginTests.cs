@@ -49,6 +49,28 @@ public sealed class LoginTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_token_command_replaces_the_user_and_its_faults_are_named()
+    {
+        await served.Node.Users.ChangeAsync(new EnableAuth());
+        var print = $"echo {await served.Node.Users.LoginAsync("root", "secret")}";
+        foreach (var command in new[] { "put a 1", "get a --transport rest", "status" })
+            Assert.Equal(0, (await RunAsync(command, "--token-command", print)).Exit);
+        Assert.Contains("either --user", (await RunAsync("get a --user root:x --token-command", print)).Errors, StringComparison.Ordinal);
+
+        (string Command, string Expected)[] faults =
+        [
+            ($"{print} && exit 3", "exited with code 3"), ("exit 0", "one token"), ("echo secret words", "one token"), ("", "is empty"),
+            ("echo secret", "token is invalid"), ("yes", OperatingSystem.IsWindows() ? "failed" : "more than a token"),
+        ];
+        foreach (var (command, expected) in faults)
+        {
+            var errors = (await RunAsync("get a --token-command", command)).Errors;
+            Assert.Contains(expected, errors, StringComparison.Ordinal);
+            Assert.DoesNotContain("secret", errors, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task A_benchmark_needs_no_permission_to_read_the_status()
     {
         await using var store = await FaultyStore.StartAsync(served.Address);
@@ -72,5 +94,6 @@ public sealed class LoginTests : IAsyncLifetime
         Task ReadAsync() => member.RangeAsync(new() { Key = SourceMember.FirstKey }, TestContext.Current.CancellationToken);
     }
 
-    private Task<CommandRun> RunAsync(string line) => CommandRun.OfAsync([.. line.Split(' '), "-s", served.Address, "--timeout", "50"]);
+    private Task<CommandRun> RunAsync(string line, params string[] more) =>
+        CommandRun.OfAsync([.. line.Split(' '), .. more, "-s", served.Address, "--timeout", "50"]);
 }

@@ -20,6 +20,7 @@ public sealed class HeldLease : IAsyncDisposable
     private TimeSpan life;
     private long aliveSince;
     private int isEnded;
+    private volatile string? lastFailure;
 
     private HeldLease(ILutraClient client, GrantLeaseResult granted, HoldOptions options, long askedAt)
     {
@@ -45,6 +46,9 @@ public sealed class HeldLease : IAsyncDisposable
 
     /// <summary>The time until the lease counts as lost.</summary>
     internal TimeSpan Remaining => life - (life / MarginsPerLife) - time.GetElapsedTime(Volatile.Read(ref aliveSince));
+
+    /// <summary>Why renewals fail, as a sentence. Null if none has failed since the last success.</summary>
+    internal string? RenewalFault => (client as ITokenClient)?.TokenFault ?? lastFailure;
 
     /// <summary>The retries that <see cref="DisposeAsync"/> has left in the background, for a process that is about to exit.</summary>
     internal Task Revoking { get; private set; } = Task.CompletedTask;
@@ -102,8 +106,10 @@ public sealed class HeldLease : IAsyncDisposable
                     break;
                 wait = Bounded(life / renewalsPerLife);
             }
-            catch (Exception)
+            catch (Exception failure)
             {
+                if (failure is not OperationCanceledException)
+                    lastFailure = failure.Message;
                 wait = Bounded(life / RetriesPerLife);
             }
         }
@@ -149,6 +155,7 @@ public sealed class HeldLease : IAsyncDisposable
             var status = await client.KeepAliveAsync(Id, either.Token).ConfigureAwait(false);
             life = TimeSpan.FromSeconds(status.TtlSeconds);
             Volatile.Write(ref aliveSince, askedAt);
+            lastFailure = null;
             return true;
         }
         catch (LutraException over) when (over.Error == LutraError.LeaseNotFound)

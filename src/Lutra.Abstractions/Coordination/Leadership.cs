@@ -19,6 +19,9 @@ public sealed class Leadership : IAsyncDisposable
     /// <summary>Cancelled before another program can lead, and on dispose. See <see cref="HeldLock.Lost"/>.</summary>
     public CancellationToken Lost => entry.Lease.Lost;
 
+    /// <inheritdoc cref="HeldLease.RenewalFault"/>
+    internal string? RenewalFault => entry.Lease.RenewalFault;
+
     /// <summary>Changes the value that observers see.</summary>
     /// <exception cref="LutraException">The leadership was lost (<see cref="LutraError.LeaseNotFound"/>), or the write failed.</exception>
     public async ValueTask ProclaimAsync(string value, CancellationToken cancellationToken = default)

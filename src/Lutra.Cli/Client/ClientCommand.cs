@@ -120,6 +120,10 @@ internal abstract class ClientCommand : Command
         try
         {
             await using var client = Connect(EndpointsOf(parsed), parsed);
+
+            // The first token does not count towards the timeout, and a fault shows before the command waits for input.
+            if (user.Tokens is { } tokens)
+                await tokens.GetAsync(cancellationToken);
             return (int)await RunAsync(client, parsed, new ResultWriter(parsed.GetValue(output)), cancellationToken);
         }
         catch (LutraException refusal)

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using Lutra.Cli.Input;
 using Lutra.Client;
+using Lutra.Client.Login;
 
 namespace Lutra.Cli.Client;
 
-/// <summary>The user of a command: <c>--user</c>, <c>--token-file</c> or their variables. Prompts for a missing password.</summary>
+/// <summary>The user of a command: <c>--user</c>, a source of tokens, or their variables. Prompts for a missing password.</summary>
 internal sealed class ClientUserFlag
 {
     private readonly Option<string?> user = new("--user")
@@ -19,12 +20,22 @@ internal sealed class ClientUserFlag
         HelpName = "FILE",
     };
 
+    private readonly Option<string?> tokenCommand = new("--token-command")
+    {
+        Description = "A shell command that prints a token, and runs again before it expires [LUTRA_TOKEN_COMMAND]",
+        HelpName = "COMMAND",
+    };
+
     private ClientCredentials? known;
+
+    /// <summary>The source of tokens that <see cref="Of"/> has found, if any.</summary>
+    public TokenSource? Tokens => known?.Tokens;
 
     public void AddTo(Command command)
     {
         command.Add(user);
         command.Add(tokenFile);
+        command.Add(tokenCommand);
     }
 
     public void RemoveFrom(Command command) => command.Options.Remove(user);
@@ -35,14 +46,11 @@ internal sealed class ClientUserFlag
     /// <param name="login">The value of <c>--user</c>.</param>
     public ClientCredentials? Of(ParseResult parsed, string? login)
     {
-        var (said, file) = Choose(parsed, login);
+        var (said, file, command) = Choose(parsed, login);
         if (file is not null)
-        {
-            known ??= ClientCredentials.FromTokenFile(file);
-            known.TokenFile!.Read(); // Fails before the command waits for input.
-            return known;
-        }
-
+            return known ??= ClientCredentials.FromTokenFile(file);
+        if (command is not null)
+            return known ??= ClientCredentials.From(new TokenProcess(command).AsSource());
         if (said is null)
             return null;
         if (known is null)
@@ -54,16 +62,23 @@ internal sealed class ClientUserFlag
         return known;
     }
 
-    /// <summary>The user or the token file. An option overrides both variables.</summary>
+    /// <summary>At most one of the three is set. An option overrides all variables.</summary>
     /// <param name="login">The value of <c>--user</c>.</param>
-    private (string? Login, string? TokenFile) Choose(ParseResult parsed, string? login)
+    private (string? Login, string? TokenFile, string? TokenCommand) Choose(ParseResult parsed, string? login)
     {
-        var file = parsed.GetValue(tokenFile);
-        if (login is null && file is null)
-            (login, file) = (Variable("LUTRA_USER"), Variable("LUTRA_TOKEN_FILE"));
-        if (login is not null && file is not null)
-            throw new LutraException(LutraError.InvalidArgument, "Specify either --user (LUTRA_USER) or --token-file (LUTRA_TOKEN_FILE).");
-        return file is "" ? throw new LutraException(LutraError.InvalidArgument, "--token-file is empty.") : (login, file);
+        var (file, command) = (parsed.GetValue(tokenFile), parsed.GetValue(tokenCommand));
+        if (login is null && file is null && command is null)
+            (login, file, command) = (Variable("LUTRA_USER"), Variable("LUTRA_TOKEN_FILE"), Variable(TokenProcess.Variable));
+        if (new[] { login, file, command }.Count(given => given is not null) > 1)
+        {
+            throw new LutraException(
+                LutraError.InvalidArgument,
+                "Specify either --user (LUTRA_USER), --token-file (LUTRA_TOKEN_FILE) or --token-command (LUTRA_TOKEN_COMMAND).");
+        }
+
+        if (file is "" || command is "")
+            throw new LutraException(LutraError.InvalidArgument, $"{(file is "" ? tokenFile : tokenCommand).Name} is empty.");
+        return (login, file, command);
     }
 
     // An empty variable counts as unset; an empty option is an error.

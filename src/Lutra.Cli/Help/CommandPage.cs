@@ -14,6 +14,7 @@ internal static class CommandPage
     private static readonly HashSet<string> Shared = new(StringComparer.Ordinal)
     {
         "--endpoints", "--output", "--timeout", "--cacert", "--cert", "--key", "--insecure-skip-tls-verify", "--token-file",
+        "--token-command",
     };
 
     public static IEnumerable<string> Lines(Command command, int width)

@@ -63,6 +63,8 @@ internal sealed class LockedJob(ILutraClient client, string name)
     {
         var isRevoked = lease.Lost.IsCancellationRequested && lease.Remaining > TimeSpan.Zero;
         ErrorOutput.Write($"{subject} was lost: {(isRevoked ? "it was revoked" : "it was not renewed in time")}. The command was stopped.");
+        if (!isRevoked && lease.RenewalFault is { } cause)
+            ErrorOutput.Hint($"Cause: {cause}");
         return ExitCode.LockLost;
     }
 

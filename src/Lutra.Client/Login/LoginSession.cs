@@ -26,8 +26,8 @@ internal sealed class LoginSession(ClientCredentials credentials)
     /// <param name="login">Logs in and returns the token, or an empty string if authentication is disabled.</param>
     public async ValueTask<string?> TokenAsync(string server, Func<ClientCredentials, Task<string>> login, CancellationToken cancellationToken)
     {
-        if (credentials.TokenFile is { } file)
-            return file.Read();
+        if (credentials.Tokens is { } source)
+            return await source.GetAsync(cancellationToken).ConfigureAwait(false);
         var token = tokens.GetOrAdd(server, _ => new Lazy<Task<string>>(() => CountAsync(login(credentials))));
         try
         {
@@ -40,16 +40,17 @@ internal sealed class LoginSession(ClientCredentials credentials)
         }
     }
 
-    /// <summary>The finished or running login that the next call to a server will use; null: it will start one.</summary>
-    public Lazy<Task<string>>? LoginAt(Uri endpoint) => tokens.GetValueOrDefault(ServerOf(endpoint));
+    /// <summary>Identifies the token that the next call to a server will use.</summary>
+    public TokenOrigin LoginAt(Uri endpoint) => new(tokens.GetValueOrDefault(ServerOf(endpoint)), credentials.Tokens?.Generation ?? 0);
 
     /// <summary>
     /// Drops the token that a server rejected, but not one that another call has fetched since.
     /// </summary>
-    /// <param name="used">The result of <see cref="LoginAt"/> before the call.</param>
-    public void Forget(Uri endpoint, Lazy<Task<string>>? used)
+    /// <param name="origin">The result of <see cref="LoginAt"/> before the call.</param>
+    public void Forget(Uri endpoint, TokenOrigin? origin)
     {
-        credentials.TokenFile?.Invalidate();
+        credentials.Tokens?.Invalidate(origin?.Generation ?? 0);
+        var used = origin?.Login;
         var server = ServerOf(endpoint);
         if (used is null && tokens.TryGetValue(server, out var begun) && begun is { IsValueCreated: true, Value.IsCompleted: true })
             used = begun;
@@ -70,3 +71,7 @@ internal sealed class LoginSession(ClientCredentials credentials)
         return token;
     }
 }
+
+/// <param name="Login">A finished or running login; null if the call will start one.</param>
+/// <param name="Generation">See <see cref="TokenSource.Generation"/>.</param>
+internal readonly record struct TokenOrigin(Lazy<Task<string>>? Login, long Generation);

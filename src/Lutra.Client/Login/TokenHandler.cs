@@ -25,7 +25,7 @@ internal sealed class TokenHandler(HttpMessageHandler inner, LoginSession sessio
     {
         if (IsPing(request.RequestUri!))
             return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-        if (request.Options.TryGetValue(RestEndpoint.IsLocal, out var isLocal) && isLocal && session.Credentials.TokenFile is null)
+        if (request.Options.TryGetValue(RestEndpoint.IsLocal, out var isLocal) && isLocal && session.Credentials.Tokens is null)
         {
             var (user, password) = session.Credentials;
             request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
@@ -40,7 +40,9 @@ internal sealed class TokenHandler(HttpMessageHandler inner, LoginSession sessio
         }
         catch (OperationCanceledException late)
         {
-            throw NoLogin(server, late);
+            throw session.Credentials.Tokens?.Fault is { } fault
+                ? new LutraException(LutraError.Unavailable, fault, late)
+                : NoLogin(server, late);
         }
 
         if (token is not null)

@@ -8,6 +8,8 @@ public sealed class LutraClientSettings
 {
     private static readonly LutraClientOptions Defaults = new() { Endpoints = [] };
 
+    private ClientCredentials? callback;
+
     /// <summary>The servers, as <c>host:port</c> or URLs.</summary>
     public IList<string> Endpoints { get; set; } = [];
 
@@ -44,6 +46,10 @@ public sealed class LutraClientSettings
     /// <inheritdoc cref="LutraClientOptions.AddIdempotencyKeys"/>
     public bool AddIdempotencyKeys { get; set; }
 
+    /// <summary>Authenticates with the tokens that a callback obtains. See <see cref="ClientCredentials.FromTokenCallback"/>.</summary>
+    public void UseTokenCallback(Func<CancellationToken, Task<string>> getToken) =>
+        callback = ClientCredentials.FromTokenCallback(getToken);
+
     /// <summary>The checked options.</summary>
     /// <exception cref="LutraException">A setting is invalid.</exception>
     /// <exception cref="TlsException">A certificate or key file is invalid.</exception>
@@ -57,6 +63,8 @@ public sealed class LutraClientSettings
             throw Invalid($"{nameof(User)} is set, but {nameof(Password)} is not.");
         if (User is not null && TokenFile is { Length: > 0 })
             throw Invalid($"Set either {nameof(User)} or {nameof(TokenFile)}.");
+        if (callback is not null && (User is not null || TokenFile is { Length: > 0 }))
+            throw Invalid($"{nameof(UseTokenCallback)} cannot be combined with {nameof(User)} or {nameof(TokenFile)}.");
         if (KeyFile is not null && CertFile is null)
             throw Invalid($"{nameof(KeyFile)} is set, but {nameof(CertFile)} is not.");
         var options = new LutraClientOptions
@@ -64,7 +72,7 @@ public sealed class LutraClientSettings
             Endpoints = Client.Endpoints.ParseList(string.Join(',', Endpoints)),
             Transport = Transport,
             Credentials = TokenFile is { Length: > 0 } ? ClientCredentials.FromTokenFile(TokenFile)
-                : User is null ? null : new ClientCredentials(User, Password!),
+                : User is null ? callback : new ClientCredentials(User, Password!),
             Tls = CaFile is null && CertFile is null ? null : new ClientTlsOptions { Files = new TlsFiles(CertFile, KeyFile, CaFile) },
             TlsNames = new(nameof(CaFile), nameof(CertFile), nameof(KeyFile)),
             Timeout = Timeout,

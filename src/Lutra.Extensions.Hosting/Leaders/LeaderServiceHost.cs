@@ -41,7 +41,7 @@ internal sealed class LeaderServiceHost<TService>(IServiceProvider services, str
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, leadership.Lost);
             await RunAsync(leadership, ending.Token).ConfigureAwait(false);
             if (leadership.Lost.IsCancellationRequested)
-                logger.LostLeadership(name);
+                logger.LostLeadership(name, leadership.RenewalFault ?? "It was revoked, or no server responded in time.");
         }
     }
 

@@ -65,6 +65,9 @@ internal static class CommandTree
 
                     // A file that export has written may pass for a token, and import would then wait for standard input.
                     "--token-file" when path == "import" => $"{value}.token",
+
+                    // A shell would run the value.
+                    "--token-command" => $"exit 1 #{value}",
                     _ => value,
                 };
                 yield return [.. words, .. command.Arguments.SelectMany(argument => Enumerable.Repeat("7", argument.Arity.MinimumNumberOfValues)), $"{option.Name}={given}"];

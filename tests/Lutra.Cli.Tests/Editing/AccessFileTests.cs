@@ -17,7 +17,7 @@ public sealed class AccessFileTests : IAsyncLifetime
           - {name: alice, password_file: alice, roles: [shop]}
           - {name: "system:node", no_password: true}
         issuers:
-          - {name: ci, url: "https://ci.example", audience: lutra, keys_file: /no/keys.json}
+          - {name: ci, url: "https://ci.example", audience: lutra, keys_file: /no/keys.json, subject_claim: email, groups_claim: /a/b}
           - {name: mesh, url: "spiffe://example.org"}
         bindings:
           - {issuer: ci, group: 010, roles: [shop]}
@@ -52,6 +52,7 @@ public sealed class AccessFileTests : IAsyncLifetime
 
         await ApplyAsync(0, Everything);
         var applied = node.Node.Auth;
+        Assert.Contains("groups_claim=/a/b subject_claim=email", preview, StringComparison.Ordinal);
         await node.Node.Users.LoginAsync("alice", "otter");
         Assert.Equal("No changes; 7 unchanged.", await ApplyAsync(0, Everything, "--prune"));
         var exported = await RunAsync(0, "auth", "export");

@@ -22,13 +22,7 @@ internal sealed class FakeIssuer : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         server = builder.Build();
-        server.Run(http =>
-        {
-            Authorizations.Enqueue(http.Request.Headers.Authorization.ToString());
-            http.Response.ContentType = "application/json; charset=utf8";
-            return http.Response.WriteAsync(
-                http.Request.Path == "/keys" ? Keys : $$"""{"issuer":"{{Url}}","jwks_uri":"{{KeysUrl ?? Url + "/keys"}}"}""");
-        });
+        server.Run(RespondAsync);
         Rotate();
     }
 
@@ -41,6 +35,9 @@ internal sealed class FakeIssuer : IAsyncDisposable
 
     /// <summary>Replaces /keys in the discovery document.</summary>
     public string? KeysUrl { get; set; }
+
+    /// <summary>The changes to the claims of the tokens that /token and /github issue to anybody.</summary>
+    public Func<string> IssuedClaims { get; set; } = () => "{}";
 
     /// <summary>The header of each request.</summary>
     public ConcurrentQueue<string> Authorizations { get; } = new();
@@ -87,6 +84,28 @@ internal sealed class FakeIssuer : IAsyncDisposable
     {
         key.Dispose();
         return server.DisposeAsync();
+    }
+
+    private Task RespondAsync(HttpContext http)
+    {
+        Authorizations.Enqueue(http.Request.Headers.Authorization.ToString());
+        if (http.Request is { Path.Value: "/authorize", Query: var query })
+        {
+            http.Response.Redirect($"{query["redirect_uri"]}?code=1&state={Uri.EscapeDataString(query["state"].ToString())}");
+            return Task.CompletedTask;
+        }
+
+        http.Response.ContentType = "application/json; charset=utf8";
+        return http.Response.WriteAsync(http.Request.Path.Value switch
+        {
+            "/keys" => Keys,
+            "/token" => $$"""{"id_token":"{{Token(IssuedClaims())}}","access_token":"unused","expires_in":600}""",
+            "/github" => $$"""{"value":"{{Token(IssuedClaims())}}"}""",
+            _ => $$"""
+                {"issuer":"{{Url}}","jwks_uri":"{{KeysUrl ?? Url + "/keys"}}","id_token_signing_alg_values_supported":["ES256"],
+                 "authorization_endpoint":"{{Url}}/authorize","token_endpoint":"{{Url}}/token"}
+                """,
+        });
     }
 
     private static string Part(string json) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(json));

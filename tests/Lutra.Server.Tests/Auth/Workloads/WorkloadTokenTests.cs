@@ -66,6 +66,57 @@ public sealed class WorkloadTokenTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_issuer_names_the_claim_of_its_subjects()
+    {
+        (string Claim, string Claims, string Expected)[] cases =
+        [
+            ("name", """{"sub":null,"name":"web"}""", "\"ci:web\""), ("name", """{"name":"x"}""", "No binding gives a role to ci:x"),
+            ("name", "{}", "claim name"), ("name", """{"name":["web"]}""", "claim name"), ("name", """{"name":""}""", "claim name"),
+            ("/a/1/b", """{"a":[0,{"b":"web"}]}""", "\"ci:web\""), ("/a/2", """{"a":["web"]}""", "claim /a/2"),
+            ("https://a.example/b", """{"https://a.example/b":"web"}""", "\"ci:web\""),
+            ("email", """{"email":"web","email_verified":true}""", "\"ci:web\""),
+            ("email", """{"email":"web","email_verified":"true"}""", "\"ci:web\""),
+            ("email", """{"email":"web","email_verified":false}""", "email_verified"), ("/email", """{"email":"web"}""", "email_verified"),
+        ];
+        foreach (var (claim, claims, expected) in cases)
+        {
+            await TrustAsync("ci", new(issuer.Url, "lutra", SubjectClaim: claim));
+            await ExpectAsync(expected, issuer.Token(claims), "/console/me");
+        }
+    }
+
+    [Fact]
+    public async Task Only_a_leading_slash_makes_the_groups_claim_a_pointer()
+    {
+        (string Claim, string Claims, string Expected)[] cases =
+        [
+            ("/a/b", """{"sub":"x","a":{"b":[1,null,"ops"]}}""", Value), ("/a/b", """{"sub":"x","a":{"b":"ops"}}""", Value),
+            ("/a/b", """{"sub":"x","a":"ops","groups":["ops"]}""", "denied"), ("/a/b", """{"sub":"x","/a/b":["ops"]}""", Value),
+            ("a/b", """{"sub":"x","a":{"b":["ops"]}}""", "denied"), ("a.b", """{"sub":"x","a":{"b":["ops"]}}""", "denied"),
+            ("a/b", """{"sub":"x","a/b":["ops"]}""", Value), ("/a~1b/~01", """{"sub":"x","a/b":{"~1":["ops"]}}""", Value),
+        ];
+        foreach (var (claim, claims, expected) in cases)
+        {
+            await TrustAsync("ci", new(issuer.Url, "lutra", GroupsClaim: claim));
+            await ExpectAsync(expected, issuer.Token(claims));
+        }
+    }
+
+    [Theory]
+    [InlineData(LutraTransport.Grpc)]
+    [InlineData(LutraTransport.Rest)]
+    public async Task A_write_outlasts_a_refused_token_and_a_failure_of_the_callback(LutraTransport transport)
+    {
+        var runs = 0;
+        await using var client = Connect(transport, ClientCredentials.FromTokenCallback(
+            _ => ++runs == 2 ? throw new IOException("The issuer is down.") : Task.FromResult(issuer.Token())));
+        await client.PutAsync("a1", "1");
+        time.Advance(TimeSpan.FromMinutes(10));
+        await client.PutAsync("a1", "2");
+        Assert.Equal(3, runs);
+    }
+
+    [Fact]
     public async Task Only_a_signature_by_a_published_key_counts()
     {
         await ExpectAsync(Value, issuer.Token(header: """{"alg":"ES256"}"""));
