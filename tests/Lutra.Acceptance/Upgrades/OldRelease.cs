@@ -8,7 +8,9 @@ namespace Lutra.Acceptance.Upgrades;
 internal sealed class OldRelease
 {
     private static readonly OldRelease[] All =
-        [new("0.1.0", "ab1f422"), new("0.2.0", "5ea42119"), new("0.3.0", "5d888044"), new("0.4.0", "0b3fb347")];
+    [
+        new("0.1.0", "ab1f422"), new("0.2.0", "5ea42119"), new("0.3.0", "5d888044"), new("0.4.0", "0b3fb347"), new("0.5.0", "7b1ed823"),
+    ];
 
     private readonly string version;
     private readonly string commit;

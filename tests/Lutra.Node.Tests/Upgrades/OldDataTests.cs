@@ -33,6 +33,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public async Task The_directory_of_a_killed_node_opens_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -43,6 +44,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public async Task History_roles_and_idempotency_keys_are_kept(string release)
     {
         await ExtractAsync(release);
@@ -83,6 +85,7 @@ public sealed class OldDataTests : IDisposable
     [Theory]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public async Task Revisions_keep_their_times(string release)
     {
         await ExtractAsync(release);
@@ -97,6 +100,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public async Task A_snapshot_is_restored_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -109,6 +113,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public async Task A_killed_cluster_is_recovered_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -121,6 +126,7 @@ public sealed class OldDataTests : IDisposable
     [Theory]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public async Task An_encrypted_backup_is_restored_with_all_its_data_but_only_with_its_key(string release)
     {
         await ExtractAsync(release);
@@ -138,6 +144,8 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.3.0", 1000)]
     [InlineData("0.4.0", 0.01)]
     [InlineData("0.4.0", 1000)]
+    [InlineData("0.5.0", 0.01)]
+    [InlineData("0.5.0", 1000)]
     public async Task A_node_continues_its_encrypted_backup(string release, double daysLater)
     {
         await ExtractAsync(release);
@@ -175,6 +183,8 @@ public sealed class OldDataTests : IDisposable
     [Theory]
     [InlineData("0.4.0", "unstarted")]
     [InlineData("0.4.0", "restored")]
+    [InlineData("0.5.0", "unstarted")]
+    [InlineData("0.5.0", "restored")]
     public async Task A_restored_node_has_all_its_data_and_its_revision_jumps_once(string release, string name)
     {
         await ExtractAsync(release);
@@ -182,7 +192,9 @@ public sealed class OldDataTests : IDisposable
         await using (var node = await LutraNode.StartAsync(options))
         {
             await node.WaitUntilReadyAsync();
-            var jumpedAt = DateTimeOffset.FromUnixTimeMilliseconds(node.Revision.Value / 1000);
+            var jumpedAt = release == "0.4.0"
+                ? DateTimeOffset.FromUnixTimeMilliseconds(node.Revision.Value / 1000)
+                : new DateTimeOffset(2025, 1, 1, 0, 0, 0, TimeSpan.Zero).AddMilliseconds(node.Revision.Value / 50);
             Assert.Equal(name == "unstarted" ? 10 : 0, (jumpedAt - Recorded).TotalDays, tolerance: 0.1);
         }
 
@@ -191,6 +203,7 @@ public sealed class OldDataTests : IDisposable
 
     [Theory]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public async Task A_member_keeps_its_attributes(string release)
     {
         await ExtractAsync(release);
@@ -203,6 +216,7 @@ public sealed class OldDataTests : IDisposable
 
     [Theory]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public async Task A_standby_keeps_its_second_copy_and_stays_read_only(string release)
     {
         await ExtractAsync(release);
@@ -223,9 +237,23 @@ public sealed class OldDataTests : IDisposable
             (Encoding.UTF8.GetString(found.Key.Span), found.Text(), found.ModRevision, found.Lease);
     }
 
+    [Theory]
+    [InlineData("0.5.0", "")]
+    [InlineData("0.5.0", "unstarted")]
+    public async Task An_issuer_keeps_its_settings_and_bindings(string release, string name)
+    {
+        await ExtractAsync(release);
+        await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = Path.Combine(folder, name) });
+        await node.WaitUntilReadyAsync();
+        var issuer = node.Host.Keyspace.Auth.Issuers["ci"];
+        Assert.Equal(new("https://localhost", "lutra", KeysFile: "/dev/null", GroupsClaim: "teams"), issuer.Settings);
+        Assert.True(issuer.Bindings is [{ Value: "shop", Roles: ["readers"] }]);
+    }
+
     // A node starts even if it cannot read these two files, so the other tests would not notice.
     [Theory]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public async Task The_evidence_and_the_state_of_the_backup_are_read(string release)
     {
         await ExtractAsync(release);
