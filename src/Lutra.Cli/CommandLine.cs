@@ -15,6 +15,7 @@ using Lutra.Cli.Follow;
 using Lutra.Cli.Help;
 using Lutra.Cli.Input;
 using Lutra.Cli.Jobs;
+using Lutra.Cli.Jobs.Rollouts;
 using Lutra.Cli.Leases;
 using Lutra.Cli.Members;
 using Lutra.Cli.Output;
@@ -87,6 +88,7 @@ internal static class CommandLine
         WatchCommand.Create(),
         LockCommand.Create(),
         RunCommand.Create(),
+        RolloutStatusCommand.CreateGroup(),
         HistoryCommand.Create(),
         DiffCommand.Create(),
         UndoCommand.Create(),

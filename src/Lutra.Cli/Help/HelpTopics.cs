@@ -115,6 +115,8 @@ internal static class HelpTopics
         ["watch"] = JobTopics.Watch,
         ["lock"] = JobTopics.Lock,
         ["run"] = JobTopics.Run,
+        ["rollout"] = new(["lutra rollout status rollouts/shop/"]),
+        ["rollout status"] = JobTopics.RolloutStatus,
         ["history"] = new(
             ["lutra history name", "lutra history --prefix user/ --from '1h ago'", "lutra history -o json --follow      an audit trail of writes"],
             "0; 1 the revision is compacted; 2 invalid command line; 5 no server available; 6 denied.",

@@ -10,7 +10,7 @@ internal static class JobTopics
             "lutra lock deploy -- ./deploy.sh                 waits for its turn",
             "lutra lock deploy --wait 0 -- ./deploy.sh        only if the lock is free",
             "lutra lock report --cooldown 20m -- ./report     an hourly cron job, once",
-            "lutra lock leader --value web1:80 -- ./server    one runs, the others wait",
+            "lutra lock leader --graceful -- ./server         one runs, the others wait",
             "lutra lock deploy --show",
         ],
         $"that of the command; 75 busy or cooling down, so it was not started; 76 the lock was lost, and it was stopped; {NotStarted}",
@@ -25,7 +25,8 @@ internal static class JobTopics
     public static HelpTopic Run { get; } = new(
         [
             "lutra run --prefix shop/ -- env                  shows the variables",
-            "lutra run --prefix common/ --prefix shop/ --restart -- ./shop",
+            "lutra run --prefix common/ --prefix shop/ --restart --graceful -- ./shop",
+            "lutra run --prefix shop/ --restart --rollout rollouts/shop/ -- ./shop",
             "lutra run --prefix shop/ --only Mail__Host,PORT -- ./shop",
         ],
         $"that of the program; 3 a prefix has no keys; {NotStarted}",
@@ -34,6 +35,12 @@ internal static class JobTopics
         + "LD_PRELOAD and NODE_OPTIONS. To store a settings file, use lutra apply.\n\n"
         + "The program gets the terminal, standard input and signals, and lutra exits when it does. It keeps running while the store "
         + "is down, or has settings that cannot be used.");
+
+    public static HelpTopic RolloutStatus { get; } = new(
+        ["lutra rollout status rollouts/shop/", "lutra rollout status rollouts/shop/ --replicas 5 --wait 30m"],
+        "0 all replicas are ready; 1 the rollout failed; 3 no replica is registered; 7 it was not finished in time.",
+        "Run it after lutra apply. It asks the replicas of lutra run --rollout to report, which needs permission to write under the "
+        + "prefix. If a change has failed, it names the replica, the cause and the revision to undo.");
 
     public static HelpTopic Watch { get; } = new(
         [

@@ -19,7 +19,7 @@ internal static class RootPage
     [
         ("Start:", ["dev", "demo", "serve"]),
         ("Keys:", ["put", "get", "del", "keys", "edit", "apply", "secret", "txn", "compact", "lease", "shell"]),
-        ("Programs:", ["lock", "run", "watch"]),
+        ("Programs:", ["lock", "run", "rollout", "watch"]),
         ("History:", ["history", "diff", "undo", "revert"]),
         ("Cluster:", ["status", "doctor", "alarm", "top", "leader", "member", "follow"]),
         ("Users:", ["auth", "user", "role"]),

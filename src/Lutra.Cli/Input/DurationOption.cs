@@ -22,4 +22,14 @@ internal sealed class DurationOption : Option<TimeSpan?>
             result.AddError($"{name} is '{ResultWriter.Text(text)}', but must be a number of seconds, or a duration such as 30s or 10m.");
         return duration;
     }
+
+    /// <summary>The value, or null if the option was not given.</summary>
+    /// <exception cref="LutraException">The value is out of range.</exception>
+    public TimeSpan? Bounded(ParseResult parsed, int secondsMin, int daysMax)
+    {
+        var given = parsed.GetValue(this);
+        return given < TimeSpan.FromSeconds(secondsMin) || given > TimeSpan.FromDays(daysMax)
+            ? throw new LutraException(LutraError.InvalidArgument, $"{Name} must be from {secondsMin}s to {daysMax}d.")
+            : given;
+    }
 }

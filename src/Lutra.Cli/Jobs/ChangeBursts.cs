@@ -24,6 +24,10 @@ internal sealed class ChangeBursts : IDisposable
             _ = new ListAndWatch(client, range).FollowAsync(_ => changed.Writer.TryWrite(true), Report, ending.Token);
     }
 
+    /// <summary>Whether the fault lies in the keys that were read, so that reading them again would not help.</summary>
+    public static bool NeedsChange(LutraException failure) =>
+        failure.Error is LutraError.InvalidArgument or LutraError.TooLarge or LutraError.KeyNotFound;
+
     /// <summary>Waits for the end of a burst or for the timeout, and reads. Failures are reported, and never end the wait.</summary>
     public async Task<T> ReadNextAsync<T>(Func<CancellationToken, Task<T>> read, TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -42,8 +46,7 @@ internal sealed class ChangeBursts : IDisposable
             catch (LutraException failure)
             {
                 Report(failure);
-                var needsChange = failure.Error is LutraError.InvalidArgument or LutraError.TooLarge or LutraError.KeyNotFound;
-                timeout = needsChange ? Timeout.InfiniteTimeSpan : RetryDelay;
+                timeout = NeedsChange(failure) ? Timeout.InfiniteTimeSpan : RetryDelay;
             }
         }
     }

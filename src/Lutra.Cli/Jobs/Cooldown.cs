@@ -15,7 +15,7 @@ internal sealed class Cooldown(ILutraClient client, string name)
     /// <summary>Returns whether the lock is cooling down, and says so if it is.</summary>
     public async Task<bool> ReportAsync(CancellationToken cancellationToken)
     {
-        var found = await client.RangeAsync(new RangeOperation(KeyRange.Single(key)), default, cancellationToken);
+        var found = await ExplainDenialAsync(client.RangeAsync(new RangeOperation(KeyRange.Single(key)), default, cancellationToken));
         if (found.KeyValues is not [var mark])
             return false;
         ErrorOutput.Hint($"The lock {ResultWriter.Text(name)} is cooling down after a run by {ResultWriter.Text(mark.Value.Span)}, "
@@ -30,9 +30,22 @@ internal sealed class Cooldown(ILutraClient client, string name)
             return false;
         lease = (await client.GrantLeaseAsync((long)Math.Ceiling(time.TotalSeconds), 0, cancellationToken)).Lease;
         var begin = new TransactionOperation([held.IsHeld], [new PutOperation(key, value, lease)], []);
-        return (await client.TransactAsync(begin, default, cancellationToken)).Succeeded;
+        return (await ExplainDenialAsync(client.TransactAsync(begin, default, cancellationToken))).Succeeded;
     }
 
     /// <summary>For a command that was not started after all, so that another machine can run it.</summary>
     public ValueTask CancelAsync() => lease == 0 ? default : ExpiringPut.RevokeAsync(client, lease);
+
+    private async Task<T> ExplainDenialAsync<T>(ValueTask<T> request)
+    {
+        try
+        {
+            return await request;
+        }
+        catch (LutraException denied) when (denied.Error == LutraError.Denied)
+        {
+            var need = $"--cooldown needs permission to read and write the key {ResultWriter.Text(key)}.";
+            throw new LutraException(denied.Error, $"{need} {denied.Message}", denied);
+        }
+    }
 }

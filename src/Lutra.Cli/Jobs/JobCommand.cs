@@ -21,10 +21,15 @@ internal abstract class JobCommand(string name, string description) : ClientComm
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    protected static LutraException Usage(string message) => new(LutraError.InvalidArgument, message);
+    protected Option<bool> Graceful { get; } = new("--graceful")
+    {
+        Description = "Send a request to stop to the command alone, and end its other processes after it. For servers with workers",
+    };
+
+    public static LutraException Usage(string message) => new(LutraError.InvalidArgument, message);
 
     /// <summary>Refuses options that would have no effect.</summary>
-    protected static void Refuse(ParseResult parsed, string reason, params Option[] options)
+    public static void Refuse(ParseResult parsed, string reason, params Option[] options)
     {
         if (options.FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false }) is { } given)
             throw Usage($"{given.Name} {reason}.");

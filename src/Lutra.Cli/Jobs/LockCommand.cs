@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Cli.Supervision;
 
 namespace Lutra.Cli.Jobs;
 
@@ -17,6 +18,7 @@ internal sealed class LockCommand : JobCommand
     private readonly DurationOption cooldown = new(
         "--cooldown", "Do not run if the command was started this recently on any machine. For a cron job, use half its period or less");
 
+    private readonly DurationOption grace = new("--grace", "With --graceful, the time from a request to stop to SIGKILL [default: 10s]");
     private readonly Option<bool> show = new("--show") { Description = "List the holder and the waiters instead of running a command" };
 
     private LockCommand()
@@ -28,6 +30,8 @@ internal sealed class LockCommand : JobCommand
         Add(ttl);
         Add(value);
         Add(cooldown);
+        Add(Graceful);
+        Add(grace);
         Add(show);
     }
 
@@ -39,27 +43,22 @@ internal sealed class LockCommand : JobCommand
         var lockName = parsed.GetRequiredValue(name);
         if (parsed.GetValue(show))
         {
-            Refuse(parsed, "cannot be combined with --show", wait, ttl, value, cooldown);
+            Refuse(parsed, "cannot be combined with --show", wait, ttl, value, cooldown, Graceful, grace);
             return HasCommand(parsed) ? throw Usage("--show runs no command.") : ShowAsync(client, lockName, writer, cancellationToken);
         }
 
-        var pause = Bounded(parsed, cooldown, secondsMin: 1, daysMax: 365);
+        if (!parsed.GetValue(Graceful))
+            Refuse(parsed, "needs --graceful", grace);
+        var pause = cooldown.Bounded(parsed, secondsMin: 1, daysMax: 365);
         var job = new LockedJob(client, lockName)
         {
             Value = TextFormat.ToBytes(parsed.GetValue(value) ?? $"{Environment.MachineName}:{Environment.ProcessId}"),
-            TimeToLive = Bounded(parsed, ttl, secondsMin: 2, daysMax: 365) ?? new HoldOptions().TimeToLive,
-            Wait = Bounded(parsed, wait, secondsMin: 0, daysMax: 49) ?? (pause is null ? Timeout.InfiniteTimeSpan : TimeSpan.Zero),
+            TimeToLive = ttl.Bounded(parsed, secondsMin: 2, daysMax: 365) ?? new HoldOptions().TimeToLive,
+            Wait = wait.Bounded(parsed, secondsMin: 0, daysMax: 49) ?? (pause is null ? Timeout.InfiniteTimeSpan : TimeSpan.Zero),
             CooldownTime = pause,
+            DrainTime = parsed.GetValue(Graceful) ? grace.Bounded(parsed, secondsMin: 0, daysMax: 365) ?? JobOptions.DefaultGrace : null,
         };
         return SuperviseAsync(parsed, "NAME", job.RunAsync);
-    }
-
-    private static TimeSpan? Bounded(ParseResult parsed, DurationOption option, int secondsMin, int daysMax)
-    {
-        var given = parsed.GetValue(option);
-        return given < TimeSpan.FromSeconds(secondsMin) || given > TimeSpan.FromDays(daysMax)
-            ? throw Usage($"{option.Name} must be from {secondsMin}s to {daysMax}d.")
-            : given;
     }
 
     private static async Task<ExitCode> ShowAsync(

@@ -27,6 +27,8 @@ internal sealed class LockedJob(ILutraClient client, string name)
 
     public TimeSpan? CooldownTime { get; init; }
 
+    public TimeSpan? DrainTime { get; init; }
+
     public async Task<ExitCode> RunAsync(Supervisor supervisor)
     {
         var stopping = supervisor.Stopping;
@@ -40,6 +42,7 @@ internal sealed class LockedJob(ILutraClient client, string name)
             var variables = new Dictionary<string, string> { ["LUTRA_FENCING_TOKEN"] = $"{held.Revision.Value}" };
             code = await supervisor.RunAsync(new JobOptions(variables, TimeToLive / GracesPerLife)
             {
+                DrainTime = DrainTime,
                 TimeLeft = () => held.Lease.Remaining,
                 Revoked = held.Lease.Lost,
             });

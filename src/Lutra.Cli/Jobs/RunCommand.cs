@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Lutra.Cli.Input;
+using Lutra.Cli.Jobs.Rollouts;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 
@@ -12,12 +13,16 @@ internal sealed class RunCommand : JobCommand
     private readonly Option<bool> restart = new("--restart") { Description = "Restart the program when its variables change" };
     private readonly DurationOption grace = new("--grace", "The time between SIGTERM and SIGKILL [default: 10s]");
 
+    private readonly RolloutFlags rollout = new();
+
     private RunCommand()
         : base("run", "Runs a program with a prefix as its environment")
     {
         Add(Words);
         settings.AddTo(this);
         Add(restart);
+        rollout.AddTo(this);
+        Add(Graceful);
         Add(grace);
     }
 
@@ -30,9 +35,19 @@ internal sealed class RunCommand : JobCommand
         var graceTime = parsed.GetValue(grace) ?? JobOptions.DefaultGrace;
         if (graceTime < TimeSpan.Zero)
             throw Usage("--grace must not be negative.");
+        if (rollout.Of(parsed, environment.Ranges, graceTime) is { } plan)
+        {
+            if (!parsed.GetValue(restart))
+                throw Usage("--rollout needs --restart.");
+            return SuperviseAsync(parsed, "--prefix shop/", supervisor => Replica.RunAsync(client, environment, plan, supervisor));
+        }
+
         return SuperviseAsync(parsed, "--prefix shop/", async supervisor =>
         {
-            var options = new JobOptions(await environment.ReadAsync(supervisor.Stopping), graceTime);
+            var options = new JobOptions(await environment.ReadAsync(supervisor.Stopping), graceTime)
+            {
+                DrainTime = parsed.GetValue(Graceful) ? graceTime : null,
+            };
             if (!parsed.GetValue(restart))
                 return (await supervisor.RunAsync(options))!.Value;
             using var bursts = new ChangeBursts(client, environment.Ranges);

@@ -7,8 +7,10 @@ namespace Lutra.Cli.Supervision;
 /// <param name="Job">A random number, which is also in the job's environment.</param>
 /// <param name="TerminateAt">A <see cref="Environment.TickCount64"/>, which all processes of a machine share.</param>
 /// <param name="Group">The default while the job is being started.</param>
+/// <param name="IsGraceful">The command gets SIGTERM before the other processes.</param>
 [StructLayout(LayoutKind.Sequential)]
-internal readonly record struct GuardOrder(long Job, long TerminateAt, long GraceMillis, ProcessGroup Group, bool WasTerminated);
+internal readonly record struct GuardOrder(
+    long Job, long TerminateAt, long GraceMillis, bool IsGraceful, ProcessGroup Group = default, bool WasTerminated = false);
 
 /// <summary>Starts the <see cref="GuardProcess"/> and keeps it informed. The pipe holds the orders, so nobody waits for it.</summary>
 internal sealed class Guard : IDisposable
@@ -23,8 +25,9 @@ internal sealed class Guard : IDisposable
             ? [GuardProcess.Name, Environment.GetCommandLineArgs()[0], GuardProcess.Argument]
             : [GuardProcess.Name, GuardProcess.Argument];
 
-        // The runtime would leave its diagnostic sockets behind when the guard is killed.
-        var variables = new Dictionary<string, string> { ["DOTNET_EnableDiagnostics"] = "0" };
+        // The runtime would leave its diagnostic sockets behind when the guard is killed. The guard belongs to no outer job,
+        // because it must outlive a supervisor that is killed as part of one.
+        var variables = new Dictionary<string, string> { ["DOTNET_EnableDiagnostics"] = "0", [JobProcesses.Variable] = "" };
         process = PosixSpawn.Start(program, words, variables, pipe.ClientSafePipeHandle).Id;
         pipe.DisposeLocalCopyOfClientHandle();
     }

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
 
 namespace Lutra.Cli.Supervision;
 
@@ -13,8 +12,6 @@ internal static partial class GuardProcess
 
     /// <summary>Not "lutra", so that it survives <c>killall -9 lutra</c>.</summary>
     public const string Name = "job-guard";
-
-    public const string JobVariable = "LUTRA_JOB";
 
     private const int SetName = 15;
     private const int PollMillis = 20;
@@ -59,40 +56,31 @@ internal static partial class GuardProcess
     private static void End(GuardOrder order)
     {
         var killAt = Math.Min(order.TerminateAt, Environment.TickCount64) + order.GraceMillis;
-        var group = order.Group.Id == 0 && OperatingSystem.IsLinux() ? Find(order.Job) : order.Group;
-        if (group.Id <= 1)
-            return;
-        if (!order.WasTerminated)
-            group.AskToEnd(Signals.Terminate);
-        while (!group.IsEmpty && Environment.TickCount64 + PollMillis < killAt)
-            Pause(PollMillis);
-        group.Send(Signals.Kill);
-    }
-
-    // The supervisor died between starting the job and naming it. The job leads a group in this session.
-    private static ProcessGroup Find(long job)
-    {
-        // The pipe closes a moment before an exec shows the new environment.
-        Pause(5 * PollMillis);
-        var mark = Encoding.ASCII.GetBytes($"{JobVariable}={job}\0");
-        foreach (var folder in Directory.EnumerateDirectories("/proc"))
+        var processes = new JobProcesses(order.Job, order.Group);
+        if (order.Group == default)
         {
-            try
-            {
-                if (int.TryParse(Path.GetFileName(folder), out var id) && Libc.GroupOf(id) == id && Libc.SessionOf(id) == Libc.SessionOf(0)
-                    && File.ReadAllBytes($"{folder}/environ").AsSpan().IndexOf(mark) >= 0)
-                    return new ProcessGroup(id);
-            }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-            {
-                // It has ended, or belongs to another user.
-            }
+            // The supervisor died while it started the job. The pipe closes a moment before an exec shows the new environment.
+            Pause(5 * PollMillis);
+        }
+        else if (order.IsGraceful && !order.WasTerminated)
+        {
+            order.Group.AskLeaderToEnd(Signals.Terminate);
+            WaitUntil(() => !order.Group.HasLeader, killAt);
         }
 
-        return default;
+        if (!order.WasTerminated)
+            processes.AskToEnd(Signals.Terminate);
+        WaitUntil(() => processes.IsEmpty, killAt);
+        processes.Kill();
     }
 
     // No event reports that a process group has become empty.
+    private static void WaitUntil(Func<bool> condition, long deadline)
+    {
+        while (!condition() && Environment.TickCount64 + PollMillis < deadline)
+            Pause(PollMillis);
+    }
+
     private static void Pause(int millis) => Task.Delay(millis).Wait();
 
     [StructLayout(LayoutKind.Sequential)]

@@ -17,6 +17,12 @@ internal interface IJob : IDisposable
     /// <summary>Has the job terminated at this <see cref="Environment.TickCount64"/>, even if this process is stopped then.</summary>
     void SetDeadline(long terminateAt);
 
+    /// <summary>Runs a line of shell code with the job's environment, and returns whether it succeeded while the command ran.</summary>
+    Task<bool> CheckAsync(string line, TimeSpan timeout);
+
+    /// <summary>Asks the command alone to end.</summary>
+    void TerminateCommand();
+
     /// <summary>Asks all its processes to end, unless they were asked before.</summary>
     void Terminate();
 

@@ -10,6 +10,15 @@ internal sealed record JobOptions(IReadOnlyDictionary<string, string> Variables,
 
     public static readonly TimeSpan DefaultGrace = TimeSpan.FromSeconds(10);
 
+    /// <summary>
+    /// If set, the job stops gracefully: a request to stop goes to the command alone, its other processes get SIGTERM when it has exited,
+    /// and all are killed after this time. <see cref="TimeLeft"/> and <see cref="Revoked"/> still end them all together.
+    /// </summary>
+    public TimeSpan? DrainTime { get; init; }
+
+    /// <summary>Receives the job before <see cref="Supervisor.RunAsync"/> returns its task.</summary>
+    public Action<IJob>? Started { get; init; }
+
     /// <summary>Replaces standard input.</summary>
     public ReadOnlyMemory<byte>? Input { get; init; }
 

@@ -37,6 +37,14 @@ internal sealed class Supervisor : IDisposable
         guard = new Guard();
     }
 
+    private enum EndCause
+    {
+        Exited,
+        Stopping,
+        Replaced,
+        LockLost,
+    }
+
     /// <summary>Cancelled by a signal that asks this process to end. No job starts afterwards.</summary>
     public CancellationToken Stopping => stopping.Token;
 
@@ -45,7 +53,7 @@ internal sealed class Supervisor : IDisposable
 
     /// <summary>
     /// Runs a job and returns its exit code, or null if the options ended it. Its other processes are gone by then, unless the command
-    /// exited of its own accord.
+    /// exited of its own accord and the job is not graceful.
     /// </summary>
     /// <exception cref="OperationCanceledException">This process is stopping, and the job was not started.</exception>
     /// <exception cref="System.ComponentModel.Win32Exception">The job cannot be started.</exception>
@@ -54,13 +62,18 @@ internal sealed class Supervisor : IDisposable
         using var job = Start(options);
         try
         {
-            var hasExited = await WaitAsync(job, options);
-            var exit = hasExited ? await job.Exited : default;
+            options.Started?.Invoke(job);
+            var cause = await WaitAsync(job, options, options.DrainTime is null ? CancellationToken.None : Stopping);
+            var exit = cause == EndCause.Exited ? await job.Exited : default;
             if (exit.Signal is Signals.Interrupt or Signals.Quit or Signals.Hangup)
                 hasTakenInterrupt = Stop(exit.Signal) && exit.HadTerminal;
-            if (!hasExited || exit.Signal != 0 || Stopping.IsCancellationRequested)
+            if (options.DrainTime is { } time && cause != EndCause.LockLost)
+                cause = await DrainAsync(job, options, time, cause);
+            else if (cause != EndCause.Exited || exit.Signal != 0 || Stopping.IsCancellationRequested)
                 await EndAsync(job, options);
-            return hasExited ? exit.Code : null;
+            if (cause is EndCause.Replaced or EndCause.LockLost)
+                return null;
+            return (job.Exited.IsCompleted ? await job.Exited : JobExit.KilledBy(Signals.Kill)).Code;
         }
         catch
         {
@@ -98,10 +111,13 @@ internal sealed class Supervisor : IDisposable
         }
     }
 
-    // Returns false if the job has to end. A deadline that has passed stays final, because the guard may have acted on it.
-    private static async Task<bool> WaitAsync(IJob job, JobOptions options)
+    // A deadline that has passed stays final, because the guard may have acted on it.
+    private static bool IsLockLost(JobOptions options, long deadline) =>
+        options.Revoked.IsCancellationRequested || Environment.TickCount64 >= deadline;
+
+    private static async Task<EndCause> WaitAsync(IJob job, JobOptions options, CancellationToken stopping)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(options.Replaced, options.Revoked);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(options.Replaced, options.Revoked, stopping);
         do
         {
             var deadline = options.Deadline();
@@ -111,11 +127,39 @@ internal sealed class Supervisor : IDisposable
                 : Math.Clamp((deadline - Environment.TickCount64) / 8, PollMillis, int.MaxValue);
             Task waiting = job.Exited.WaitAsync(TimeSpan.FromMilliseconds(wait), ended.Token);
             await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (ended.IsCancellationRequested || Environment.TickCount64 >= deadline)
-                return false;
+            if (IsLockLost(options, deadline))
+                return EndCause.LockLost;
+            if (ended.IsCancellationRequested)
+                return stopping.IsCancellationRequested ? EndCause.Stopping : EndCause.Replaced;
         }
         while (!job.Exited.IsCompleted);
-        return true;
+        return EndCause.Exited;
+    }
+
+    // Draining may take longer than a lock's time to live, so the guard's deadline keeps moving.
+    private static async Task<EndCause> DrainAsync(IJob job, JobOptions options, TimeSpan time, EndCause cause)
+    {
+        var killAt = Environment.TickCount64 + (long)time.TotalMilliseconds;
+        if (cause == EndCause.Replaced)
+            job.TerminateCommand();
+        while (!job.IsGone && Environment.TickCount64 < killAt)
+        {
+            if (job.Exited.IsCompleted)
+                job.Terminate();
+            var deadline = options.Deadline();
+            job.SetDeadline(deadline);
+            await Task.Delay(PollMillis, CancellationToken.None);
+            if (IsLockLost(options, deadline))
+            {
+                await EndAsync(job, options);
+                return EndCause.LockLost;
+            }
+        }
+
+        if (!job.IsGone)
+            ErrorOutput.Note($"The command's processes did not end within {time.TotalSeconds}s, and are killed.");
+        await KillAsync(job);
+        return cause;
     }
 
     private static async Task EndAsync(IJob job, JobOptions options)
@@ -130,6 +174,11 @@ internal sealed class Supervisor : IDisposable
             await Task.Delay(PollMillis);
         }
 
+        await KillAsync(job);
+    }
+
+    private static async Task KillAsync(IJob job)
+    {
         for (var waited = 0; !job.IsGone && waited < KillPatienceMillis; waited += PollMillis)
         {
             job.Kill();

@@ -16,20 +16,30 @@ internal sealed class UnixJob : IJob
     private readonly Guard guard;
     private readonly ProcessGroup group;
     private readonly AnonymousPipeServerStream? input;
+    private readonly JobProcesses processes;
+    private readonly Dictionary<string, string> variables;
+    private readonly bool isGraceful;
     private GuardOrder order;
+    private bool areAllTerminated;
+    private (ProcessGroup Group, TaskCompletionSource<bool> Succeeded) check;
 
     public UnixJob(Executable command, JobOptions options, Guard guard)
     {
         this.guard = guard;
-        order = new GuardOrder(Random.Shared.NextInt64(1, long.MaxValue), options.Deadline(), options.GraceMillis, default, false);
+        isGraceful = options.DrainTime is not null;
+
+        // A job whose supervisor dies loses its lock, so the guard stops it gracefully only if it has none.
+        var id = Random.Shared.NextInt64(1, long.MaxValue);
+        order = new GuardOrder(id, options.Deadline(), options.GraceMillis, isGraceful && options.TimeLeft is null);
         input = options.Input is null ? null : new AnonymousPipeServerStream(PipeDirection.Out);
-        var variables = new Dictionary<string, string>(options.Variables) { [GuardProcess.JobVariable] = $"{order.Job}" };
+        variables = new Dictionary<string, string>(options.Variables) { [JobProcesses.Variable] = JobProcesses.VariableOf(id) };
 
         // In a pipeline, the terminal stays with the other programs until the command tries to use it.
         var isInteractive = input is null && !Console.IsInputRedirected && !Console.IsOutputRedirected;
         guard.Send(order);
         group = PosixSpawn.Start(command.File, command.Words, variables, input?.ClientSafePipeHandle);
         guard.Send(order = order with { Group = group });
+        processes = new JobProcesses(id, group);
         if (isInteractive && terminal?.GiveTo(group) == true)
             group.Send(Signals.Continue);
         if (input is not null)
@@ -54,7 +64,7 @@ internal sealed class UnixJob : IJob
                 // A zombie still counts as a member of its group.
             }
 
-            return group.IsEmpty;
+            return processes.IsEmpty;
         }
     }
 
@@ -73,12 +83,9 @@ internal sealed class UnixJob : IJob
 
     public void Forward(int signal)
     {
-        if (signal == Signals.Terminate)
-            Update(current => current with { WasTerminated = true });
-
         // The remaining signals ask a server to reload, and would kill its workers.
         if (signal is Signals.Terminate or Signals.Interrupt or Signals.Quit)
-            group.AskToEnd(signal);
+            AskToEnd(signal, commandOnly: isGraceful);
         else if (signal == Signals.WindowChange || signal == Signals.Suspend)
             group.Send(signal);
         else if (!Exited.IsCompleted)
@@ -87,18 +94,44 @@ internal sealed class UnixJob : IJob
 
     public void SetDeadline(long terminateAt) => Update(current => current with { TerminateAt = terminateAt });
 
-    public void Terminate()
+    public async Task<bool> CheckAsync(string line, TimeSpan timeout)
     {
-        if (!order.WasTerminated)
-            Forward(Signals.Terminate);
+        var succeeded = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (gate)
+            check = (PosixSpawn.Start("/bin/sh", ["sh", "-c", $"exec </dev/null >/dev/null; {line}"], variables, null), succeeded);
+        await ((Task)Task.WhenAny(succeeded.Task, Exited)).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        check.Group.Send(Signals.Kill);
+        return succeeded.Task.IsCompleted && await succeeded.Task;
     }
 
-    public void Kill() => group.Send(Signals.Kill);
+    public void TerminateCommand() => AskToEnd(Signals.Terminate, commandOnly: true);
+
+    public void Terminate()
+    {
+        if (!areAllTerminated)
+            AskToEnd(Signals.Terminate, commandOnly: false);
+    }
+
+    public void Kill() => processes.Kill();
 
     public void Dispose()
     {
         Update(_ => default);
         input?.Dispose();
+    }
+
+    private void AskToEnd(int signal, bool commandOnly)
+    {
+        if (signal == Signals.Terminate)
+        {
+            areAllTerminated |= !commandOnly;
+            Update(current => current with { WasTerminated = true });
+        }
+
+        if (!commandOnly)
+            processes.AskToEnd(signal);
+        else if (!Exited.IsCompleted)
+            group.AskLeaderToEnd(signal);
     }
 
     private void Update(Func<GuardOrder, GuardOrder> change)
@@ -114,6 +147,12 @@ internal sealed class UnixJob : IJob
             var child = Libc.Wait(-1, out var status, Libc.ReportStops);
             if (child < 0 && Marshal.GetLastPInvokeError() != Libc.Interrupted)
                 throw new InvalidOperationException($"The command's exit code is lost: {Marshal.GetLastPInvokeErrorMessage()}");
+            lock (gate)
+            {
+                if (child == check.Group.Id)
+                    check.Succeeded.TrySetResult(status == 0);
+            }
+
             if (child != group.Id)
                 continue;
             var (signal, code) = (status & SignalBits, (status >> 8) & 0xff);

@@ -19,16 +19,18 @@ internal sealed partial class WindowsJob : IJob
 
     private readonly SafeFileHandle job = CreateJobObjectW(0, 0);
     private readonly Process process;
+    private readonly IReadOnlyDictionary<string, string> variables;
 
     public WindowsJob(Executable command, JobOptions options)
     {
+        variables = options.Variables;
         if (job.IsInvalid || !SetLimits(KillOnClose))
             throw new Win32Exception();
         var start = new ProcessStartInfo(Path.GetFullPath(command.File), command.Words[1..])
         {
             RedirectStandardInput = options.Input is not null,
         };
-        foreach (var (name, value) in options.Variables)
+        foreach (var (name, value) in variables)
             start.Environment[name] = value;
         process = Process.Start(start)!;
         if (AssignProcessToJobObject(job, process.SafeHandle) == 0 && Marshal.GetLastPInvokeError() is var error && !process.HasExited)
@@ -63,6 +65,21 @@ internal sealed partial class WindowsJob : IJob
     {
         // There is no guard: Windows has no job control that would stop this process.
     }
+
+    public async Task<bool> CheckAsync(string line, TimeSpan timeout)
+    {
+        var start = new ProcessStartInfo(Path.Combine(Environment.SystemDirectory, "cmd.exe"), $"/d /s /c \"({line}) <NUL >NUL\"");
+        foreach (var (name, value) in variables)
+            start.Environment[name] = value;
+        using var check = Process.Start(start)!;
+        Task ended = Task.WhenAny(check.WaitForExitAsync(), Exited);
+        await ended.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var succeeded = check.HasExited && check.ExitCode == 0;
+        check.Kill(entireProcessTree: true);
+        return succeeded;
+    }
+
+    public void TerminateCommand() => Kill();
 
     public void Terminate() => Kill();
 

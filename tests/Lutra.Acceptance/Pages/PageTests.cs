@@ -42,6 +42,8 @@ public sealed class PageTests
             Tools.Require("minio");
         }
 
+        if (page == "docs/operating/services.md")
+            Tools.Require("gunicorn");
         if (Runs(page, "./pack ") || Runs(page, "dotnet add "))
             PackageFolder.Require();
         if (Tool.Run("unshare", "--net", "--pid", "--fork", "--mount-proc", "true") is { ExitCode: not 0 } refused)

@@ -1,0 +1,106 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Lutra.Documents;
+
+namespace Lutra.Cli.Jobs.Rollouts;
+
+/// <summary>The keys under a rollout's prefix. They refer to settings only by revision, so they reveal nothing about values.</summary>
+internal sealed class RolloutStore(ILutraClient client, string prefix)
+{
+    /// <summary>A dead replica keeps its report and its turn for this long.</summary>
+    public static readonly HoldOptions Hold = new() { TimeToLive = TimeSpan.FromSeconds(15), RenewalsPerLife = 5 };
+
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+
+    private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(2);
+
+    public ILutraClient Client => client;
+
+    public string Prefix { get; } = SettingNames.Folder(prefix);
+
+    public string LockName => $"{Prefix}turn";
+
+    public string FailureKey => $"{Prefix}failure";
+
+    public string ReplicasPrefix => $"{Prefix}replicas/";
+
+    /// <summary>What a replica watches. Reports are left out, since each would wake all replicas.</summary>
+    public KeyRange[] Watched => [Do.Get(FailureKey).Range, Do.Get(RequestKey).Range];
+
+    private string GoodKey => $"{Prefix}good";
+
+    private string RequestKey => $"{Prefix}request";
+
+    /// <summary>Ends a lease without waiting out an outage, in which it expires by itself.</summary>
+    public static async Task ReleaseAsync(HeldLease lease) =>
+        await lease.DisposeAsync().AsTask().WaitAsync(ReleaseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    public LutraException ExplainDenial(LutraException denied) => new(
+        denied.Error, $"A rollout needs permission to read and write the prefix {SettingNames.Quote(Prefix)}. {denied.Message}", denied);
+
+    public async Task<RolloutState> ReadAsync(CancellationToken cancellationToken)
+    {
+        var read = await client.Transaction().Then(Do.Get(GoodKey), Do.Get(FailureKey), Do.Get(RequestKey))
+            .RunAsync(default, cancellationToken);
+        var (good, failure, request) = (read.ReadKey(0), read.ReadKey(1), read.ReadKey(2));
+        var goodRevision = good is null ? 0 : Parse(good, RolloutJson.Default.Int64);
+
+        // A key that names a revision after its own was imported from another store.
+        return new RolloutState(
+            read.Revision.Value,
+            goodRevision < good?.ModRevision.Value ? goodRevision : 0,
+            failure is null ? null : Parse(failure, RolloutJson.Default.RolloutFailure),
+            request?.ModRevision.Value ?? 0,
+            [When.Unchanged(GoodKey, good?.ModRevision ?? default), When.Unchanged(FailureKey, failure?.ModRevision ?? default)]);
+    }
+
+    public async Task<List<ReplicaReport>> ReadReplicasAsync(CancellationToken cancellationToken) =>
+        await new RangePager(client).KeysAsync(Do.GetPrefix(ReplicasPrefix), cancellationToken)
+            .Select(found => Parse(found, RolloutJson.Default.ReplicaReport))
+            .OrderBy(replica => replica.Name, StringComparer.Ordinal)
+            .ToListAsync(cancellationToken);
+
+    /// <summary>Asks all replicas to read their settings and report, and returns the revision of the request.</summary>
+    public async Task<long> RequestReportsAsync(CancellationToken cancellationToken) =>
+        (await client.PutAsync(Do.Put(RequestKey, ""), default, cancellationToken)).Revision.Value;
+
+    public Task RecordGoodAsync(long revision, CancellationToken cancellationToken) =>
+        UpdateAsync(state => state.Failure is null && state.Good < revision ? [Do.Put(GoodKey, $"{revision}")] : [], cancellationToken);
+
+    /// <param name="previous">Becomes the last good revision again if other replicas have already accepted the failed settings.</param>
+    public Task RecordFailureAsync(RolloutFailure failure, long previous, CancellationToken cancellationToken) => UpdateAsync(
+        state =>
+        {
+            if (state.Failure?.Revision >= failure.Revision)
+                return [];
+            var put = Do.PutJson(FailureKey, failure, RolloutJson.Default.RolloutFailure);
+            var wasAccepted = state.Good >= failure.Undo.FirstOrDefault() && state.Good <= failure.Revision;
+            return wasAccepted ? [put, Do.Put(GoodKey, $"{previous}")] : [put];
+        },
+        cancellationToken);
+
+    public Task ClearAsync(RolloutFailure failure, CancellationToken cancellationToken) =>
+        UpdateAsync(state => state.Failure?.Revision == failure.Revision ? [Do.Delete(FailureKey)] : [], cancellationToken);
+
+    private static T Parse<T>(KeyValue found, JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(found.Value.Span, type) ?? throw new JsonException();
+        }
+        catch (JsonException)
+        {
+            throw JobCommand.Usage(
+                $"The key {SettingNames.Quote(found.KeyText())} was not written by a rollout. Delete it, or use another prefix.");
+        }
+    }
+
+    private async Task UpdateAsync(Func<RolloutState, Operation[]> writesFor, CancellationToken cancellationToken)
+    {
+        while (await ReadAsync(cancellationToken) is var state && writesFor(state) is { Length: > 0 } writes)
+        {
+            if ((await client.Transaction().If(state.IsUnchanged).Then(writes).RunAsync(default, cancellationToken)).Succeeded)
+                return;
+        }
+    }
+}

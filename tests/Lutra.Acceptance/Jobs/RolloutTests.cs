@@ -1,0 +1,228 @@
+using static Lutra.Acceptance.Jobs.JobSite;
+
+namespace Lutra.Acceptance.Jobs;
+
+public sealed class RolloutTests : IAsyncLifetime
+{
+    private const string Check = "--check 'test -e up.$N.$V -a ! -e hold.$V' --check-timeout 1h";
+
+    private RealCluster cluster = null!;
+    private JobSite site = null!;
+    private string connection = "";
+
+    public async ValueTask InitializeAsync()
+    {
+        cluster = await RealCluster.StartAsync(1);
+        site = new JobSite { Endpoints = cluster.Address(0) };
+
+        // The file hold.VALUE keeps the server from becoming ready, and bad.VALUE or bad.VALUE.REPLICA makes it exit.
+        site.Script("server", """
+            echo $V >>log
+            while [ -e hold.$V ]; do sleep 0.05; done
+            [ -z "$V" -o -e bad.$V -o -e bad.$V.$N ] && exit 9
+            trap 'rm up.$N.$V; exit 0' TERM; touch up.$N.$V; while sleep 0.2; do :; done
+            """);
+        await site.RunAsync("touch bad.typo");
+        await SetAsync("old");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        site?.Dispose();
+        await cluster.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Replicas_take_turns_and_those_that_wait_go_straight_to_a_second_change()
+    {
+        await StartAsync(3);
+        await BeginTurnAsync("first");
+        Assert.Matches("(?s)waiting.*waiting", await StatusAsync(7, "--wait 5"));
+        await SetAsync("second");
+        await site.RunAsync("rm hold.first");
+        await StatusAsync(0);
+
+        // Neither write changes a variable.
+        await SetAsync("second");
+        await cluster.Client.PutAsync("app/PATH", "ignored");
+        await StatusAsync(0);
+        Assert.Equal(["old", "old", "old", "first", "second", "second", "second"], site.Log);
+    }
+
+    [Fact]
+    public async Task A_bad_change_reaches_one_replica_and_new_replicas_start_with_the_last_good_revision()
+    {
+        var replicas = await StartAsync(2);
+        await CompactAsync();
+        var bad = await SetAsync("typo");
+        await cluster.Client.PutAsync("app/PATH", "ignored");
+        var output = await StatusAsync(1);
+        var failed = Assert.Single(replicas, replica => replica.Output.Contains("Restarting", StringComparison.Ordinal));
+        Assert.Matches($@"Revision {bad} failed on replica \S+:{failed.Id}\. The program exited with code 9.\n.*undo {bad}\n", output);
+        Assert.DoesNotMatch(@"\b(typo|old)\b", await site.RunAsync("lutra get --prefix roll/"));
+
+        Array.ForEach(replicas, replica => replica.Terminate());
+        await Task.WhenAll(replicas.Select(replica => EndsAsync(replica, 0)));
+        Assert.Contains("No replica", await StatusAsync(3), StringComparison.Ordinal);
+        await SaysAsync(Start(3), "keeps its settings");
+        await site.RunAsync($"lutra undo {bad} --yes");
+        await StatusAsync(0);
+        Assert.Equal(["old", "old", "typo", "old", "old"], site.Log);
+    }
+
+    [Fact]
+    public async Task After_a_compaction_a_new_replica_warns_and_a_running_one_stays_halted_until_a_retry()
+    {
+        await StartAsync(1);
+        await SetAsync("typo");
+        await StatusAsync(1);
+        await CompactAsync();
+        Assert.Contains("cannot be read", await EndsAsync(Start(2), 9), StringComparison.Ordinal);
+        await site.RunAsync("rm bad.typo");
+        await StatusAsync(1);
+        await cluster.Client.DeleteAsync("roll/failure");
+        await StatusAsync(0);
+        Assert.Equal(["old", "typo", "old", "typo", "typo"], site.Log);
+    }
+
+    [Fact]
+    public async Task A_change_that_fails_on_a_later_replica_is_no_longer_the_last_good_one()
+    {
+        await StartAsync(1);
+        await BeginTurnAsync("new");
+        var second = Start(2);
+        await SaysAsync(second, "the last good one");
+        await site.RunAsync("mv hold.new bad.new.2");
+        await StatusAsync(1);
+        await SaysAsync(Start(3), "keeps its settings");
+        Assert.Equal(["old", "new", "old", "new", "old", "old"], site.Log);
+    }
+
+    [Fact]
+    public async Task A_replica_whose_last_good_settings_no_longer_work_tries_the_current_ones()
+    {
+        var replica = (await StartAsync(1))[0];
+        replica.Terminate();
+        await EndsAsync(replica, 0);
+        await site.RunAsync("touch bad.old");
+        await SetAsync("new");
+        await StartAsync(1);
+        Assert.Equal(["old", "old", "new"], site.Log);
+    }
+
+    [Fact]
+    public async Task Unusable_settings_fail_without_a_restart_and_every_change_since_is_named()
+    {
+        await StartAsync(1);
+        var first = await SetAsync("a\0b");
+        Assert.Contains("NUL", await StatusAsync(1), StringComparison.Ordinal);
+        Assert.Equal(["old"], site.Log);
+        var second = await SetAsync("typo");
+        Assert.Contains($"lutra undo {second} && lutra undo {first}\n", await StatusAsync(1), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_check_that_hangs_fails_the_change_and_is_killed()
+    {
+        Start(1, "--check '[ $V = old ] || flock check.lock sleep 300' --check-timeout 4");
+        await StatusAsync(0, "--replicas 1");
+        await SetAsync("new");
+        Assert.Contains("did not succeed within 4s", await StatusAsync(1), StringComparison.Ordinal);
+        await site.RunAsync("flock -n check.lock true");
+        Assert.Equal(["old", "new", "old"], site.Log);
+    }
+
+    [Fact]
+    public async Task A_replica_that_never_became_ready_fails_the_rollout_and_takes_the_correction()
+    {
+        Start(1, "--check '[ $V = new ]' --check-timeout 3");
+        Assert.Contains("has not become ready", await StatusAsync(1, "--replicas 1"), StringComparison.Ordinal);
+        await SetAsync("new");
+        await StatusAsync(0);
+    }
+
+    [Fact]
+    public async Task A_replica_returns_to_its_settings_without_the_store_and_records_the_failure_later()
+    {
+        await StartAsync(2);
+        await BeginTurnAsync("typo");
+        cluster.Process(0).Kill();
+        await site.RunAsync("rm hold.typo");
+        await Poll.UntilAsync(() => site.Log.Length == 4);
+        cluster.Start(0);
+        await cluster.ReadyAsync(0);
+        await StatusAsync(1);
+        Assert.Equal(["old", "old", "typo", "old"], site.Log);
+    }
+
+    [Fact]
+    public async Task A_replica_that_is_killed_in_its_turn_does_not_hold_up_the_others()
+    {
+        var replicas = await StartAsync(2);
+        await BeginTurnAsync("new");
+        var holder = (await cluster.Client.Elections.LeaderAsync("roll/turn"))!.Text();
+        Signal(replicas.Single(replica => holder.EndsWith($":{replica.Id}", StringComparison.Ordinal)), "KILL");
+        await site.RunAsync("rm hold.new");
+        Assert.Contains("1 of 1 replicas", await StatusAsync(0), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task On_etcd_a_deletion_that_ends_the_program_too_soon_is_found_and_halted()
+    {
+        Tools.Require("etcd");
+        await using var etcd = await new RealCluster(ClusterOptions.Etcd(1, "etcd")).StartedAsync();
+        connection = $"--endpoints {etcd.Address(0)}";
+        await etcd.Client.PutAsync("app/V", "old");
+        await etcd.Client.PutAsync("app/W", "other");
+        await StartAsync(2, "--min-ready 3");
+        var deleted = await etcd.Client.DeleteAsync(Do.Delete("app/V"));
+        Assert.Contains($"\"undo\":[{deleted.Revision}]", await StatusAsync(1, "-o json"), StringComparison.Ordinal);
+        await etcd.Client.PutAsync("app/V", "new");
+        await StatusAsync(0);
+        Assert.Equal(["old", "old", "", "old", "new", "new"], site.Log);
+    }
+
+    [Fact]
+    public async Task Settings_need_only_be_readable_and_a_denial_names_what_is_missing()
+    {
+        site.Script("accounts", """
+            set -e
+            lutra user add root:secret; lutra user grant-role root root
+            lutra role add app; lutra user add app:secret; lutra user grant-role app app
+            lutra role grant-permission app read --prefix app/; lutra role grant-permission app readwrite --prefix roll/
+            lutra auth enable --user root:secret
+            """);
+        await site.RunAsync("accounts");
+        connection = "--user app:secret";
+        await StartAsync(1);
+        await site.RunAsync("lutra put app/V new --user root:secret");
+        await StatusAsync(0);
+        Assert.Equal(["old", "new"], site.Log);
+        Assert.Matches("prefix .other/", await site.RunAsync($"lutra run {connection} --prefix app --restart --rollout other -- true", 6));
+        Assert.Matches("key roll.cooldown", await site.RunAsync($"lutra lock roll {connection} --cooldown 1h -- true", 6));
+    }
+
+    private LutraProcess Start(int number, string readiness = Check) =>
+        site.Start($"env N={number} lutra run {connection} --prefix app --restart --rollout roll {readiness} -- server");
+
+    private async Task<LutraProcess[]> StartAsync(int count, string readiness = Check)
+    {
+        LutraProcess[] replicas = [.. Enumerable.Range(1, count).Select(number => Start(number, readiness))];
+        await StatusAsync(0, $"--replicas {count}");
+        return replicas;
+    }
+
+    private async Task BeginTurnAsync(string value)
+    {
+        await site.RunAsync($"touch hold.{value}");
+        await SetAsync(value);
+        await Poll.UntilAsync(() => site.Log.Contains(value));
+    }
+
+    private async Task CompactAsync() => await cluster.Client.CompactAsync((await cluster.Client.PutAsync("unrelated", "")).Revision);
+
+    private async Task<Revision> SetAsync(string value) => (await cluster.Client.PutAsync("app/V", value)).Revision;
+
+    private Task<string> StatusAsync(int code, string options = "") =>
+        site.RunAsync($"lutra rollout status roll {connection} {options}", code);
+}
