@@ -66,8 +66,11 @@ internal sealed class RaftState
     /// <summary>Whether this node is a voter in any configuration that may be in force elsewhere (pitfall M08).</summary>
     public bool MayCampaign => Configurations.MayBeVoter(Id);
 
+    /// <summary>Whether the term and the vote are on disk. No message leaves this node until they are.</summary>
+    public bool HardStateIsDurable => outbox.Durable.Covers(new HardState(Term, Vote));
+
     /// <summary>Whether this node's vote for itself in this term is durable (pitfall E02).</summary>
-    public bool OwnVoteIsDurable => Vote == Id && outbox.Durable.Covers(new HardState(Term, Id));
+    public bool OwnVoteIsDurable => Vote == Id && HardStateIsDurable;
 
     public void Tick()
     {

@@ -5,7 +5,11 @@ namespace Lutra.Raft;
 /// </summary>
 internal sealed class Candidate(RaftState state, bool transfer) : Role(state)
 {
+    // Without a limit, a split vote after a long pause of the disks would last as long as the pause.
+    private const int GraceElectionTimeoutsMax = 4;
+
     private readonly VoteTally votes = new();
+    private int graceTicks;
 
     public override RoleName Name => RoleName.Candidate;
 
@@ -17,7 +21,7 @@ internal sealed class Candidate(RaftState state, bool transfer) : Role(state)
 
     public override void Tick()
     {
-        if (!RaftState.Timer.Tick() && !RaftState.CampaignRequested)
+        if (!TickTimer() && !RaftState.CampaignRequested)
             return;
         CoveragePoints.CampaignTimedOut.Hit();
         if (RaftState.MayCampaign)
@@ -47,6 +51,21 @@ internal sealed class Candidate(RaftState state, bool transfer) : Role(state)
         }
         votes.Grant(reply.From);
         LeadIfWon();
+    }
+
+    /// <summary>
+    /// An election takes two syncs in a row, the candidate's and then the voters'. The timeout begins after the first, and after as much
+    /// time again for the second. Otherwise no election would succeed on slow disks. True if the timeout has passed.
+    /// </summary>
+    private bool TickTimer()
+    {
+        if (!RaftState.OwnVoteIsDurable)
+            graceTicks = Math.Min(graceTicks + 1, GraceElectionTimeoutsMax * RaftState.Options.ElectionTicks);
+        else if (graceTicks > 0)
+            graceTicks--;
+        else
+            return RaftState.Timer.Tick();
+        return false;
     }
 
     private void LeadIfWon()

@@ -8,7 +8,10 @@ internal sealed class Follower(RaftState state, ReplicationReceiver receiver) : 
     public override void Tick()
     {
         Receiver.Tick();
-        if (RaftState.Timer.Tick() || RaftState.CampaignRequested)
+
+        // A candidate cannot win with a vote that still waits for this node's disk, so that time does not count against it.
+        var isVoting = Receiver.Leader is null && !RaftState.HardStateIsDurable;
+        if ((!isVoting && RaftState.Timer.Tick()) || RaftState.CampaignRequested)
             RaftState.BecomePreCandidate(isFirstAttempt: true);
     }
 
