@@ -18,7 +18,11 @@ internal sealed class HeapTrimmer : IDisposable
     // A check takes some 50 microseconds.
     private const long UncheckedBytesMin = 2 * 1024 * 1024;
 
-    // So many checks in a row with few allocations between them. An idle node collects about once a minute.
+    // A process is idle after this long without activity or a full collection. Allocations alone do not show that, because hundreds of
+    // requests a second need little memory.
+    private const int IdleAfterMillis = 60_000;
+
+    // Background work must have ended too: so many checks in a row with few allocations between them.
     private const int IdleChecks = 10;
     private const long IdleBytesMax = 256 * 1024;
     private const long IdleGarbageBytes = 8 * 1024 * 1024;
@@ -37,12 +41,17 @@ internal sealed class HeapTrimmer : IDisposable
     private long allocatedBytes;
     private long collectedAtBytes;
     private int quietChecks;
+    private long lastActivity;
+    private long idleMillis;
     private Thread? thread;
 
     public HeapTrimmer(long limitBytes, Func<HeapUse> measure, Action collect, YoungGeneration? young = null) =>
         (this.limitBytes, this.measure, this.collect, this.young) = (limitBytes, measure, collect, young);
 
-    public static HeapTrimmer Start(long limitBytes)
+    /// <summary>A number that keeps changing while the node works.</summary>
+    public Func<long>? Activity { get; init; }
+
+    public static HeapTrimmer Start(long limitBytes, Func<long>? activity = null)
     {
         NativeHeap.Configure();
 
@@ -57,7 +66,10 @@ internal sealed class HeapTrimmer : IDisposable
                 NativeHeap.Trim();
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
             },
-            YoungGeneration.OfProcess(limitBytes));
+            YoungGeneration.OfProcess(limitBytes))
+        {
+            Activity = activity,
+        };
         trimmer.thread = new Thread(trimmer.Run) { IsBackground = true, Name = "lutra heap" };
         trimmer.thread.Start();
         return trimmer;
@@ -72,11 +84,12 @@ internal sealed class HeapTrimmer : IDisposable
             young?.CollectIfDue(use.AllocatedBytes);
             quietChecks = use.AllocatedBytes - allocatedBytes <= IdleBytesMax ? quietChecks + 1 : 0;
             allocatedBytes = use.AllocatedBytes;
-            if (quietChecks >= IdleChecks && allocatedBytes - collectedAtBytes >= IdleGarbageBytes && use.HeapBytes <= IdleHeapBytesMax)
-                Collect(use);
-            if (quietChecks == 0 && use.ProcessBytes > limitBytes / 4 * 3)
-                return CheckMillisWhenNearlyFull;
-            return use.ProcessBytes > limitBytes / 2 ? CheckMillisWhenHalfFull : CheckMillis;
+            CollectIfIdle(use);
+            var waitMillis = quietChecks == 0 && use.ProcessBytes > limitBytes / 4 * 3 ? CheckMillisWhenNearlyFull
+                : use.ProcessBytes > limitBytes / 2 ? CheckMillisWhenHalfFull
+                : CheckMillis;
+            idleMillis += waitMillis;
+            return waitMillis;
         }
     }
 
@@ -104,6 +117,15 @@ internal sealed class HeapTrimmer : IDisposable
         stopped.Dispose();
     }
 
+    private void CollectIfIdle(HeapUse use)
+    {
+        if (Activity?.Invoke() is { } activity && activity != lastActivity)
+            (lastActivity, idleMillis) = (activity, 0);
+        var isIdle = idleMillis >= IdleAfterMillis && quietChecks >= IdleChecks;
+        if (isIdle && allocatedBytes - collectedAtBytes >= IdleGarbageBytes && use.HeapBytes <= IdleHeapBytesMax)
+            Collect(use);
+    }
+
     private HeapUse CheckLimit()
     {
         var use = measure();
@@ -129,7 +151,7 @@ internal sealed class HeapTrimmer : IDisposable
     private void Collect(HeapUse use)
     {
         collect();
-        collectedAtBytes = use.AllocatedBytes;
+        (collectedAtBytes, idleMillis) = (use.AllocatedBytes, 0);
         young?.Reset(use.AllocatedBytes);
     }
 

@@ -60,7 +60,7 @@ internal static class NodeProcess
         await using var host = new LutraHost(
             AccessLogOutput.Attach(options.Node), happened => (happened.IsAudit ? audit : log).Write(happened));
         var node = host.Node;
-        using var heap = HeapTrimmer.Start(node.Options.MemoryLimitBytes);
+        using var heap = HeapTrimmer.Start(node.Options.MemoryLimitBytes, () => node.Lifecycle.Running?.Activity ?? 0);
         node.Clients.Allocating = () => heap.CheckIfDue(GC.GetTotalAllocatedBytes());
         using var ended = new CancellationTokenSource();
         var announcing = SystemdNotifier.RunAsync(

@@ -64,27 +64,52 @@ public sealed class HeapTrimmerTests
     }
 
     [Fact]
+    public void A_node_that_allocates_little_is_idle_only_a_minute_after_its_last_work()
+    {
+        var (allocated, requests, collections) = (0L, 0L, 0);
+        using var trimmer = new HeapTrimmer(1000 * Mebibyte, () => new HeapUse(100 * Mebibyte, Mebibyte, allocated), () => collections++)
+        {
+            Activity = () => requests,
+        };
+        while (requests < 5)
+        {
+            requests++;
+            Run(seconds: 59);
+        }
+
+        Assert.Equal(0, collections);
+        Run(seconds: 2);
+        Assert.Equal(1, collections);
+
+        void Run(int seconds)
+        {
+            for (var millis = 0; millis < seconds * 1000; millis += trimmer.Check())
+                allocated += Mebibyte / 10;
+        }
+    }
+
+    [Fact]
     public void Garbage_is_collected_once_the_process_is_idle()
     {
         var (heap, allocated, collections) = (10 * Mebibyte, 0L, 0);
         using var trimmer = new HeapTrimmer(limitBytes: 1000 * Mebibyte, () => new HeapUse(100 * Mebibyte, heap, allocated), () => collections++);
 
         // Busy: the runtime decides.
-        Check(times: 100, allocatedEach: Mebibyte);
+        Check(times: 1000, allocatedEach: Mebibyte);
         Assert.Equal(0, collections);
 
         Check(times: 10, allocatedEach: 0);
         Assert.Equal(1, collections);
 
         // Not again for little garbage.
-        Check(times: 70, allocatedEach: Mebibyte / 10);
+        Check(times: 700, allocatedEach: Mebibyte / 100);
         Assert.Equal(1, collections);
         Check(times: 20, allocatedEach: Mebibyte / 10);
         Assert.Equal(2, collections);
 
         // A large heap would stop the process for too long.
         heap = 100 * Mebibyte;
-        Check(times: 100, allocatedEach: Mebibyte / 10);
+        Check(times: 1000, allocatedEach: Mebibyte / 10);
         Assert.Equal(2, collections);
 
         void Check(int times, long allocatedEach)
