@@ -42,6 +42,7 @@ typedef PerNode { byte node[NODES] }
 
 byte term[NODES];
 Log log[NODES];
+Log disk[NODES];            /* what a power cut leaves, which includes entries that were replaced only in memory */
 byte durable[NODES];
 byte commit[NODES];         /* of a leader */
 
@@ -92,11 +93,11 @@ inline truncate(n, upTo) {
 
 inline enter(n, t) { stepDown(n); term[n] = t }
 
-/* a is elected by `voters`, who have synced their logs. Its first entry is an ordinary append. */
+/* a is elected by `voters`, whose votes may reach the disk before their entries. Its first entry is an ordinary append. */
 inline elect() {
     pos = term[a] + 1;
     set = 0;
-    for (k : 0 .. NODES - 1) { set = set | ((term[k] < pos && RANK(k) <= RANK(a) && durable[k] == log[k].last) << k) }
+    for (k : 0 .. NODES - 1) { set = set | ((term[k] < pos && RANK(k) <= RANK(a)) << k) }
     if
     :: pos <= TERMS && HAS(voters, a) && (voters & set) == voters && QUORUM(voters, CONFIG(a)) ->
         for (b : 0 .. NODES - 1) { if :: HAS(voters, b) -> enter(b, pos) :: else fi }
@@ -120,6 +121,19 @@ inline replicate() {
         durable[a] = (SLOW_DISKS -> durable[a] : pos)
     :: else
     fi
+}
+
+/* The next entry of a reaches its disk. */
+inline store() {
+    durable[a]++;
+    for (k : 1 .. LENGTH) { disk[a].at[k] = (k <= durable[a] -> log[a].at[k] : 0) }
+    disk[a].last = durable[a]
+}
+
+inline reload() {
+    for (k : 1 .. LENGTH) { log[a].at[k] = disk[a].at[k] }
+    log[a].last = disk[a].last;
+    durable[a] = disk[a].last
 }
 
 inline acknowledge() {
@@ -195,8 +209,8 @@ end:
                 :: else
                 fi
             }
-        :: durable[a] < log[a].last -> d_step { durable[a]++; acknowledge() }
-        :: durable[a] < log[a].last -> d_step { stepDown(a); truncate(a, durable[a]); skip } /* a power cut */
+        :: durable[a] < log[a].last -> d_step { store(); acknowledge() }
+        :: durable[a] < log[a].last -> d_step { stepDown(a); reload() } /* a power cut */
         :: term[a] < TERMS -> d_step { enter(a, term[a] + 1) }
         :: term[a] < TERMS -> select (voters : 1 .. (1 << NODES) - 1); skip; d_step { elect() }
         :: READS && reader == NODES && chosen.last > 0 -> d_step { reader = a; needed = chosen.last; askedIn = term[a] }

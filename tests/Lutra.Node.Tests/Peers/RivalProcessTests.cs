@@ -37,6 +37,22 @@ public sealed class RivalProcessTests
         Assert.Equal(0, witness.Count("refuse") + witness.Count("rejected") + second.Count("refuse") + second.Count("rejected"));
     }
 
+    // Validating a hello is what answers an older copy's survey. An entry that arrived after that would be missing from the answer.
+    [Fact]
+    public void D11_a_hello_is_validated_only_after_the_connection_with_the_earlier_process_has_ended()
+    {
+        Connect(2, First).CutPower();
+        List<bool> wasConnected = [];
+        witness.Verdict = hello =>
+        {
+            wasConnected.Add(witness.Connected.Contains(hello.Node));
+            return "It is an older copy.";
+        };
+        Connect(9, Elsewhere(boots: 4));
+        world.RunUntil(() => wasConnected.Count > 0, seconds: 10);
+        Assert.DoesNotContain(true, wasConnected);
+    }
+
     [Fact]
     public void D11_the_original_is_not_called_a_clone_by_a_node_that_met_the_clone_first()
     {

@@ -88,6 +88,10 @@ internal sealed class LinkReader(LinkSet links, IPeerEvents events)
         links.Reject(link, reason);
     }
 
+    /// <summary>
+    /// Safety depends on resolving rivals before <see cref="IPeerEvents.Validate"/>. That tells an older copy where this node's log ends,
+    /// so by then nothing may arrive from the member's earlier process any more (docs/decisions/identity.md).
+    /// </summary>
     private void OnHello(PeerLink link, Hello hello)
     {
         if (hello.Node == links.Own.Node)
