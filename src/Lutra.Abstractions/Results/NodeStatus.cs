@@ -50,6 +50,9 @@ public sealed record NodeStatus(
     /// <summary>Why automatic membership holds back the readiness of a node in this process, or null.</summary>
     internal string? MembershipNotReady { get; init; }
 
+    /// <summary>A node in this process is not ready, because a write to its log has been waiting for seconds.</summary>
+    internal bool IsDiskStalled { get; init; }
+
     /// <summary>Null without a quota, and for etcd and releases before 0.5.0.</summary>
     internal long? QuotaBytes { get; init; }
 
@@ -67,7 +70,7 @@ public sealed record NodeStatus(
 
     // Without the lists.
     private object Fields => (Label, Node, Cluster, ClusterName, Role, Term, LeaderLabel, LeaderAddress, CommitIndex, AppliedIndex,
-        LastIndex, Revision, CompactRevision, Members, Version, Health, MembershipNotReady, OutOfSpace);
+        LastIndex, Revision, CompactRevision, Members, Version, Health, MembershipNotReady, IsDiskStalled, OutOfSpace);
 
     /// <summary>Compares by content.</summary>
     public bool Equals(NodeStatus? other) =>

@@ -12,7 +12,7 @@ internal sealed class LutraHealthCheck(ILutraClient store, IEnumerable<string> o
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var status = await TryGetStatusAsync(cancellationToken).ConfigureAwait(false);
-        if (status is { Role: NodeRole.Waiting, Waiting.IsEmpty: false } or { MembershipNotReady: not null })
+        if (status is { Role: NodeRole.Waiting, Waiting.IsEmpty: false } or { MembershipNotReady: not null } or { IsDiskStalled: true })
             return new HealthCheckResult(context.Registration.FailureStatus, WhyNotReady(status));
         try
         {
@@ -35,7 +35,7 @@ internal sealed class LutraHealthCheck(ILutraClient store, IEnumerable<string> o
         return warnings.IsEmpty ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(string.Join(' ', warnings));
     }
 
-    private static string WhyNotReady(NodeStatus status) => status is { Waiting.IsEmpty: true, LeaderLabel: null }
+    private static string WhyNotReady(NodeStatus status) => status is { Waiting.IsEmpty: true, LeaderLabel: null, IsDiskStalled: false }
         ? $"Node {status.Label} has no leader. Check that a majority of the members is running, reachable, and accepts its peer secret or certificate."
         : string.Join(' ', status.Waiting.Prepend($"Node {status.Label}: {status.MembershipNotReady ?? status.Health}."));
 

@@ -22,6 +22,9 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, string name)
     /// <summary>The maximum duration of a submitted write or sync. Each duration is random.</summary>
     public TimeSpan LatencyMax { get; set; } = DefaultLatency;
 
+    /// <summary>Added to the random latency of every submitted request.</summary>
+    internal TimeSpan AddedLatency { get; set; }
+
     /// <summary>
     /// The number of operations so far that changed or synced names or bytes: the points at which <see cref="DiskFaults.CrashIn"/> can
     /// crash.
@@ -137,7 +140,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, string name)
     internal void AfterLatency(Action completion)
     {
         var delay = TimeSpan.FromMicroseconds(latency.Next((int)LatencyMax.TotalMicroseconds + 1));
-        scheduler.After(delay, completion);
+        scheduler.After(AddedLatency + delay, completion);
     }
 
     private FileImage Find(string path) =>

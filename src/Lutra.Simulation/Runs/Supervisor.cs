@@ -240,6 +240,8 @@ internal sealed class Supervisor
             KeepDown(node);
         else if (reason is DiskException and not DamagedFileException && diskErrors.Contains(node.Label))
             StartLater(node);
+        else if (reason is DiskStuckException && MayFallBehindInSharedPause)
+            StartLater(node);
         else if (IsOutside(node) && reason is LutraException { Error: LutraError.Stopped })
             KeepDown(node);
         else if (reason is IOException or LutraException && misreads.Contains(node.Label))
@@ -278,6 +280,9 @@ internal sealed class Supervisor
             }
         }
     }
+
+    // A shared pause alone must stop no node. With other faults, a node may hear of earlier commits only during the pause.
+    private bool MayFallBehindInSharedPause => scenario.Faults.Length > 1 && scenario.Faults.Contains(SharedPauseFault.Title);
 
     // While members change, a node may learn that it was removed. Its id is known here only if it has opened its log.
     private bool IsOutside(SimulatedNode node) => scenario.Faults.Contains(MembersFault.Title) && Membership.Newest is not null && !Membership.IsCommittedMember(node);

@@ -6,7 +6,7 @@ namespace Lutra.Acceptance.Doctor;
 internal static class FailingNodes
 {
     // The names of threads, as Linux shortens them.
-    private const string LogWriter = "lutra log write", TableWriter = "lutra backgroun";
+    public const string LogWriter = "lutra log write", TableWriter = "lutra backgroun";
 
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromMinutes(3);
 
@@ -39,7 +39,13 @@ internal static class FailingNodes
         await using (await FaultyCalls.AttachAsync(cluster[3].Id, "fdatasync", "delay_enter=170s", LogWriter))
         {
             await cluster.Client(1).PutAsync("key", "value");
-            await cluster.FindsAsync("Node 3 is unreachable");
+            await cluster.FindsAsync("The disk of node 3 has not completed a write");
+
+            // It stops only while the others commit without it.
+            var gone = cluster.FindsAsync("Node 3 is unreachable");
+            while (await Task.WhenAny(gone, Task.Delay(200)) != gone)
+                await cluster.Client(1).PutAsync("key", "value");
+            await gone;
         }
 
         await StopsAsync(cluster, "check the disk");

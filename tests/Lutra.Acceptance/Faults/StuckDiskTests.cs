@@ -1,11 +1,13 @@
 using System.Diagnostics;
+using System.Net;
+using Lutra.Acceptance.Doctor;
 using Lutra.Acceptance.Faults.Histories;
 using Lutra.Acceptance.Links;
 using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Faults;
 
-/// <summary>A real disk that accepts writes and does not complete them: strace delays every sync of the leader for two minutes.</summary>
+/// <summary>A real disk that accepts writes and does not complete them: strace delays every sync of a node for two minutes.</summary>
 public sealed class StuckDiskTests
 {
     // A node stops after 20 s with a stuck disk.
@@ -42,6 +44,33 @@ public sealed class StuckDiskTests
         Assert.Contains("s; check the disk", process.Output, StringComparison.Ordinal);
         cluster.Start(stuck);
         figures.Tell($"ended after {Stopwatch.GetElapsedTime(held).TotalSeconds:0} s. {await work.JudgeAsync()}");
+    }
+
+    [Fact]
+    public async Task A_single_node_with_a_stuck_disk_is_live_but_not_ready_and_resumes()
+    {
+        await using var cluster = await DoctorCluster.StartAsync(1);
+        await using (await FaultyCalls.AttachAsync(cluster[1].Id, "fdatasync", "delay_enter=120s", FailingNodes.LogWriter))
+        {
+            using var value = new StringContent("""{"value":"a"}""", null, "application/json");
+            using var put = await cluster.Http().PutAsync(new Uri(cluster.Url(1), "/key/a"), value);
+            Assert.Equal(HttpStatusCode.GatewayTimeout, put.StatusCode);
+            await cluster.FindsAsync("The disk of node 1 has not completed a write");
+            await ProbeAsync(HttpStatusCode.ServiceUnavailable, "/readyz", "/health");
+            await ProbeAsync(HttpStatusCode.OK, "/livez", "/health?serializable=true", "/readyz?exclude=log_sync");
+        }
+
+        await cluster.HealthyAsync();
+        await ProbeAsync(HttpStatusCode.OK, "/readyz", "/health");
+
+        async Task ProbeAsync(HttpStatusCode expected, params string[] paths)
+        {
+            foreach (var path in paths)
+            {
+                using var response = await cluster.Http().GetAsync(new Uri(cluster.Url(1), path));
+                Assert.Equal((path, expected), (path, response.StatusCode));
+            }
+        }
     }
 
     private static bool HasEnded(int process)

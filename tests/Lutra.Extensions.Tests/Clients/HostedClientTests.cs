@@ -82,4 +82,23 @@ public sealed class HostedClientTests(RunningStore store)
         Assert.Equal(HealthStatus.Unhealthy, report.Entries["gone"].Status);
         Assert.Contains("cannot be reached", report.Entries["gone"].Description, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task The_health_check_fails_for_a_stalled_disk_although_reads_succeed()
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
+        var builder = Hosts.Create();
+        builder.Services.AddSingleton<ILutraClient>(new StalledDisk(node)).AddHealthChecks().AddLutra(timeout: TimeSpan.FromMinutes(1));
+        using var host = builder.Build();
+
+        var entry = (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["lutra"];
+        Assert.Equal(HealthStatus.Unhealthy, entry.Status);
+        Assert.EndsWith(": stalled.", entry.Description, StringComparison.Ordinal);
+    }
+
+    private sealed class StalledDisk(ILutraClient node) : OlderClient(node), ILutraClient
+    {
+        async ValueTask<NodeStatus> ILutraClient.StatusAsync(CancellationToken cancellationToken) =>
+            await StatusAsync(cancellationToken) with { IsDiskStalled = true, Health = "stalled" };
+    }
 }

@@ -23,6 +23,25 @@ internal static class Requests
         Assert.True(ended is { IsDone: true }, ended?.Message ?? "no answer");
     }
 
+    /// <summary>Starts ten puts a second without waiting for them. The list also receives the responses that arrive later.</summary>
+    public static List<Response> KeepWriting(this SimulatedCluster cluster, SimulatedNode node, double seconds)
+    {
+        List<Response> responses = [];
+        for (var started = 0; started < seconds * 10; started++)
+        {
+            node.Requests.Write(new WriteCommand(new PutOperation(Bytes("load"), Bytes("x"))), null, responses.Add);
+            cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(100));
+        }
+
+        return responses;
+    }
+
+    public static void StallAllDisks(this SimulatedCluster cluster, bool stall)
+    {
+        foreach (var node in cluster.Nodes)
+            node.Disk.Faults.StallSyncs = stall;
+    }
+
     public static string? Get(this SimulatedCluster cluster, SimulatedNode node, string key)
     {
         var ended = cluster.Read(node, key);

@@ -26,7 +26,7 @@ public sealed class StuckDiskTests
             cluster.Scheduler.RunUntil(() => cluster.Leader is { } leader && leader != stuck && leader.Loop!.Replica!.Raft.CommittedInTerm, 3 * electionTimeout),
             "The leader with the stuck disk still leads.");
         cluster.MustPut(cluster.Leader!, "key", "3");
-        Assert.True(cluster.Scheduler.RunUntil(() => !stuck.IsUp, TimeSpan.FromSeconds(25)), "It did not stop.");
+        cluster.KeepWriting(cluster.Leader!, seconds: 25);
         Assert.IsType<DiskStuckException>(stuck.Failure);
         Assert.Equal("3", cluster.Get(cluster.Leader!, "key"));
 
@@ -36,14 +36,17 @@ public sealed class StuckDiskTests
     }
 
     [Fact]
-    public void D10_a_leader_that_nobody_can_follow_up_gives_leadership_up_all_the_same()
+    public void D10_a_leader_whose_disk_is_stuck_gives_way_even_to_voters_with_slow_disks()
     {
         var cluster = Started(4, 3);
         var stuck = cluster.Leader!;
+        var other = cluster.Nodes.First(node => node != stuck);
         foreach (var node in cluster.Nodes)
-            node.Disk.Faults.StallSyncs = true;
-        WriteTo(stuck, "2");
-        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Leader is null, 3 * electionTimeout), "It still leads.");
+            node.Disk.AddedLatency = 1.2 * electionTimeout;
+        stuck.Disk.Faults.StallSyncs = true;
+        cluster.KeepWriting(other, seconds: 15);
+        Assert.NotSame(stuck, cluster.Leader);
+        cluster.MustPut(other, "key", "1");
     }
 
     [Theory]
@@ -65,18 +68,20 @@ public sealed class StuckDiskTests
     }
 
     [Fact]
-    public void D10_a_follower_whose_disk_is_stuck_changes_nothing_for_the_others()
+    public void D10_a_follower_whose_disk_is_stuck_stops_and_changes_nothing_for_the_others()
     {
         var cluster = Started(5, 3);
         var leader = cluster.Leader!;
         var term = leader.Loop!.Replica!.Raft.Term;
-        cluster.Nodes.First(node => node != leader).Disk.Faults.StallSyncs = true;
+        var stuck = cluster.Nodes.First(node => node != leader);
+        stuck.Disk.Faults.StallSyncs = true;
         for (var number = 0; number < 50; number++)
         {
             cluster.MustPut(leader, "key", $"{number}");
             cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(500));
         }
 
+        Assert.IsType<DiskStuckException>(stuck.Failure);
         Assert.Equal(leader, cluster.Leader);
         Assert.Equal(term, leader.Loop!.Replica!.Raft.Term);
     }

@@ -27,6 +27,27 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void Leases_are_renewed_while_all_disks_pause_and_abandoned_ones_end_afterwards()
+    {
+        var cluster = Started(seed: 2, nodes: 3);
+        Grant(cluster, lease: 7, ttlSeconds: 5);
+        Grant(cluster, lease: 8, ttlSeconds: 5);
+        PutWithLease(cluster, "held", lease: 7);
+        PutWithLease(cluster, "abandoned", lease: 8);
+        cluster.StallAllDisks(true);
+        for (var round = 0; round < 12; round++)
+        {
+            cluster.KeepWriting(cluster.Leader!, seconds: 3);
+            Assert.Equal(LeaseAnswer.Left(5, 5), Ask(cluster, cluster.Nodes[round % 3], 7, renews: true));
+        }
+
+        cluster.StallAllDisks(false);
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
+        Assert.Equal("x", cluster.Get(cluster.Leader!, "held"));
+        Assert.Null(cluster.Get(cluster.Leader!, "abandoned"));
+    }
+
+    [Fact]
     public void A_lease_that_is_kept_alive_through_any_node_lives_on()
     {
         var cluster = Started(seed: 2, nodes: 3);

@@ -20,6 +20,9 @@ public sealed class ClusterCheckTests
     public void A_healthy_cluster_has_no_findings() => Assert.Empty(Check(Healthy, Healthy, Healthy));
 
     [Fact]
+    public void A_few_elections_are_no_finding() => Assert.Empty(Check(Healthy, Healthy + ",\"recent_elections\":3", Healthy));
+
+    [Fact]
     public void A_finding_is_sent_with_its_code_and_subject()
     {
         var reply = new DoctorReply(3, 2, [.. Check(Healthy, null, Healthy)]);
@@ -60,6 +63,8 @@ public sealed class ClusterCheckTests
     [InlineData("\"version\":\"0.1.0\"", "The nodes run different versions: 0.1.0, 0.2.0.")]
     [InlineData("\"now\":1000000010000", "The clocks of the nodes are 10 seconds apart.")]
     [InlineData("\"samples\":{\"sync_slowest\":[200,200,200,200,200,200]}", "The disk of node 2 is slow, which can delay writes.")]
+    [InlineData("\"disk_stalled\":30000", "The disk of node 2 has not completed a write for 30 s.")]
+    [InlineData("\"recent_elections\":4", "The cluster has elected a leader 4 times in the last 15 minutes.")]
     [InlineData("\"apply_stalled\":30000", "Node 2 has not applied committed entries for 30 s.")]
     [InlineData("\"apply_delay\":3000", "Writes waited at least 3 s to be applied on node 2 in the last minute.")]
     [InlineData("\"paced_expiries\":40", "Node 2 has yet to revoke 40 expired leases with many keys.")]

@@ -100,10 +100,10 @@ public sealed class ClusterTests
     [InlineData("/livez", 200, "ok\n")]
     [InlineData("/readyz", 200, "ok\n")]
     [InlineData("/livez?verbose", 200, "[+]serializable_read ok\nok\n")]
-    [InlineData("/readyz?verbose", 200, "[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\n[+]door ok\nok\n")]
+    [InlineData("/readyz?verbose", 200, "[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\n[+]log_sync ok\n[+]door ok\nok\n")]
     [InlineData("/readyz/non_learner", 200, "ok\n")]
     [InlineData("/readyz/door?verbose", 200, "[+]door ok\nok\n")]
-    [InlineData("/readyz?verbose&exclude=door&exclude=data_corruption&exclude=roof", 200, "[+]data_corruption excluded: ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\n[+]door excluded: ok\nwarn: there is no check roof to exclude\nok\n")]
+    [InlineData("/readyz?verbose&exclude=door&exclude=data_corruption&exclude=roof", 200, "[+]data_corruption excluded: ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\n[+]log_sync ok\n[+]door excluded: ok\nwarn: there is no check roof to exclude\nok\n")]
     public async Task Probes_answer_like_etcds(string target, int status, string text)
     {
         await using var server = await WithDoorCheck(() => null);
@@ -112,7 +112,7 @@ public sealed class ClusterTests
     }
 
     [Theory]
-    [InlineData("/readyz", 503, "[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[-]non_learner failed: this node is a learner without a vote\n[-]door failed: it is shut\nreadyz check failed\n")]
+    [InlineData("/readyz", 503, "[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[-]non_learner failed: this node is a learner without a vote\n[+]log_sync ok\n[-]door failed: it is shut\nreadyz check failed\n")]
     [InlineData("/readyz?exclude=door&exclude=non_learner", 200, "ok\n")]
     [InlineData("/readyz/door", 503, "[-]door failed: it is shut\nreadyz check failed\n")]
     [InlineData("/readyz/serializable_read", 200, "ok\n")]

@@ -10,9 +10,10 @@ namespace Lutra.Simulation.Tests.Invariants;
 public sealed class StuckLeadersTests
 {
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(0.01, true)] // Its clock hardly goes on: it does not come to give up.
-    public void D10_a_leader_that_leads_on_with_a_stuck_disk_is_seen(double clockRate, bool isSeen)
+    [InlineData(1, false, false)]
+    [InlineData(1, true, false)]
+    [InlineData(0.01, false, true)] // Its clock hardly goes on: it does not come to give up.
+    public void D10_a_leader_that_leads_on_with_the_only_stuck_disk_is_seen(double clockRate, bool isShared, bool isSeen)
     {
         var cluster = new SimulatedCluster(1, 3);
         var stuck = new StalledLeaderCheck(cluster, new Supervisor(cluster, RandomScenario.Draw(1) with { Voters = 3 }, []));
@@ -20,18 +21,18 @@ public sealed class StuckLeadersTests
         Assert.True(cluster.ElectLeader(TimeSpan.FromSeconds(30)));
         var leader = cluster.Leader!;
         leader.Process!.Drift(clockRate);
-        leader.Disk.Faults.StallSyncs = true;
-        cluster.Network.Isolate(leader.Host);
-        leader.Requests.Write(new WriteCommand(new PutOperation(Encoding.UTF8.GetBytes("key"), new byte[10])), null, _ => { });
+        foreach (var node in cluster.Nodes)
+            node.Disk.Faults.StallSyncs = isShared || node == leader;
 
         string? found = null;
-        for (var look = 0; look < 300 && found is null; look++)
+        for (var look = 0; look < 190 && found is null; look++)
         {
+            leader.Requests.Write(new WriteCommand(new PutOperation(Encoding.UTF8.GetBytes("key"), new byte[10])), null, _ => { });
             cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(100));
             found = stuck.Check();
         }
 
         Assert.Equal(isSeen, found is not null);
-        Assert.Equal(isSeen, leader.Loop?.Replica?.Raft.Role == RoleName.Leader);
+        Assert.Equal(isSeen || isShared, leader.Loop?.Replica?.Raft.Role == RoleName.Leader);
     }
 }

@@ -30,6 +30,7 @@ internal static class StatusReport
             loop.Repair is { } repair ? RepairText(repair) : HealthOf(replica), formation.Guard.Waiting)
         {
             MembershipNotReady = replica.AutoMembership?.NotReady,
+            IsDiskStalled = replica.Replication.Disk.IsStalled,
             OutOfSpace = !replica.Maintenance.Space.HasRoom,
             Alarms = replica.Keyspace.Alarms.All,
             Warnings = [.. UnreachableVoters(loop, replica), .. replica.Maintenance.Capacity.Warnings.Select(warning => warning.ToString())],
@@ -62,7 +63,8 @@ internal static class StatusReport
     private static string RepairText(TableRepair repair) => $"{repair.Damage}. {repair.Progress}";
 
     private static string HealthOf(Replica replica) =>
-        replica.Raft.Leader is null ? "no leader is known"
+        replica.Replication.Disk.IsStalled ? "the disk of the log does not respond"
+        : replica.Raft.Leader is null ? "no leader is known"
         : (replica.Tables.Damage ?? replica.Log.Damage) is { } damage ? damage.Message
         : replica.Maintenance.Space.Problem is { } trouble ? trouble
         : replica.State.Watchdog.IsStalled ? "committed entries are not being applied"

@@ -74,6 +74,8 @@ internal static class NodeReporter
             IsDiskFull = !replica.Maintenance.Space.HasDiskRoom,
             DifferentMembers = [.. replica.Maintenance.DifferentMembers],
             SlowMembers = [.. replica.Latency.SlowMembers],
+            RecentElections = replica.Elections.Count,
+            DiskStalledFor = replica.Replication.Disk is { IsStalled: true } disk ? TimeSpan.FromMilliseconds(disk.WaitMillis) : null,
             ApplyStalledFor = replica.State.Watchdog.StalledFor,
             PeakApplyDelay = replica.State.PeakApplyDelay,
             PacedExpiries = replica.State.Leases.PacedExpiries,

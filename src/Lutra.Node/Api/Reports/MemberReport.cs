@@ -32,6 +32,9 @@ internal sealed record MemberReport
 
     public long LeaderChanges { get; set; }
 
+    /// <summary>Those of the last 15 minutes that no shutdown explains. Since 0.6.0.</summary>
+    public int RecentElections { get; set; }
+
     public ulong CommitIndex { get; set; }
 
     public ulong AppliedIndex { get; set; }
@@ -67,6 +70,9 @@ internal sealed record MemberReport
 
     /// <summary>The node's loop did not respond, so the values that only the loop knows are missing.</summary>
     public bool Hangs { get; set; }
+
+    /// <summary>How long a write to the log has waited, if the member is not ready because of it. Since 0.6.0.</summary>
+    public TimeSpan? DiskStalled { get; set; }
 
     public TimeSpan ApplyStalled { get; set; }
 

@@ -67,6 +67,8 @@ internal static class MemberReportSections
 
         if (metrics.Consensus is not { } consensus)
             return;
+        report.RecentElections = consensus.RecentElections;
+        report.DiskStalled = consensus.DiskStalledFor;
         report.ApplyStalled = consensus.ApplyStalledFor;
         report.ApplyDelay = consensus.PeakApplyDelay;
         report.PacedExpiries = consensus.PacedExpiries;

@@ -81,6 +81,12 @@ public sealed record ConsensusReport(
 
     internal ImmutableArray<SlowMember> SlowMembers { get; init; } = [];
 
+    /// <summary>Those of the last 15 minutes that no shutdown explains.</summary>
+    internal int RecentElections { get; init; }
+
+    /// <summary>How long a write to the log has waited, if the node is not ready because of it.</summary>
+    internal TimeSpan? DiskStalledFor { get; init; }
+
     /// <summary>How long committed entries have waited without any progress of the applier.</summary>
     internal TimeSpan ApplyStalledFor { get; init; }
 

@@ -41,6 +41,7 @@ internal sealed class Replica : IDisposable
         AutoMembership = context.Options.AutoMembership ? new AutoMembership(context, Raft) : null;
         Latency = new LatencyMonitor(context, Raft, pauses);
         Placement = new LeaderPlacement(context, Replication, State, Maintenance, Latency);
+        Elections = new RecentElections(context.Node.Clock);
         Requests = new ReplicaRequests(context, Raft, Maintenance.Space, State, AutoMembership, () => formation.Hello);
         Requests.Applied(Keyspace.Applied.Index);
         status = new ReplicaStatus(Raft, Cluster, context.Node.Clock);
@@ -64,6 +65,8 @@ internal sealed class Replica : IDisposable
     public LatencyMonitor Latency { get; }
 
     public LeaderPlacement Placement { get; }
+
+    public RecentElections Elections { get; }
 
     public ClusterId Cluster => context.Identity.Cluster;
 
@@ -102,7 +105,7 @@ internal sealed class Replica : IDisposable
         AutoMembership?.Tick();
         Requests.Tick(nowMillis, State.Watchdog.IsStalled);
         Maintenance.Tick(nowMillis);
-        Latency.Tick(nowMillis, Replication.SyncWaitMillis);
+        Latency.Tick(nowMillis, Replication.Disk.WaitMillis);
         Placement.Tick();
         Backup.Tick();
     }
@@ -126,6 +129,8 @@ internal sealed class Replica : IDisposable
         Replication.HelloReceived(peer);
         Maintenance.HelloReceived(peer);
         Backup.HelloReceived(peer);
+        if (context.Peers.HelloOf(peer) is { IsStopping: true })
+            Elections.PeerIsStopping(peer);
     }
 
     public void Lost(NodeId peer)
@@ -222,6 +227,7 @@ internal sealed class Replica : IDisposable
             if (Raft.Leader is { } leader)
             {
                 context.Metrics.LeaderChanges.Add();
+                Elections.LeaderKnown(leader, Raft.Term);
                 context.Node.Log(
                     NodeEventLevel.Information, $"{(leader == Raft.Id ? "This node" : NameOf(leader))} is the leader in term {Raft.Term}.");
             }

@@ -20,6 +20,10 @@ internal sealed class LeaderPlacement(
     private const int ForgetElectionTimeouts = 2 * (StableElectionTimeouts << DoublingsMax);
     private const int RetryDoublingsMax = 5;
 
+    // A voter whose disk was late is no successor for a while. A leader with a stuck disk waits longer than that before it steps down.
+    private const int LateElectionTimeouts = 2;
+    private const int GiveUpElectionTimeouts = LateElectionTimeouts + 1;
+
     // Followers report what they have applied once per election timeout.
     private const int ApplyLagElectionTimeouts = 3;
 
@@ -39,7 +43,7 @@ internal sealed class LeaderPlacement(
     private bool IsSettled => raft is { CommittedInTerm: true, Configuration.IsJoint: false } && raft.ConfigurationIndex <= raft.Commit;
 
     private Impairment? OwnImpairment =>
-        replication.SyncWaitMillis >= ElectionMillis ? Impairment.StuckDisk
+        replication.Disk.WaitMillis >= ElectionMillis ? Impairment.StuckDisk
         : maintenance.NeedsRepair ? Impairment.BadData
         : !maintenance.Space.HasDiskRoom ? Impairment.FullDisk
         : state.Watchdog.IsStalled ? Impairment.StalledApplier
@@ -72,9 +76,9 @@ internal sealed class LeaderPlacement(
 
     private void Decide()
     {
-        if (replication.SyncWaitMillis >= 2 * ElectionMillis)
+        if (replication.Disk.LeftBehindMillis >= GiveUpElectionTimeouts * ElectionMillis)
         {
-            // Nobody has taken over. Heartbeats do not wait for the disk, so the others would follow this leader forever.
+            // The others can do without this disk, but no transfer has succeeded. They would follow its heartbeats forever.
             CoveragePoints.StuckDiskEndsLeadership.Hit();
             raft.GiveUpLeadership();
         }
@@ -123,7 +127,7 @@ internal sealed class LeaderPlacement(
         recentEnds.Enqueue(raft.Last.Index);
         var due = recentEnds.Count > context.Options.ElectionTicks / 2 ? recentEnds.Dequeue() : LogIndex.Zero;
         foreach (var follower in raft.Status.Followers.Where(follower => follower.Matched < due))
-            histories.GetValueOrDefault(follower.Node)?.LateUntil = Now + (2 * ElectionMillis);
+            histories.GetValueOrDefault(follower.Node)?.LateUntil = Now + (LateElectionTimeouts * ElectionMillis);
     }
 
     private bool Transfer(Succession? succession)

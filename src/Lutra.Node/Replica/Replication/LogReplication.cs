@@ -18,7 +18,6 @@ internal sealed class LogReplication : IDisposable
     private readonly PeerConnections peers;
     private readonly ReplicationEvents events;
     private readonly LogReader logReader;
-    private readonly StuckDiskDetector stuckDisk;
     private readonly Transfers transfers;
     private readonly CommitTimer commitTimer;
     private readonly ReplicationLags lags;
@@ -34,7 +33,7 @@ internal sealed class LogReplication : IDisposable
         };
         Raft.CommittedElsewhere(storage.KnownCommitted);
         logReader = new LogReader(log, node.Scheduler, (follower, first, entries) => context.OnLoop(() => Raft.EntriesFetched(follower, first, entries)));
-        stuckDisk = new StuckDiskDetector(Raft, options, node.Files.Location, () => log.IsFull, node.Failed);
+        Disk = new StuckDiskDetector(Raft, options, node, () => log.IsFull);
         transfers = new Transfers(context, Raft, storage, events.StateReceived);
         lags = new ReplicationLags(context, Raft, transfers);
         retention = new LogRetention(context, storage, lags);
@@ -47,6 +46,8 @@ internal sealed class LogReplication : IDisposable
 
     public DiskBacklog Backlog { get; }
 
+    public StuckDiskDetector Disk { get; }
+
     /// <summary>The term on disk, which may be behind that of the core.</summary>
     public Term DurableTerm { get; private set; }
 
@@ -57,9 +58,6 @@ internal sealed class LogReplication : IDisposable
 
     /// <inheritdoc cref="ReplicationLags.Of"/>
     public TimeSpan LagOf(NodeId follower) => lags.Of(follower);
-
-    /// <inheritdoc cref="StuckDiskDetector.WaitMillis"/>
-    public long SyncWaitMillis => stuckDisk.WaitMillis;
 
     public void HelloReceived(NodeId peer) => transfers.HelloReceived(peer);
 
@@ -73,7 +71,7 @@ internal sealed class LogReplication : IDisposable
         retention.Tick(nowMillis, isDiskShort);
         Backlog.Tick();
         commits.Tick(nowMillis);
-        stuckDisk.Tick();
+        Disk.Tick();
     }
 
     public void Receive(NodeId from, PeerFrame frame)
@@ -82,7 +80,10 @@ internal sealed class LogReplication : IDisposable
             transfers.Receive(from, frame);
         else if (message.From == from && message.To == Raft.Id)
             Raft.Receive(message);
-        if (frame is RaftFrame { Message: AppendRequest append } && from == Raft.Leader)
+        if (frame is not RaftFrame { Message: AppendRequest append })
+            return;
+        Disk.CommitAnnounced(append.Commit);
+        if (from == Raft.Leader)
             Backlog.LeaderCommit = append.Commit;
     }
 
@@ -102,13 +103,13 @@ internal sealed class LogReplication : IDisposable
     {
         DurableTerm = hardState.Term;
         Raft.HardStatePersisted(hardState);
-        stuckDisk.HardStatePersisted(hardState);
+        Disk.HardStatePersisted(hardState);
     }
 
     public void LogPersisted(LogPosition upTo)
     {
         Raft.LogPersisted(upTo);
-        stuckDisk.Answered();
+        Disk.Answered();
     }
 
     /// <summary>The tables durably contain the log up to <paramref name="durable"/>.</summary>
@@ -136,7 +137,7 @@ internal sealed class LogReplication : IDisposable
         // Starts the write first, so that the disk works while messages are encoded. No message promises what is not durable yet.
         if (output.HardState is not null || output.EntriesToPersist.Count > 0)
         {
-            stuckDisk.Asked(output.HardState);
+            Disk.Asked(output.HardState);
             if (Raft.Role == RoleName.Leader && output.EntriesToPersist is [.., var last])
                 commitTimer.Appended(last.Index);
             log.Append(output.HardState, output.EntriesToPersist);

@@ -15,6 +15,7 @@ internal static class ClusterCheck
             .. MemberCheck.Of(cluster),
             .. AddressCheck.Of(cluster),
             .. LatencyCheck.Of(cluster),
+            .. ElectionCheck.Of(cluster),
             .. ProgressCheck.Of(cluster),
             .. ClientCheck.Of(cluster),
             .. SpaceCheck.Of(cluster),

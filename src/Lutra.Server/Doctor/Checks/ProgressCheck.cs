@@ -4,7 +4,7 @@ using Lutra.Server.Logging;
 
 namespace Lutra.Server.Doctor.Checks;
 
-/// <summary>Finds a loop, applier, lease expiries, followers or snapshot transfers that are slow or make no progress.</summary>
+/// <summary>Finds a loop, disk, applier, lease expiries, followers or snapshot transfers that are slow or make no progress.</summary>
 internal static class ProgressCheck
 {
     private const int AttemptsMax = 2;
@@ -27,6 +27,14 @@ internal static class ProgressCheck
             {
                 Over = $"Node {node.Name} is no longer stalled.",
             };
+        }
+
+        if (node.DiskStalled is { } wait)
+        {
+            yield return new Finding(
+                "disk_stalled", node.Name, FindingLevel.Problem,
+                $"The disk of node {node.Name} has not completed a write for {Figures.Duration(wait)}.",
+                "Check the disk, or the storage that the nodes share. The node resumes with it, or exits if the others go on without it.");
         }
 
         if (node.ApplyStalled >= Stalled)

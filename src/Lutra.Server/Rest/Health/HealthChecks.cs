@@ -32,6 +32,7 @@ internal sealed class HealthChecks
             serializable,
             new ReadinessCheck("linearizable_read", ReachMajorityAsync),
             new ReadinessCheck("non_learner", FindLearnerAsync),
+            new ReadinessCheck("log_sync", FindStalledDiskAsync),
             .. options.ReadinessChecks,
         ];
     }
@@ -119,6 +120,10 @@ internal sealed class HealthChecks
         var status = await Store.StatusAsync(stop);
         return status.Role == NodeRole.Learner ? "this node is a learner without a vote" : status.MembershipNotReady;
     }
+
+    // Reads are served from memory, so they succeed while no write does.
+    private async ValueTask<string?> FindStalledDiskAsync(CancellationToken stop) =>
+        await Store.StatusAsync(stop) is { IsDiskStalled: true } status ? status.Health : null;
 
     private static string OneLine(string message) => message.ReplaceLineEndings(" ");
 }

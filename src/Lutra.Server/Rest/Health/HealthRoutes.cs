@@ -47,6 +47,8 @@ internal static class HealthRoutes
                 return $"ALARM {name}";
         }
 
+        if (!local && status.IsDiskStalled)
+            return "DISK STALLED";
         if (!local && status.LeaderLabel is null)
             return "RAFT NO LEADER";
         try

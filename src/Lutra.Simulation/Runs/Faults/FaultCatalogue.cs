@@ -22,6 +22,7 @@ internal static class FaultCatalogue
         (BrokenConnectionsFault.Title, context => new BrokenConnectionsFault(context)),
         (SlowDiskFault.Title, context => new SlowDiskFault(context)),
         (StuckDiskFault.Title, context => new StuckDiskFault(context)),
+        (SharedPauseFault.Title, context => new SharedPauseFault(context)),
         (DiskErrorFault.Title, context => new DiskErrorFault(context)),
         (FullDiskFault.Title, context => new FullDiskFault(context)),
         (ReadErrorFault.Title, context => new ReadErrorFault(context)),

@@ -5,16 +5,17 @@ using Replica = Lutra.Node.Loop.Replica;
 namespace Lutra.Simulation.Runs.Invariants;
 
 /// <summary>
-/// Checks that a leader whose disk completes no sync does not go on leading (pitfall D10). Heartbeats do not wait for the disk, so the
-/// others would follow it for ever while nothing is committed.
+/// Checks that a leader whose disk completes no sync stops leading if the others commit without it (pitfall D10). Heartbeats do not wait
+/// for the disk, so they would follow it for ever. While they commit nothing either, it may stay.
 /// </summary>
 internal sealed class StalledLeaderCheck(SimulatedCluster cluster, Supervisor supervisor)
 {
-    // It transfers leadership after one election timeout of its own clock and stops after two. The rest allows for slow clocks and late
-    // ticks.
-    private const int ElectionTimeouts = 8;
+    // By its own clock, it notices the disk after one election timeout, and steps down three after the commit of a later entry. Four times
+    // as much allows for slow clocks and late ticks.
+    private const int NoticeElectionTimeouts = 4;
+    private const int StepDownElectionTimeouts = 12;
 
-    private readonly SortedDictionary<string, (TimeSpan Since, Term Term, LogIndex Durable)> stuck = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, Stall> stuck = new(StringComparer.Ordinal);
 
     /// <summary>Describes the violation; null if there is none.</summary>
     public string? Check()
@@ -27,11 +28,19 @@ internal sealed class StalledLeaderCheck(SimulatedCluster cluster, Supervisor su
                 continue;
             }
 
-            var raft = replica.Raft;
-            if (!stuck.TryGetValue(node.Label, out var period) || period.Term != raft.Term || period.Durable != raft.Durable)
-                stuck[node.Label] = (cluster.Scheduler.Now, raft.Term, raft.Durable);
-            else if (cluster.Scheduler.Now - period.Since > TimeSpan.FromMilliseconds((double)ElectionTimeouts * node.Options.ElectionTimeoutMillis))
-                return $"D10: node {node.Label} has led for {cluster.Scheduler.Now - period.Since} in term {raft.Term} with a disk that completes no sync, and waits for {raft.Last.Index} to be durable";
+            var (raft, now) = (replica.Raft, cluster.Scheduler.Now);
+            var timeout = TimeSpan.FromMilliseconds(node.Options.ElectionTimeoutMillis);
+            if (!stuck.TryGetValue(node.Label, out var stall) || stall.Term != raft.Term || stall.Durable != raft.Durable)
+                stuck[node.Label] = stall = new Stall(now, raft.Term, raft.Durable);
+            if (now - stall.Since <= NoticeElectionTimeouts * timeout)
+                stall.LastWhenNoticed = raft.Last.Index;
+            else if (raft.Commit > stall.LastWhenNoticed)
+                stall.LeftBehindAt ??= now;
+            if (now - stall.LeftBehindAt > StepDownElectionTimeouts * timeout)
+            {
+                return $"D10: node {node.Label} has led for {now - stall.Since} in term {raft.Term} with a disk that is stuck at "
+                    + $"{raft.Durable}, although the others have committed {raft.Commit}";
+            }
         }
 
         return null;
@@ -40,4 +49,11 @@ internal sealed class StalledLeaderCheck(SimulatedCluster cluster, Supervisor su
     private bool IsStuck(SimulatedNode node, Replica replica) =>
         node.Disk.Faults is { StallSyncs: true, QuotaBytes: null } && !node.IsPaused && !supervisor.IsMarkedSlow(node) && !replica.Log.IsFull
         && replica.Raft is { Role: RoleName.Leader } raft && raft.Configuration.Voters.Count > 1 && raft.Durable < raft.Last.Index;
+
+    private sealed record Stall(TimeSpan Since, Term Term, LogIndex Durable)
+    {
+        public LogIndex LastWhenNoticed { get; set; }
+
+        public TimeSpan? LeftBehindAt { get; set; }
+    }
 }

@@ -1,0 +1,27 @@
+using Lutra.Node;
+using Lutra.Node.Placement;
+using Lutra.Protocol;
+
+namespace Lutra.Server.Doctor.Checks;
+
+/// <summary>Finds a cluster that keeps losing its leader.</summary>
+internal static class ElectionCheck
+{
+    // The alert LutraFrequentElections has the same threshold.
+    private const int ElectionsMax = 3;
+
+    public static IEnumerable<Finding> Of(ClusterView cluster)
+    {
+        var elections = cluster.Reports.Select(report => report.RecentElections).DefaultIfEmpty().Max();
+        if (elections <= ElectionsMax)
+            yield break;
+        yield return new Finding(
+            "frequent_elections", null, FindingLevel.Warning,
+            $"The cluster has elected a leader {elections} times in the last {RecentElections.WindowMinutes} minutes.",
+            "Each election delays requests. Check the nodes for crashes, CPU limits, stalling disks and packet loss. "
+            + $"If such pauses are normal here, raise {cluster.Names[OptionTable.ElectionTimeout]} on all nodes.")
+        {
+            Over = "Elections are no longer frequent.",
+        };
+    }
+}
