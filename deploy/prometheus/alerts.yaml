@@ -35,6 +35,20 @@ groups:
           severity: critical
         annotations:
           summary: "The disk of {{ $labels.instance }} is full."
+      - alert: LutraHistoryFillsDisk
+        expr: lutra_history_bytes > lutra_disk_free_bytes
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The history on {{ $labels.instance }} is larger than the free disk space. Set or lower --auto-compaction-size."
+      - alert: LutraHistoryFillsQuota
+        expr: lutra_tables_bytes + (lutra_history_bytes > 0) / 2 > etcd_server_quota_backend_bytes
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} reaches its quota if the history grows by half. Set or lower --auto-compaction-size."
       - alert: LutraDataCorrupt
         expr: lutra_damaged == 1
         for: 10m

@@ -131,6 +131,9 @@ public sealed class LutraNodeSettings
     /// <inheritdoc cref="LutraNodeOptions.HistoryRetention"/>
     public TimeSpan? HistoryRetention { get => node.HistoryRetention; set => node = node with { HistoryRetention = value }; }
 
+    /// <inheritdoc cref="LutraNodeOptions.HistoryRetentionBytes"/>
+    public long HistoryRetentionBytes { get => node.HistoryRetentionBytes; set => node = node with { HistoryRetentionBytes = value }; }
+
     /// <inheritdoc cref="LutraNodeOptions.HistoryRetentionRevisions"/>
     public long HistoryRetentionRevisions
     {

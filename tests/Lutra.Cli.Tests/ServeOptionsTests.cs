@@ -27,6 +27,14 @@ public sealed class ServeOptionsTests
         Assert.Equal(("localhost:3", "environment", "from-file"), (options.Node.Address, options.Node.ClusterName, options.Node.Directory));
     }
 
+    [Fact]
+    public void The_history_is_limited_in_days_and_bytes()
+    {
+        var node = From(new() { ["auto-compaction-retention"] = "30d", ["auto-compaction-size"] = "2GiB" }, []).Node;
+        Assert.Empty(errors);
+        Assert.Equal((TimeSpan.FromDays(30), 2L << 30), (node.HistoryRetention, node.HistoryRetentionBytes));
+    }
+
     [Theory]
     [InlineData("30d", 720)]
     [InlineData("36h", 36)]

@@ -56,6 +56,8 @@ retention:
   # How much history to keep: a duration (periodic) or a number of revisions (revision). 0 keeps everything.
   mode: periodic
   keep: 1h
+  # The approximate maximum size of the history; the limit that is reached first applies. Recommended: keep 30d and size 2Gi.
+  size: ""
 
 backup:
   # Continuous backup: s3://bucket/prefix, or the path at which existingClaim is mounted, such as /backup.

@@ -1,6 +1,5 @@
 using Lutra.Cli.Backup;
 using Lutra.Node;
-using Lutra.Server.Etcd;
 
 namespace Lutra.Cli.Serve;
 
@@ -21,9 +20,9 @@ internal static class ServeHistory
             return node with { HistoryRetentionRevisions = number };
         if (isNumber && number <= RetentionHoursMax)
             return node with { HistoryRetention = TimeSpan.FromHours(number) };
-        if (!isByRevision && GoDuration.TryParse(text, out var period) && option.Bounds!.Contains(period))
+        if (!isByRevision && DurationText.TryParse(text, out var period) && option.Bounds!.Contains(period))
             return node with { HistoryRetention = period };
-        var unit = isByRevision ? "revisions" : "hours, or a duration such as 30m";
+        var unit = isByRevision ? "revisions" : "hours, or a duration such as 30m or 30d";
         errors.Add($"{node.OriginOf(option)} is \"{text}\", but must be a number of {unit}; 0: never.");
         return node;
     }

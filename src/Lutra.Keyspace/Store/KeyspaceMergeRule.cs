@@ -38,6 +38,9 @@ public sealed class KeyspaceMergeRule : IMergeRule
 
     bool IMergeRule.MayBeSkipped(ReadOnlySpan<byte> key) => key[0] is TableKeys.User or TableKeys.Leases or TableKeys.LeaseKeys;
 
+    bool IMergeRule.IsChangeRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        key[0] == TableKeys.Revisions || (key[0] == TableKeys.User && KeyVersion.IsTombstoneRecord(value));
+
     private static bool IsNewest(TableView view, ReadOnlySpan<byte> key, ulong version, ulong versionMax) =>
         view.TryGetVersion(key, versionMax, out var newest) && newest == version;
 }

@@ -9,24 +9,28 @@ internal sealed class Compactor : IDisposable
     private readonly CallerNode node;
     private readonly TimeProvider time;
     private readonly Action<NodeEvent>? log;
+    private readonly string reason;
 
+    /// <param name="revisionAt">Given the time since the start, returns the revision to compact up to, or 0.</param>
+    /// <param name="reason">Ends the log message.</param>
     private Compactor(
-        CallerNode node, CompactionSchedule schedule, Func<TimeSpan, long> expiredRevisionAt, TimeProvider time, Action<NodeEvent>? log)
+        CallerNode node, TimeSpan interval, Func<TimeSpan, long> revisionAt, TimeProvider time, Action<NodeEvent>? log, string reason = "")
     {
-        (this.node, this.time, this.log) = (node, time, log);
-        Stopped = RunAsync(schedule, expiredRevisionAt);
+        (this.node, this.time, this.log, this.reason) = (node, time, log, reason);
+        Stopped = RunAsync(interval, revisionAt);
     }
 
     public Task Stopped { get; }
 
-    /// <summary>Null if the node's options keep all history.</summary>
+    /// <summary>Null if the node's options limit neither the age nor the number of revisions.</summary>
     /// <param name="expiredRevision">The newest revision that is older than the retention.</param>
     public static Compactor? Start(CallerNode node, Func<long> expiredRevision, Action<NodeEvent>? log)
     {
-        if (node.Options is not { HasRetention: true } options)
+        var options = node.Options;
+        if (options is { HistoryRetention: null, HistoryRetentionRevisions: 0 })
             return null;
         var schedule = new CompactionSchedule(options.HistoryRetention, options.HistoryRetentionRevisions);
-        return new Compactor(node, schedule, _ => expiredRevision(), TimeProvider.System, log);
+        return OnSchedule(node, schedule, _ => expiredRevision(), TimeProvider.System, log);
     }
 
     /// <summary>For a retention that is not in the node's options. Its first period begins now.</summary>
@@ -35,23 +39,46 @@ internal sealed class Compactor : IDisposable
     {
         var timeline = retention is { } period ? new RevisionTimeline(period) : null;
         timeline?.Advance(0, node.Revision.Value);
-        return new Compactor(
+        return OnSchedule(
             node, new(retention, revisions), now => timeline?.Advance((long)now.TotalMilliseconds, node.Revision.Value) ?? 0, time, log);
+    }
+
+    /// <summary>Null if the node's options do not limit the size of the history.</summary>
+    /// <param name="excessRevision">See <see cref="HistorySize.ExcessRevision"/>.</param>
+    public static Compactor? StartForSize(CallerNode node, Func<long> excessRevision, Action<NodeEvent>? log)
+    {
+        if (node.Options is not { HistoryRetentionBytes: > 0 } options)
+            return null;
+        return new Compactor(
+            node, options.Tuning.HistoryCheckInterval, _ => IsLeader(node) ? excessRevision() : 0, TimeProvider.System, log,
+            $", because the history exceeded {options.Names[OptionTable.AutoCompactionSize]}");
     }
 
     public void Dispose() => stop.Cancel();
 
-    private async Task RunAsync(CompactionSchedule schedule, Func<TimeSpan, long> expiredRevisionAt)
+    private static Compactor OnSchedule(
+        CallerNode node, CompactionSchedule schedule, Func<TimeSpan, long> expiredRevisionAt, TimeProvider time, Action<NodeEvent>? log)
+    {
+        return new Compactor(node, schedule.CheckInterval, RevisionAt, time, log);
+
+        long RevisionAt(TimeSpan now)
+        {
+            var expired = expiredRevisionAt(now);
+            return IsLeader(node) ? schedule.NextCompaction(now, node.Revision.Value, expired) : 0;
+        }
+    }
+
+    private static bool IsLeader(CallerNode node) => node.Standing is { Role: NodeRole.Leader };
+
+    private async Task RunAsync(TimeSpan interval, Func<TimeSpan, long> revisionAt)
     {
         var started = time.GetTimestamp();
         try
         {
             while (true)
             {
-                await Task.Delay(schedule.CheckInterval, time, stop.Token).ConfigureAwait(false);
-                var now = time.GetElapsedTime(started);
-                var expired = expiredRevisionAt(now);
-                var upTo = node.Standing is { Role: NodeRole.Leader } ? schedule.NextCompaction(now, node.Revision.Value, expired) : 0;
+                await Task.Delay(interval, time, stop.Token).ConfigureAwait(false);
+                var upTo = revisionAt(time.GetElapsedTime(started));
                 if (upTo > node.CompactRevision.Value)
                     await CompactAsync(upTo).ConfigureAwait(false);
             }
@@ -67,7 +94,7 @@ internal sealed class Compactor : IDisposable
         try
         {
             await node.CompactAsync(new Revision(upTo), stop.Token).ConfigureAwait(false);
-            log?.Invoke(new NodeEvent(NodeEventLevel.Information, $"Compacted up to revision {upTo}"));
+            log?.Invoke(new NodeEvent(NodeEventLevel.Information, $"Compacted up to revision {upTo}{reason}"));
         }
         catch (LutraException refused)
         {

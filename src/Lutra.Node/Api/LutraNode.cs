@@ -410,7 +410,8 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     private async Task RunUntilStoppedAsync(Action<NodeEvent>? log)
     {
         await Lifecycle.StartedOrStopped.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        using var compactor = Compactor.Start(inside, () => Running?.ExpiredRevision ?? 0, log);
+        using var byAge = Compactor.Start(inside, () => Running?.ExpiredRevision ?? 0, log);
+        using var bySize = Compactor.StartForSize(inside, () => Running?.ExcessRevision ?? 0, log);
         using var clock = testClock;
 
         // The program lutra takes no locks through its own node.

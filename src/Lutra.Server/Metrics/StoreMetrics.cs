@@ -74,6 +74,8 @@ internal static class StoreMetrics
         text.One("lutra_log_start_index", MetricKind.Gauge, "Index of the last entry removed by log compaction.", report.State?.LogStartIndex);
         text.One("lutra_tables", MetricKind.Gauge, "Number of sorted tables.", tables?.Tables);
         text.One("lutra_tables_bytes", MetricKind.Gauge, "Total size of the table files.", tables?.TableBytes);
+        text.One("lutra_history_bytes", MetricKind.Gauge, "Estimated table bytes that a compaction could free.", tables?.HistoryBytes);
+        text.One("lutra_disk_free_bytes", MetricKind.Gauge, "Free space on the data disk.", report.Consensus?.DiskFreeBytes);
         text.One(
             "lutra_damaged", MetricKind.Gauge, "1 while the node has corrupt or divergent data, otherwise 0.",
             report.IsDamaged || (report.TableDamage ?? report.LogDamage) is not null ? 1 : 0);

@@ -11,6 +11,9 @@ public sealed record LogSizes(int Segments, long FileBytes, long WaitingBytes, l
 /// <param name="MemtableBytes">Entries that are not in a table yet.</param>
 public sealed record TableSizes(int Tables, long TableBytes, long MemtableBytes)
 {
-    /// <summary>The estimated size of older versions in the tables.</summary>
+    /// <summary>The estimated size of older versions and tombstones in the tables.</summary>
     public long OldBytes { get; init; }
+
+    /// <summary>The estimated size of all that a compaction could free: <see cref="OldBytes"/> and the index of changes.</summary>
+    internal long HistoryBytes { get; init; }
 }

@@ -22,6 +22,9 @@ public interface IMergeRule
 
     /// <summary>Whether readers may skip deleted keys of this kind. <see cref="IsDeletion"/> must be exact for them.</summary>
     internal bool MayBeSkipped(ReadOnlySpan<byte> key) => false;
+
+    /// <summary>Whether the entry only records a change, so that it is history even without a newer version.</summary>
+    internal bool IsChangeRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => false;
 }
 
 /// <summary>

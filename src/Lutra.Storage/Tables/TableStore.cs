@@ -135,9 +135,16 @@ public sealed class TableStore : IDisposable
                 tableBytes += table.Record.LengthBytes;
             foreach (var waiting in now.Waiting)
                 memtableBytes += waiting.EntryBytes;
-            return new TableSizes(now.Tables.Length, tableBytes, memtableBytes) { OldBytes = maintenance.OldBytes };
+            return new TableSizes(now.Tables.Length, tableBytes, memtableBytes)
+            {
+                OldBytes = History.OldBytes,
+                HistoryBytes = History.Bytes,
+            };
         }
     }
+
+    /// <summary>Estimated after <see cref="Reclaim"/> and when the tables have grown. Thread-safe.</summary>
+    internal HistoryEstimate History => maintenance.History;
 
     /// <summary>The maximum disk space that the memtables need when they are flushed.</summary>
     public long FlushBytesMax => (1L + CurrentTableVersion.WaitingMax) * options.MemtableBytes;

@@ -81,6 +81,25 @@ public sealed class AlertTests
     }
 
     [Fact]
+    public async Task History_that_grows_towards_the_quota_and_the_end_of_the_disk()
+    {
+        using var disk = SmallDisk.Mount(megabytes: 80);
+        var url = new Uri($"http://localhost:{LoopbackPorts.Next()}");
+        using var node = LutraProcess.Start(["serve", $"--addr={url.Authority}", $"--dir={disk.Path}", "--quota=56MiB", .. Small]);
+        await using var client = new LutraClient(new LutraClientOptions { Endpoints = [url], Timeout = TimeSpan.FromMinutes(1) });
+        using var prometheus = new Prometheus(url.Authority);
+        await prometheus.QuietAsync("LutraHistoryFillsDisk", "LutraHistoryFillsQuota");
+
+        for (var round = 0; round < 44; round++)
+            await FillAsync(client, megabytes: 1);
+        await prometheus.FiresAsync("LutraHistoryFillsDisk");
+        await prometheus.FiresAsync("LutraHistoryFillsQuota");
+
+        await client.CompactAsync((await client.PutAsync("still", "writable")).Revision);
+        await prometheus.QuietAsync("LutraHistoryFillsDisk", "LutraHistoryFillsQuota");
+    }
+
+    [Fact]
     public async Task A_follower_whose_data_disk_hangs()
     {
         await using var cluster = await RealCluster.StartAsync(3, "--memtable-size=64KiB");

@@ -84,7 +84,7 @@ public sealed class ChartValuesTests : KubernetesTest
             helm install lutra deploy/helm/lutra -f - <<END
             memoryLimit: 300Mi
             quota: 8589934592
-            retention: { mode: revision, keep: 10000000 }
+            retention: { mode: revision, keep: 10000000, size: 2Gi }
             spread: { zones: required, nodes: none }
             monitoring: { podMonitor: true, alerts: true, labels: { release: prometheus } }
             ipv6: true
@@ -98,6 +98,7 @@ public sealed class ChartValuesTests : KubernetesTest
         var container = pod.Pod.Spec.Containers[0];
         Assert.StartsWith("{", pod.Log, StringComparison.Ordinal);
         Assert.Contains("--auto-compaction-retention=10000000", container.Args);
+        Assert.Contains("--auto-compaction-size=2Gi", container.Args);
         Assert.Contains("--memory-limit=300Mi", container.Args);
         Assert.Equal("ssd", pod.Pod.Spec.NodeSelector["disk"]);
         Assert.True(pod.Pod.Spec.TopologySpreadConstraints is [{ TopologyKey: "topology.kubernetes.io/zone", WhenUnsatisfiable: "DoNotSchedule" }]);

@@ -35,6 +35,30 @@ public sealed class HistoryAgesTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(20, false)]
+    [InlineData(20, true)]
+    [InlineData(600, false)]
+    [InlineData(600, true)]
+    public void Thirty_days_expire_although_no_process_lives_that_long(int lifeMinutes, bool startsEmpty)
+    {
+        const int Day = 24 * 60;
+        var (revision, expired) = (0L, 0L);
+        RevisionAge[] ages = [];
+        while (revision < 33 * Day)
+        {
+            var timeline = new RevisionTimeline(TimeSpan.FromDays(30));
+            if (startsEmpty)
+                timeline.Advance(0, 1);
+            timeline.Prepend(0, ages);
+            for (var minute = 0; minute < lifeMinutes; minute++)
+                expired = timeline.Advance(minute * 60_000L, ++revision);
+            ages = timeline.AgesAt(lifeMinutes * 60_000L);
+        }
+
+        Assert.InRange(revision - expired, 30 * Day, (30 * Day) + 45);
+    }
+
     [Fact]
     public async Task Ages_survive_a_restart_and_reach_a_member_with_an_empty_directory()
     {

@@ -230,6 +230,7 @@ public sealed class ClusterCheckTests
     }
 
     [Theory]
+    [InlineData("history_retention_bytes", "0", "2147483648", "--auto-compaction-size")]
     [InlineData("history_retention", "\"none\"", "\"01:00:00\"", "--auto-compaction-retention")]
     [InlineData("heartbeat_interval_millis", "100", "200", "--heartbeat-interval")]
     [InlineData("election_timeout_millis", "1000", "2000", "--election-timeout")]

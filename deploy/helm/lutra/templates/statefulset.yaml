@@ -120,6 +120,9 @@ spec:
             {{- end }}
             - --auto-compaction-mode={{ .Values.retention.mode }}
             - --auto-compaction-retention={{ include "lutra.scalar" .Values.retention.keep }}
+            {{- with .Values.retention.size }}
+            - --auto-compaction-size={{ include "lutra.scalar" . }}
+            {{- end }}
             {{- with .Values.memoryLimit }}
             - --memory-limit={{ include "lutra.scalar" . }}
             {{- end }}

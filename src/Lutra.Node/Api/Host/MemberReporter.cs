@@ -52,6 +52,7 @@ internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts cl
             AutoMembership = options.AutoMembership,
             HistoryRetention = options.HistoryRetention?.ToString()
                 ?? (options.HistoryRetentionRevisions > 0 ? $"{options.HistoryRetentionRevisions} revisions" : "none"),
+            HistoryRetentionBytes = options.HistoryRetentionBytes,
         };
         return report;
     }

@@ -162,6 +162,9 @@ internal sealed class NodeHost : IDisposable
 
     public Revision CompactRevision => loop.Replica?.Keyspace.CompactRevision ?? default;
 
+    /// <inheritdoc cref="HistorySize.ExcessRevision"/>
+    public long ExcessRevision => loop.Replica?.Maintenance.HistorySize.ExcessRevision ?? 0;
+
     /// <inheritdoc cref="HistoryAges.ExpiredRevision"/>
     public long ExpiredRevision => loop.Replica?.Maintenance.History.ExpiredRevision ?? 0;
 

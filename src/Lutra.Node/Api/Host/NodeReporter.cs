@@ -71,6 +71,7 @@ internal static class NodeReporter
             counters.RejectedHandshakes, counters.MalformedFrames, peers.DrainToImmutable())
         {
             IsQuotaReached = replica.Maintenance.Space.IsQuotaReached,
+            DiskFreeBytes = replica.Maintenance.Space.DiskFreeBytes,
             IsDiskFull = !replica.Maintenance.Space.HasDiskRoom,
             DifferentMembers = [.. replica.Maintenance.DifferentMembers],
             SlowMembers = [.. replica.Latency.SlowMembers],

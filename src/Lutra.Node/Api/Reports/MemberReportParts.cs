@@ -102,6 +102,8 @@ internal sealed record ReportedSettings
     /// <summary>A time, a number of revisions, or "none".</summary>
     public string? HistoryRetention { get; set; }
 
+    public long? HistoryRetentionBytes { get; set; }
+
     public int? RequestBytesMax { get; set; }
 
     public int? TransactionOperationsMax { get; set; }

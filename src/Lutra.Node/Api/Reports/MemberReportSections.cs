@@ -61,7 +61,7 @@ internal static class MemberReportSections
             report.Leases = state.Leases;
             report.Watches = state.Watches;
             report.StoreBytes = state.Tables.TableBytes + state.Tables.MemtableBytes;
-            report.HistoryBytes = state.Tables.OldBytes;
+            report.HistoryBytes = state.Tables.HistoryBytes;
             report.LogBytes = state.Log.FileBytes;
         }
 

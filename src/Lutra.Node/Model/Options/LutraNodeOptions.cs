@@ -164,6 +164,13 @@ public sealed record LutraNodeOptions
     public long HistoryRetentionRevisions { get; init; }
 
     /// <summary>
+    /// The approximate maximum size of the history, in bytes; at least 1 MiB. Beyond it the oldest revisions are discarded even within
+    /// <see cref="HistoryRetention"/>, except those of the last five minutes. 0: no limit. Use the same value on every node.
+    /// Option: --auto-compaction-size.
+    /// </summary>
+    public long HistoryRetentionBytes { get => Get(OptionTable.AutoCompactionSize); init => Set(OptionTable.AutoCompactionSize, value); }
+
+    /// <summary>
     /// The maximum number of bytes of committed entries that wait to be applied; beyond it this node accepts no more entries.
     /// </summary>
     public long ApplyBacklogBytesMax { get; init; } = 64L * 1024 * 1024;
@@ -236,7 +243,7 @@ public sealed record LutraNodeOptions
     /// <summary>The node shares its process with an application.</summary>
     internal bool IsEmbedded => Mode is NodeMode.Embedded or NodeMode.Hosted;
 
-    internal bool HasRetention => HistoryRetention is not null || HistoryRetentionRevisions > 0;
+    internal bool HasRetention => HistoryRetention is not null || HistoryRetentionRevisions > 0 || HistoryRetentionBytes > 0;
 
     /// <summary>The limit for all callers. The node's own writes, such as an undo, need the default.</summary>
     internal int OperationsMax => Math.Max(TransactionOperationsMax, LutraLimits.TransactionOperationsMax);

@@ -109,6 +109,9 @@ internal sealed class NodeOptionRules(LutraNodeOptions options)
             Add(OptionTable.AutoCompactionRetention.ErrorOf(retention, names));
         if (options is { HistoryRetention: not null, HistoryRetentionRevisions: not 0 })
             errors.Add($"{revisions}, but must be 0 if {nameof(options.HistoryRetention)} is set.");
+        // A size without its unit would discard nearly all history.
+        if (options.HistoryRetentionBytes is > 0 and < 1 << 20 and var bytes)
+            errors.Add($"{names[OptionTable.AutoCompactionSize]} is {bytes} bytes, but must be 0 or at least 1MiB.");
         if (options.HistoryRetentionRevisions < 0)
             errors.Add($"{revisions}, but must not be negative.");
     }

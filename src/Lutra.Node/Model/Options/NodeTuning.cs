@@ -67,8 +67,14 @@ internal sealed record NodeTuning
     /// <summary>The node stops if a write to the log does not complete for this long.</summary>
     public int StuckDiskStopsAfterMillis { get; init; } = 20_000;
 
-    /// <summary>The size of old versions from which a node without a retention warns.</summary>
+    /// <summary>The size of the history from which a node without a retention warns.</summary>
     public long HistoryWarningBytes { get; init; } = 64L << 20;
+
+    /// <summary>The size limit never discards history that is younger, so that watchers have time to reconnect.</summary>
+    public TimeSpan HistoryMinimum { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>How often the size of the history is estimated and compared with its limit.</summary>
+    public TimeSpan HistoryCheckInterval { get; init; } = TimeSpan.FromSeconds(30);
 
     public WatchTuning Watches { get; init; } = new();
 

@@ -185,8 +185,17 @@ internal static class OptionTable
 
     public static readonly TextOption AutoCompactionRetention = new(
         "auto-compaction-retention", "HOURS|DURATION|NUMBER",
-        "Compact automatically and keep this much history: 1 (hour), 30m, or a number of revisions")
+        "Compact automatically and keep this much history: 1 (hour), 30m, 30d, or a number of revisions")
     { Property = nameof(LutraNodeOptions.HistoryRetention), Bounds = new(1000, Unit: Duration), DefaultText = "0, off" };
+
+    public static readonly NumberOption<long> AutoCompactionSize = new(
+        "auto-compaction-size", "SIZE", "Compact automatically when the history exceeds about this size, but keep the last 5 minutes")
+    {
+        Property = nameof(LutraNodeOptions.HistoryRetentionBytes),
+        Bounds = new(0, Unit: Bytes),
+        DefaultText = "0, no limit",
+        ExtendsEtcd = true,
+    };
 
     public static readonly NumberOption<int> MaxTxnOps = new(
         "max-txn-ops", "NUMBER", "The maximum number of operations in a transaction. Below 128 it limits only the etcd API")

@@ -79,6 +79,8 @@ public sealed record ConsensusReport(
 
     internal bool IsDiskFull { get; init; }
 
+    internal long? DiskFreeBytes { get; init; }
+
     internal ImmutableArray<SlowMember> SlowMembers { get; init; } = [];
 
     /// <summary>Those of the last 15 minutes that no shutdown explains.</summary>

@@ -41,12 +41,12 @@ internal sealed class CapacityMonitor(ReplicaContext context, ReplicaStorage sto
         if (history.WasCompactedRecently)
             return null;
         var (options, sizes) = (context.Options, storage.Tables.Sizes);
-        // Only a tenth, because the estimate leaves out tombstones and the revision index, which dominate when values are small.
-        if (options.HasRetention || sizes.OldBytes < Math.Max(options.Tuning.HistoryWarningBytes, sizes.TableBytes / 10))
+        // If keys are only added, the history is just the index of changes, which grows no faster than the data.
+        if (options.HasRetention || sizes.HistoryBytes < options.Tuning.HistoryWarningBytes || sizes.OldBytes < sizes.TableBytes / 10)
             return null;
         return new CapacityWarning(
-            "history", $"Old versions of keys take {sizes.OldBytes >> 20} MiB, and will grow until the disk is full.",
-            $"Set {options.Names[OptionTable.AutoCompactionRetention]} on every node, "
+            "history", $"Old versions of keys take {sizes.HistoryBytes >> 20} MiB, and will grow until the disk is full.",
+            $"Set {options.Names[OptionTable.AutoCompactionRetention]} and {options.Names[OptionTable.AutoCompactionSize]} on every node, "
             + "unless a client such as kube-apiserver compacts the store.");
     }
 

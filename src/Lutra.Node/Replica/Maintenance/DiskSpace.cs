@@ -33,6 +33,9 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
         $"The disk of {files.Location} is full. Nothing was changed. Free disk space to resume writes; reads, deletes and compactions "
         + "still work.";
 
+    /// <summary>As of the last tick; null if it is unknown.</summary>
+    public long? FreeBytes => freeBytes == DiskRoom.Unknown.FreeBytes ? null : freeBytes;
+
     /// <summary>A table could not be written because the disk is full.</summary>
     public bool TablesOutOfSpace { get; set; }
 

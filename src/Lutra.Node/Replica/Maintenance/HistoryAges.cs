@@ -17,20 +17,28 @@ internal sealed class HistoryAges : IDisposable
     private readonly ReplicaContext context;
     private readonly KeyspaceStore keyspace;
     private readonly RevisionTimeline? timeline;
+
+    // The samples of a long retention are too far apart for the few minutes that the size limit must keep.
+    private readonly RevisionTimeline? recent;
     private (long Revision, long AtMillis) compaction;
     private long nextSaveMillis;
     private long expiredRevision;
+    private long protectedRevision;
 
     public HistoryAges(ReplicaContext context, KeyspaceStore keyspace)
     {
         (this.context, this.keyspace) = (context, keyspace);
         timeline = context.Options.HistoryRetention is { } period ? new RevisionTimeline(period) : null;
+        recent = context.Options.HistoryRetentionBytes > 0 ? new RevisionTimeline(context.Options.Tuning.HistoryMinimum) : null;
         if (context.Node.HistoryFile?.Load(context.Identity.Cluster) is { } saved)
             Merge(saved);
     }
 
     /// <summary>The revision of one retention period ago; 0 if it is unknown. Thread-safe.</summary>
     public long ExpiredRevision => Volatile.Read(ref expiredRevision);
+
+    /// <summary>The size limit keeps the history from this revision on; 0 if it is unknown. Thread-safe.</summary>
+    public long ProtectedRevision => Volatile.Read(ref protectedRevision);
 
     public bool WasCompactedRecently => compaction.Revision > 0 && NowMillis - compaction.AtMillis < RecentCompactionMillis;
 
@@ -43,8 +51,13 @@ internal sealed class HistoryAges : IDisposable
         if (keyspace.CompactRevision.Value > compaction.Revision || (isFollower && keyspace.CompactRevision.Value < compaction.Revision))
             compaction = (keyspace.CompactRevision.Value, NowMillis);
         Volatile.Write(ref expiredRevision, timeline?.Advance(NowMillis, keyspace.Revision.Value) ?? 0);
+        Volatile.Write(ref protectedRevision, recent?.Advance(NowMillis, keyspace.Revision.Value) ?? 0);
         if (isFollower)
+        {
             timeline?.Clear();
+            recent?.Clear();
+        }
+
         if (NowMillis < nextSaveMillis)
             return;
         nextSaveMillis = NowMillis + SaveEveryMillis;
@@ -60,6 +73,7 @@ internal sealed class HistoryAges : IDisposable
     public void Merge(HistoryAgesFrame ages)
     {
         timeline?.Prepend(NowMillis, ages.Revisions);
+        recent?.Prepend(NowMillis, ages.Revisions);
         var (revision, atMillis) = (ages.Compaction.Revision, NowMillis - Math.Min(ages.Compaction.AgeMillis, RecentCompactionMillis));
         if (revision > compaction.Revision || (revision == compaction.Revision && atMillis < compaction.AtMillis))
             compaction = (revision, atMillis);
@@ -77,7 +91,7 @@ internal sealed class HistoryAges : IDisposable
             context.Node.HistoryFile?.Save(context.Identity.Cluster, ages);
     }
 
-    private HistoryAgesFrame? ToFrame() => timeline is null && compaction.Revision == 0
+    private HistoryAgesFrame? ToFrame() => (timeline ?? recent) is null && compaction.Revision == 0
         ? null
-        : new(new RevisionAge(compaction.Revision, NowMillis - compaction.AtMillis), timeline?.AgesAt(NowMillis) ?? []);
+        : new(new RevisionAge(compaction.Revision, NowMillis - compaction.AtMillis), (timeline ?? recent)?.AgesAt(NowMillis) ?? []);
 }

@@ -38,6 +38,7 @@ internal sealed class ReplicaMaintenance : IDisposable
         Space = new SpaceMonitor(
             raft, disk, new Quota(options.QuotaBytes, storage.Tables), new GarbageCollection(storage.Tables, storage.Keyspace), replica);
         History = new HistoryAges(replica, storage.Keyspace);
+        HistorySize = new HistorySize(options, storage.Tables, storage.Keyspace, History);
         Capacity = new CapacityMonitor(replica, storage, raft, watches, History);
         scrubbing = new Scrubbing(storage.Tables, new LogScrubber(storage.Log, context.Scheduler), context.Clock, tuning, tickMillis);
         hashing = new HashStage(storage.Keyspace, context.Scheduler);
@@ -48,6 +49,8 @@ internal sealed class ReplicaMaintenance : IDisposable
     public SpaceMonitor Space { get; }
 
     public HistoryAges History { get; }
+
+    public HistorySize HistorySize { get; }
 
     public CapacityMonitor Capacity { get; }
 
@@ -73,6 +76,7 @@ internal sealed class ReplicaMaintenance : IDisposable
     {
         Space.Tick();
         History.Tick();
+        HistorySize.Tick(nowMillis);
         Capacity.Tick(nowMillis);
         // Both do nothing unless the disk was full.
         storage.Log.RetryRoom();

@@ -29,8 +29,12 @@ internal sealed class RevisionTimeline(TimeSpan period)
     public RevisionAge[] AgesAt(long nowMillis) => [.. samples.Select(sample => new RevisionAge(sample.Revision, nowMillis - sample.AtMillis))];
 
     /// <summary>Extends the timeline into the past with the samples of another process, oldest first.</summary>
-    public void Prepend(long nowMillis, IEnumerable<RevisionAge> ages)
+    public void Prepend(long nowMillis, IReadOnlyList<RevisionAge> ages)
     {
+        // The first sample of a new member would displace the newest of the others. If members are replaced more often than samples are
+        // taken, none would ever grow old.
+        if (samples is [var only] && ages is [var oldest, ..] && oldest.AgeMillis > nowMillis - only.AtMillis)
+            samples.Clear();
         foreach (var (revision, ageMillis) in ages.Reverse())
         {
             var atMillis = nowMillis - Math.Min(ageMillis, periodMillis + SpacingMillis);

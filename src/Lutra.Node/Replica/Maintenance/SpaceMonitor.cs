@@ -44,6 +44,8 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, G
     // Followers hold the same data, so handing over leadership would not help against a quota.
     public bool HasDiskRoom => !room.IsShort;
 
+    public long? DiskFreeBytes => room.FreeBytes;
+
     private bool IsMajorityFull => fullPeers > 0 && CountFullVoters() is > 0 and var full && full * 2 >= raft.Configuration.Voters.Count;
 
     private bool IsShortageRecent =>

@@ -19,6 +19,8 @@ internal static class SettingsCheck
             node => node.Quota == 0 ? "none" : $"{Figures.Count(node.Quota)} bytes"),
         new("history retentions", OptionTable.AutoCompactionRetention, "The leader's retention applies, so an election can change it.",
             node => node.Settings.HistoryRetention),
+        new("history size limits", OptionTable.AutoCompactionSize, "The leader's limit applies, so an election can change it.",
+            node => Number(node.Settings.HistoryRetentionBytes, " bytes")),
         new("heartbeat intervals", OptionTable.HeartbeatInterval, Elections, node => Number(node.Settings.HeartbeatIntervalMillis, " ms")),
         new("election timeouts", OptionTable.ElectionTimeout, Elections, node => Number(node.Settings.ElectionTimeoutMillis, " ms")),
         new("settings for automatic membership", OptionTable.AutoMembership, "Members are managed only between nodes that have it.",
@@ -64,7 +66,7 @@ internal static class SettingsCheck
         }
     }
 
-    private static string? Number(int? value, string unit) => value is { } number ? Figures.Count(number) + unit : null;
+    private static string? Number(long? value, string unit) => value is { } number ? Figures.Count(number) + unit : null;
 
     private static string? Switch(bool? value) => value switch { true => "enabled", false => "disabled", null => null };
 

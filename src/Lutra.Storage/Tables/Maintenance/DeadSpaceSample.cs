@@ -1,7 +1,9 @@
+using Lutra.Storage.Measures;
+
 namespace Lutra.Storage.Tables;
 
 /// <summary>
-/// Estimates how much of each run a merge would drop, and how much are older versions that it would keep. It takes blocks
+/// Estimates how much of each run a merge would drop, and how much is history that it would keep. It takes blocks
 /// that lie evenly over all tables, and asks whether their entries can still be read. A blob counts for the run that refers to it.
 /// </summary>
 /// <param name="isMerging">A merge is running, so copies of what it has merged will soon be gone. They are left out.</param>
@@ -24,10 +26,10 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
 
     // In blocks.
     private readonly RunSpace[] runs = new RunSpace[view.Runs.Length];
+    private readonly List<HistoryEstimate.Entry> history = [];
     private RunSpace blobs;
     private int looks;
     private int blocks;
-    private double oldBlocks;
 
     public long LengthBytes { get; } = view.Tables.Sum(table => table.Record.LengthBytes);
 
@@ -49,8 +51,8 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
     /// <summary>The blobs with and without a reference.</summary>
     public RunSpace Blobs => InBytes(blobs);
 
-    /// <summary>The part that can be read, but has a newer version.</summary>
-    public double OldShare => blocks == 0 ? 0 : oldBlocks / blocks;
+    /// <summary>The part that can be read, but is not current.</summary>
+    public HistoryEstimate History => new(history.Select(entry => entry with { Bytes = entry.Bytes * LengthBytes / blocks }));
 
     /// <summary>Checks the entries of one block; true after the last.</summary>
     public bool Step()
@@ -75,7 +77,8 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
             blocks++;
             return;
         }
-        var (bytes, deadBytes, deletionBytes, oldBytes) = (0L, 0L, 0L, 0L);
+        var (bytes, deadBytes, deletionBytes) = (0L, 0L, 0L);
+        var historyOfBlock = new List<HistoryEstimate.Entry>();
         for (var entry = 0; entry < block.Count; entry += 1 + (block.Count / EntriesPerBlock))
         {
             var key = hasBlobs ? BlobReference.KeyOf(block.Key(entry)) : block.Key(entry);
@@ -93,16 +96,36 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
                 deletionBytes += entryBytes;
             else if (isDead)
                 deadBytes += entryBytes;
-            else if (view.TryGetVersion(key, ulong.MaxValue, out var newest) && newest != version)
-                oldBytes += entryBytes;
+            else if (rule.IsChangeRecord(key, value))
+                historyOfBlock.Add(new(version + 1, entryBytes, IsIndex: !rule.IsDeletion(key, value)));
+            else if (entry > 0 && block.Key(entry - 1).SequenceEqual(key))
+                historyOfBlock.Add(new(block.Version(entry - 1), entryBytes));
+            else if (NextVersion(key, version) is { } next)
+                historyOfBlock.Add(new(next, entryBytes));
         }
         if (bytes == 0)
             return;
         blocks++;
-        oldBlocks += oldBytes / (double)bytes;
+        history.AddRange(historyOfBlock.Select(entry => entry with { Bytes = entry.Bytes / bytes }));
         runs[run.Value].LiveBytes += (bytes - deadBytes - deletionBytes) / (double)bytes;
         runs[run.Value].DeadBytes += deadBytes / (double)bytes;
         runs[^1].DeadBytes += deletionBytes / (double)bytes;
+    }
+
+    /// <summary>The version that replaced this one, or null. A key may have millions, so each step also halves the range.</summary>
+    private ulong? NextVersion(ReadOnlySpan<byte> key, ulong version)
+    {
+        ulong? next = null;
+        var low = version;
+        while (view.TryGetVersion(key, (next ?? ulong.MaxValue) - 1, out var high) && high > version)
+        {
+            var middle = low + ((high - low) / 2);
+            if (view.TryGetVersion(key, middle, out var found) && found > version)
+                next = found;
+            else
+                (low, next) = (middle, high);
+        }
+        return next;
     }
 
     /// <summary>Counts a blob, and returns the run that refers to it.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Lutra.Raft;
 using Lutra.Storage.Files;
+using Lutra.Storage.Measures;
 using Lutra.Storage.Scheduling;
 
 namespace Lutra.Storage.Tables;
@@ -39,7 +40,7 @@ internal sealed class TableMaintenance : IStage
     private Func<InstallJob>? installRequest;
     private DeadSpaceSample? sample;
     private long flushedSinceSample;
-    private long oldBytes;
+    private volatile HistoryEstimate history = new([]);
     private long skippedEntries;
     private ulong logged = ulong.MaxValue;
     private bool awaitsLog;
@@ -120,8 +121,8 @@ internal sealed class TableMaintenance : IStage
             RequestMerge(keptRuns: 0);
     }
 
-    /// <summary>Older versions that can still be read, estimated after each compaction and when the tables have grown. Thread-safe.</summary>
-    public long OldBytes => Volatile.Read(ref oldBytes);
+    /// <inheritdoc cref="TableStore.History"/>
+    public HistoryEstimate History => history;
 
     /// <inheritdoc cref="TableStore.ReportDamage"/>
     public void ReportDamage(DamagedFileException damage) => (events.Damaged ?? events.Failed)(damage);
@@ -391,7 +392,7 @@ internal sealed class TableMaintenance : IStage
         {
             if (!sample.Step())
                 return true;
-            Volatile.Write(ref oldBytes, (long)(sample.LengthBytes * sample.OldShare));
+            history = sample.History;
             var runs = sample.Runs;
             if (MergePolicy.ChooseForSpace(runs, options.MemtableBytes) is > 0 and var count)
             {
