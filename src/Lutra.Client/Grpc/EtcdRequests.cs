@@ -74,7 +74,9 @@ internal static class EtcdRequests
             StartRevision = watch.From.Value,
             PrevKv = watch.ReturnPrevious,
             Fragment = true,
-            ProgressNotify = watch.ProgressEvery is not null,
+
+            // Without notifications, a quiet watch would resume from its last event, which may have been compacted long ago.
+            ProgressNotify = true,
         };
         if (watch.NoPuts)
             request.Filters.Add(Pb.WatchCreateRequest.Types.FilterType.Noput);

@@ -57,15 +57,16 @@ internal sealed class ResumingWatch(
                     break;
                 }
 
-                // A resumed watch reports its start again, which was already delivered.
-                var isRepeated = hasBegun && batches.Current.Events.IsEmpty && batches.Current.Revision.Value < watch.From.Value;
+                // Progress always advances the revision to resume from. The caller gets it only on request, and only if it is new.
+                var isHidden = hasBegun && batches.Current.Events.IsEmpty
+                    && (watch.ProgressEvery is null || batches.Current.Revision.Value < watch.From.Value);
                 if (failures > 0 || !hasBegun)
                     health.Answered(turns.Current);
                 hasBegun = true;
                 hasLoggedInAgain = false;
                 failures = 0;
                 watch = watch with { From = new Revision(batches.Current.Revision.Value + 1) };
-                if (!isRepeated)
+                if (!isHidden)
                     yield return batches.Current;
             }
 

@@ -27,6 +27,7 @@ internal sealed class WatchHub : IStage
     private readonly WatchGroup live;
     private readonly CatchUpScans behind;
     private long dispatched;
+    private long announcedCompaction;
     private ulong clearedAt;
     private AuthState? auth;
     private volatile bool isPaused;
@@ -94,7 +95,11 @@ internal sealed class WatchHub : IStage
                 throw new LutraException(LutraError.Stopped, "The node is stopping.");
             if (open.Count >= watchesMax)
                 throw new LutraException(LutraError.Overloaded, $"Too many watches: this node has {open.Count}, and the limit is {watchesMax}.");
-            var watcher = new Watcher(this, Volatile.Read(ref lastNumber) + 1, watch, next, signal, memory) { ClearedAt = history };
+            var watcher = new Watcher(this, Volatile.Read(ref lastNumber) + 1, watch, next, signal, memory)
+            {
+                ClearedAt = history,
+                KnownCompaction = CompactRevision,
+            };
             Volatile.Write(ref lastNumber, watcher.Number);
             open.Add(watcher);
             return watcher;
@@ -145,7 +150,12 @@ internal sealed class WatchHub : IStage
         if (view.Applied.Index > keyspace.Applied.Index)
             return false;
         if (keyspace.Auth is { IsEnabled: true } current && current != auth)
-            WakeReaders(current);
+        {
+            // Users or roles have changed, so idle readers must check their permission again.
+            auth = current;
+            WakeReaders();
+        }
+
         if (view.State.ClearedAt != clearedAt)
             BeginHistory(view.State.ClearedAt);
         var end = new ChangePosition(view.Revision.Value + 1);
@@ -158,6 +168,7 @@ internal sealed class WatchHub : IStage
         Volatile.Write(ref dispatched, live.Position.Revision - 1);
         behind.Step(view);
         live.AdvanceHistory(keyspace);
+        AnnounceCompaction();
         if (!RecentParts.IsEmpty && Behind == 0)
             RecentParts.Clear();
         return (live.Position.IsBefore(end) && !isPaused) || !behind.IsEmpty || !notified.IsEmpty;
@@ -194,10 +205,18 @@ internal sealed class WatchHub : IStage
         });
     }
 
-    /// <summary>Users or roles have changed, so idle readers must check their permission again.</summary>
-    private void WakeReaders(AuthState current)
+    /// <summary>Lets idle readers call <see cref="Watcher.TakeProgressAfterCompaction"/> once the scan has passed a compaction.</summary>
+    private void AnnounceCompaction()
     {
-        auth = current;
+        var compacted = CompactRevision.Value;
+        if (compacted == announcedCompaction || dispatched < compacted)
+            return;
+        announcedCompaction = compacted;
+        WakeReaders();
+    }
+
+    private void WakeReaders()
+    {
         lock (gate)
         {
             foreach (var watcher in open)

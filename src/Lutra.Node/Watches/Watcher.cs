@@ -46,6 +46,9 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     /// <summary>Identifies the history to which its revisions belong; see <see cref="StateRecord.ClearedAt"/>.</summary>
     public ulong ClearedAt { get; init; }
 
+    /// <summary>The compacted revision at the start, or when <see cref="TakeProgressAfterCompaction"/> last had a result.</summary>
+    public Revision KnownCompaction { get; set; }
+
     /// <summary>The same for all watches of a connection.</summary>
     public IWatchMemory? Account => memory;
 
@@ -151,6 +154,30 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
         }
     }
 
+    /// <summary>Like <see cref="Progress"/>, but if events are queued, the revision before the first of them.</summary>
+    public Revision FinalProgress()
+    {
+        var progress = Progress();
+        lock (gate)
+            return queue.TryPeek(out var first) ? new Revision(first.Batch.Batch.Events[0].Current.ModRevision.Value - 1) : progress;
+    }
+
+    /// <summary>
+    /// Returns <see cref="Progress"/> once after each compaction, and otherwise none. The revision from which the client would resume may
+    /// be gone, so it needs a newer one before this node fails. For the reader only.
+    /// </summary>
+    public Revision TakeProgressAfterCompaction()
+    {
+        var compacted = hub.CompactRevision;
+        if (compacted == KnownCompaction)
+            return default;
+        var progress = Progress();
+        if (progress < compacted)
+            return default;
+        KnownCompaction = compacted;
+        return progress;
+    }
+
     public void ThrowIfClosed()
     {
         if (isClosed)
@@ -224,7 +251,8 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     {
         lock (gate)
         {
-            isClosed = true;
+            // A suspended watch reports no progress, which would overtake the events that are dropped here.
+            (isClosed, isSuspended) = (true, true);
             history?.Dispose();
             history = null;
             ReleaseTaken();

@@ -15,7 +15,9 @@ internal static class EmbeddedWatch
     public static async IAsyncEnumerable<WatchBatch> RunAsync(
         NodeLifecycle node, ClientAccount client, WatchOperation watch, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var (from, isPartial) = (watch.From, false);
+        var (from, isPartial, hasBegun) = (watch.From, false, false);
+        var wantsProgress = watch.ProgressEvery is not null;
+        watch = watch with { ProgressEvery = watch.ProgressEvery ?? WatchTuning.ResumeProgressInterval };
         while (true)
         {
             if (node.Running is { } host)
@@ -28,7 +30,9 @@ internal static class EmbeddedWatch
                     {
                         var batch = batches.Current.Value!.Batch;
                         (from, isPartial) = (new Revision(Math.Max(from.Value, batch.Revision.Next.Value)), batch.IsPartial);
-                        yield return batch;
+                        if (!hasBegun || wantsProgress || !batch.Events.IsEmpty)
+                            yield return batch;
+                        hasBegun = true;
                     }
                 }
             }

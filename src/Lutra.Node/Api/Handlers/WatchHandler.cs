@@ -49,6 +49,10 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
                     yield return ProgressAt(progress);
                 wait.RestartInterval();
             }
+            else if (watch.ProgressEvery is not null && reader.Watcher.TakeProgressAfterCompaction() is { Value: > 0 } position)
+            {
+                yield return ProgressAt(position);
+            }
             else
             {
                 await wait.Something().ConfigureAwait(false);

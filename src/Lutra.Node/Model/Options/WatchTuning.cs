@@ -5,6 +5,9 @@ namespace Lutra.Node;
 /// <summary>The sizes that bound the memory and the steps of watches.</summary>
 internal sealed record WatchTuning
 {
+    /// <summary>How often Lutra's own clients learn the progress of a quiet watch, so that they resume it from a recent revision.</summary>
+    public static readonly TimeSpan ResumeProgressInterval = TimeSpan.FromSeconds(10);
+
     /// <summary>A watch with this much in its queue gets no more until its reader has taken everything.</summary>
     public int QueueBytesMax { get; init; } = 1024 * 1024;
 

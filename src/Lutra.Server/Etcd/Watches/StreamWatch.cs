@@ -13,6 +13,12 @@ internal sealed class StreamWatch(long id, bool wantsProgress, bool isFragmented
 
     public bool IsFragmented => isFragmented;
 
+    /// <summary>Whether it also gets a progress notification after each compaction.</summary>
+    public bool WantsProgressAfterCompaction { get; init; }
+
+    /// <summary>The revision of the last event that was sent, or the one before the start of the watch.</summary>
+    public Revision LastEvent { get; set; }
+
     public WatchReader Reader => source!;
 
     public AccessRecord? Record { get; private set; }

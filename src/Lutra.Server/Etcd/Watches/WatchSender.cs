@@ -44,6 +44,7 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
     public void Add(StreamWatch watch)
     {
         watches.Add(watch.Id, watch);
+        watch.LastEvent = new Revision(watch.Reader.Watcher.Before);
         watch.Reader.Abort = abort;
         watch.Reader.Measure = watch.IsFragmented ? null : WatchResponseWriter.SizeOf;
     }
@@ -71,6 +72,7 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
             {
                 worked = true;
                 sentRevision = Math.Max(sentRevision, RevisionOf(batch).Value);
+                watch.LastEvent = batch.Batch.Events[^1].Current.ModRevision;
                 if (!TryEnqueue(watch, batch))
                     await SendLargeAsync(watch, batch, stop);
                 else if (pendingBytes + UnflushedBytes < FlushBytes)
@@ -105,6 +107,12 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
 
         FlushPending(watch);
         watch.Reader.ReleaseMemory();
+        if (watch.WantsProgressAfterCompaction && watch.Reader.Watcher.TakeProgressAfterCompaction() is { Value: > 0 } progress)
+        {
+            WatchResponseWriter.WriteStatus(reply, headerAt(progress), watch.Id);
+            worked = true;
+        }
+
         watch.WasSentSinceProgress |= worked;
         return worked;
     }
@@ -147,6 +155,21 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
         }
 
         return worked;
+    }
+
+    /// <summary>
+    /// Tells each watch where to resume, before the stream ends. One notification for the whole stream would crash the npm package etcd3.
+    /// </summary>
+    /// <param name="includesUnrequested">Also notifies the watches that did not ask for progress.</param>
+    public void SendFinalProgress(bool includesUnrequested)
+    {
+        foreach (var watch in watches.Values.Where(watch => includesUnrequested || watch.WantsProgress))
+        {
+            // Older Go clients resume at the reported revision instead of after it, and would get its events twice.
+            var progress = watch.Reader.Watcher.FinalProgress();
+            if (progress > watch.LastEvent)
+                WatchResponseWriter.WriteStatus(reply, headerAt(progress), watch.Id);
+        }
     }
 
     /// <summary>Like etcd's, the response has no revision in its header and no reason; the compact revision says it.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lutra.Node;
 using Lutra.Node.Platform;
 using Lutra.Protocol;
 using Lutra.Server.Calls;
@@ -57,6 +58,8 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         }
         catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
         {
+            if (!call.Aborted.IsCancellationRequested)
+                SendFinalProgress();
             throw new GrpcException(EtcdErrors.Stopped);
         }
         catch (LutraException ended)
@@ -118,7 +121,11 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
 
             // A stream keeps its first token, so the client could never add a watch again, although it can log in.
             if (wasAuthenticated && denied.Error == LutraError.InvalidToken)
+            {
+                SendFinalProgress();
                 throw;
+            }
+
             Refuse(GrpcException.Of(denied, writes: false).Reason);
             return;
         }
@@ -132,7 +139,11 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
             return;
         }
 
-        var watch = new StreamWatch(request.WatchId != 0 ? request.WatchId : NextId(), request.ProgressNotify, request.Fragment, BecameReady);
+        var id = request.WatchId != 0 ? request.WatchId : NextId();
+        var watch = new StreamWatch(id, request.ProgressNotify, request.Fragment, BecameReady)
+        {
+            WantsProgressAfterCompaction = request.ProgressNotify && call.IsLutraClient,
+        };
         try
         {
             watch.Open(signal => node.OpenWatchReader(creation.Operation, signal), record);
@@ -156,9 +167,19 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         sender.Add(watch);
         WatchResponseWriter.WriteStatus(call.Reply, header, watch.Id, created: true);
         if (request.ProgressNotify)
-            waiting.SetCheckInterval(call.Api.Options.WatchProgressInterval);
+            waiting.SetCheckInterval(ProgressInterval());
         watch.Signal();
     }
+
+    private TimeSpan ProgressInterval()
+    {
+        var configured = call.Api.Options.WatchProgressInterval;
+        return call.IsLutraClient && configured > WatchTuning.ResumeProgressInterval ? WatchTuning.ResumeProgressInterval : configured;
+    }
+
+    // A program may not expect a response without events, so it is spared one in a store that is never compacted.
+    private void SendFinalProgress() =>
+        sender.SendFinalProgress(includesUnrequested: call.Node.Options.HasRetention || call.Node.CompactRevision.Value > 0);
 
     private long NextId()
     {
