@@ -53,7 +53,9 @@ public sealed class HistoryAgesTests : IDisposable
             timeline.Prepend(0, ages);
             for (var minute = 0; minute < lifeMinutes; minute++)
                 expired = timeline.Advance(minute * 60_000L, ++revision);
-            ages = timeline.AgesAt(lifeMinutes * 60_000L);
+
+            // With a size limit, recent samples are saved too.
+            ages = [.. timeline.AgesAt(lifeMinutes * 60_000L), new(revision, 60_000)];
         }
 
         Assert.InRange(revision - expired, 30 * Day, (30 * Day) + 45);

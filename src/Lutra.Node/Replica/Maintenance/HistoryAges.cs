@@ -91,7 +91,12 @@ internal sealed class HistoryAges : IDisposable
             context.Node.HistoryFile?.Save(context.Identity.Cluster, ages);
     }
 
-    private HistoryAgesFrame? ToFrame() => (timeline ?? recent) is null && compaction.Revision == 0
-        ? null
-        : new(new RevisionAge(compaction.Revision, NowMillis - compaction.AtMillis), (timeline ?? recent)?.AgesAt(NowMillis) ?? []);
+    private HistoryAgesFrame? ToFrame()
+    {
+        if (timeline is null && recent is null && compaction.Revision == 0)
+            return null;
+        var nowMillis = NowMillis;
+        RevisionAge[] ages = [.. timeline?.AgesAt(nowMillis) ?? [], .. recent?.AgesAt(nowMillis) ?? []];
+        return new(new(compaction.Revision, nowMillis - compaction.AtMillis), [.. ages.OrderByDescending(age => age.AgeMillis)]);
+    }
 }

@@ -35,12 +35,21 @@ internal sealed class RevisionTimeline(TimeSpan period)
         // taken, none would ever grow old.
         if (samples is [var only] && ages is [var oldest, ..] && oldest.AgeMillis > nowMillis - only.AtMillis)
             samples.Clear();
-        foreach (var (revision, ageMillis) in ages.Reverse())
+
+        // For the same reason, of two samples that are too close the older one is kept.
+        List<(long AtMillis, long Revision)> older = [];
+        foreach (var (revision, ageMillis) in ages)
         {
             var atMillis = nowMillis - Math.Min(ageMillis, periodMillis + SpacingMillis);
-            if (samples.Count == 0 || (!IsExpired(0, nowMillis) && samples[0].AtMillis - atMillis >= SpacingMillis))
-                samples.Insert(0, (atMillis, revision));
+            if (samples.Count > 0 && (IsExpired(0, nowMillis) || samples[0].AtMillis - atMillis < SpacingMillis))
+                break;
+            if (ageMillis >= periodMillis)
+                older.Clear();
+            if (older.Count == 0 || atMillis - older[^1].AtMillis >= SpacingMillis)
+                older.Add((atMillis, revision));
         }
+
+        samples.InsertRange(0, older);
     }
 
     private bool IsExpired(int index, long nowMillis) => nowMillis - samples[index].AtMillis >= periodMillis;
