@@ -21,6 +21,8 @@ internal sealed class EtcdInvocation(
     /// <param name="requests">Holds the message already if the method takes only one.</param>
     public async Task RunAsync(EtcdMethod method, MessageReader requests)
     {
+        if (method is StreamingMethod { RequiresCluster: true } && api.Node is { } starting)
+            await LeaderWait.WaitForStartAsync(starting, EtcdCall.RequiresLeader(metadata), aborted);
         using var leaderless = method.IsOpenEnded && EtcdCall.RequiresLeader(metadata) ? StartLeaderTimeout() : null;
         using var linked = leaderless is not null
             ? CancellationTokenSource.CreateLinkedTokenSource(aborted, deadline?.Token ?? default, leaderless.Token)

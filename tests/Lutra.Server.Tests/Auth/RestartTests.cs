@@ -43,6 +43,8 @@ public sealed class RestartTests : IDisposable
         Assert.True(first.Node.TimeWithoutLeader >= TimeSpan.FromMilliseconds(first.Node.Options.ElectionTimeoutMillis));
         Assert.Equal(14, (await client.TryAsync("/etcdserverpb.Maintenance/Status", new Pb.StatusRequest())).Status);
         Assert.Equal(14, (await client.TryAsync("/etcdserverpb.Maintenance/Snapshot", new Pb.SnapshotRequest())).Status);
+        var watch = new Pb.WatchRequest { CreateRequest = new() { Key = Read.Key } };
+        Assert.Equal(14, (await client.TryAsync("/etcdserverpb.Watch/Watch", watch)).Status);
         foreach (var path in new[] { "/key/m?consistency=local", "/keys?consistency=local", "/status", "/watch?prefix=m&from=1" })
             Assert.Equal(HttpStatusCode.ServiceUnavailable, (await client.Http.GetAsync(path)).StatusCode);
         Assert.Equal(HttpStatusCode.OK, (await client.Http.GetAsync("/livez")).StatusCode);

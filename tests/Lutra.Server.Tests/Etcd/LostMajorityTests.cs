@@ -49,6 +49,19 @@ public sealed class LostMajorityTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restarted_node_refuses_a_watch_with_an_error_that_the_Go_client_retries()
+    {
+        await lost.Node.StopAsync();
+        await remaining.Node.StopAsync();
+        await remaining.StartAsync(folder, "1", [$"1={remaining.Address}", $"2={lost.Address}"]);
+        await Poll.UntilAsync(() => remaining.Node.Standing is not null);
+
+        using var client = new GrpcClient(remaining.Address);
+        var end = await client.TryAsync("/etcdserverpb.Watch/Watch", new Pb.WatchRequest(), ("hasleader", "true"));
+        Assert.Equal((14, "This node has had no leader since it started."), (end.Status, end.Message));
+    }
+
+    [Fact]
     public async Task Only_a_transaction_of_serializable_reads_is_answered()
     {
         using var client = new GrpcClient(remaining.Address);

@@ -11,4 +11,7 @@ public sealed record NodeStanding(UInt128 Cluster, ulong Member, ulong Term, Nod
 {
     /// <summary>Since when there is no known leader, on the node's monotonic clock.</summary>
     internal long LeaderlessSinceMillis { get; init; }
+
+    /// <summary>Whether the node has known a leader since it started.</summary>
+    internal bool HasHadLeader { get; init; }
 }

@@ -45,6 +45,7 @@ internal sealed class ReplicaStatus(RaftNode raft, ClusterId cluster, NodeClock 
         Volatile.Write(ref standing, new NodeStanding(cluster.Value, MemberOf(raft.Id), term.Value, RoleOf(role), MemberOf(leader))
         {
             LeaderlessSinceMillis = leaderlessSinceMillis,
+            HasHadLeader = leader is not null || standing is { HasHadLeader: true },
         });
         return change;
     }

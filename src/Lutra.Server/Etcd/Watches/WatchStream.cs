@@ -120,7 +120,10 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
             record?.End(denied);
 
             // A stream keeps its first token, so the client could never add a watch again, although it can log in.
-            if (wasAuthenticated && denied.Error == LutraError.InvalidToken)
+            var hasStaleToken = wasAuthenticated && denied.Error == LutraError.InvalidToken;
+
+            // Clients give up a refused watch, but resume those of a stream that has ended.
+            if (hasStaleToken || denied.Error is LutraError.Unavailable or LutraError.Stopped)
             {
                 SendFinalProgress();
                 throw;
