@@ -29,6 +29,10 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
         members.Add(watcher);
         watcher.Group = this;
         KeepOlder(watcher.ExchangeHistory(null));
+
+        // A watch that was behind at the last compaction had no progress to report then.
+        if (watcher.HasUnreportedCompaction)
+            watcher.Wake();
     }
 
     public void Remove(Watcher watcher)

@@ -49,6 +49,8 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     /// <summary>The compacted revision at the start, or when <see cref="TakeProgressAfterCompaction"/> last had a result.</summary>
     public Revision KnownCompaction { get; set; }
 
+    public bool HasUnreportedCompaction => hub.CompactRevision != KnownCompaction;
+
     /// <summary>The same for all watches of a connection.</summary>
     public IWatchMemory? Account => memory;
 
