@@ -40,12 +40,7 @@ internal static class FailingNodes
         {
             await cluster.Client(1).PutAsync("key", "value");
             await cluster.FindsAsync("The disk of node 3 has not completed a write");
-
-            // It stops only while the others commit without it.
-            var gone = cluster.FindsAsync("Node 3 is unreachable");
-            while (await Task.WhenAny(gone, Task.Delay(200)) != gone)
-                await cluster.Client(1).PutAsync("key", "value");
-            await gone;
+            await cluster.FindsAsync("Node 3 is unreachable");
         }
 
         await StopsAsync(cluster, "check the disk");

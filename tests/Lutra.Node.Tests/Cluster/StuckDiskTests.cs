@@ -26,7 +26,7 @@ public sealed class StuckDiskTests
             cluster.Scheduler.RunUntil(() => cluster.Leader is { } leader && leader != stuck && leader.Loop!.Replica!.Raft.CommittedInTerm, 3 * electionTimeout),
             "The leader with the stuck disk still leads.");
         cluster.MustPut(cluster.Leader!, "key", "3");
-        cluster.KeepWriting(cluster.Leader!, seconds: 25);
+        Assert.True(cluster.Scheduler.RunUntil(() => !stuck.IsUp, TimeSpan.FromSeconds(25)), "It did not stop.");
         Assert.IsType<DiskStuckException>(stuck.Failure);
         Assert.Equal("3", cluster.Get(cluster.Leader!, "key"));
 

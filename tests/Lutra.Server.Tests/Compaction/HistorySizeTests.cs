@@ -1,5 +1,3 @@
-using Lutra.Node;
-
 namespace Lutra.Server.Tests.Compaction;
 
 public sealed class HistorySizeTests

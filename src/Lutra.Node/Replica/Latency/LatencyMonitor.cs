@@ -22,6 +22,9 @@ internal sealed class LatencyMonitor(ReplicaContext context, RaftNode raft, Paus
     /// <summary>Clients are better served elsewhere, because this node is slow or has no leader. Thread-safe.</summary>
     public bool IsDegraded => isDegraded;
 
+    /// <summary>The other voters that report no long wait for their disks are a majority.</summary>
+    public bool OtherDisksRespond { get; private set; }
+
     public IEnumerable<SlowMember> SlowMembers => members.Keys.Select(SlownessOf).OfType<SlowMember>();
 
     public SlowMember? SlownessOf(NodeId node) => members.GetValueOrDefault(node) is { Slow.Holds: true } member ? member.Slowness : null;
@@ -62,6 +65,8 @@ internal sealed class LatencyMonitor(ReplicaContext context, RaftNode raft, Paus
         }
 
         Compare(nowMillis);
+        var voters = raft.Configuration.Voters;
+        OtherDisksRespond = voters.Count(voter => voter != raft.Id && DiskResponds(voter)) > voters.Count / 2;
         leaderless.Observe(raft.Leader is null, nowMillis);
         isDegraded = context.Options.AvoidSlowNodes && (SlownessOf(raft.Id) is not null || (leaderless.Holds && raft.Leader is null));
     }
@@ -82,6 +87,9 @@ internal sealed class LatencyMonitor(ReplicaContext context, RaftNode raft, Paus
             member.Slowness = slowness ?? member.Slowness;
         }
     }
+
+    private bool DiskResponds(NodeId node) =>
+        members.TryGetValue(node, out var member) && (member.Report.SyncMillis ?? 0) < context.Options.ElectionTimeoutMillis;
 
     // A negative priority is how an operator marks a member at a distant site.
     private bool MayBeRemote(NodeId node) => (node == raft.Id ? context.Peers.Own : context.Peers.HelloOf(node)) is { LeaderPriority: < 0 };

@@ -98,6 +98,7 @@ internal sealed class Replica : IDisposable
     public void Tick(long nowMillis)
     {
         Replication.Tick(nowMillis, isDiskShort: !Maintenance.Space.HasDiskRoom);
+        Replication.Disk.Tick(Latency.OtherDisksRespond);
 
         // The renewals of this step may have arrived before a deadline that has passed since.
         Requests.FlushLeases();

@@ -71,7 +71,6 @@ internal sealed class LogReplication : IDisposable
         retention.Tick(nowMillis, isDiskShort);
         Backlog.Tick();
         commits.Tick(nowMillis);
-        Disk.Tick();
     }
 
     public void Receive(NodeId from, PeerFrame frame)

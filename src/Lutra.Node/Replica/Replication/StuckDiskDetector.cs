@@ -5,7 +5,7 @@ using Lutra.Storage.Files;
 namespace Lutra.Node.Replication;
 
 /// <summary>
-/// Detects a disk that accepts writes but does not complete them, and stops the node once the others have committed without it for 20 s
+/// Detects a disk that accepts writes but does not complete them, and stops the node once the others have gone on without it for 20 s
 /// (docs/decisions/slow-disks.md). Counts ticks, so that a paused process does not blame its disk. A full disk does answer. Loop only.
 /// </summary>
 /// <param name="isFull">Whether the log waits for disk space.</param>
@@ -24,7 +24,7 @@ internal sealed class StuckDiskDetector(RaftNode raft, LutraNodeOptions options,
     /// <summary>For how long the log has been waiting for the disk.</summary>
     public long WaitMillis { get; private set; }
 
-    /// <summary>The part of <see cref="WaitMillis"/> in which the other members were committing entries.</summary>
+    /// <summary>The part of <see cref="WaitMillis"/> in which the other members went on without this node.</summary>
     public long LeftBehindMillis { get; private set; }
 
     /// <summary>The wait is so long that the node is not ready.</summary>
@@ -51,7 +51,8 @@ internal sealed class StuckDiskDetector(RaftNode raft, LutraNodeOptions options,
         (WaitMillis, LeftBehindMillis, othersWorkUntilMillis) = (0, 0, 0);
     }
 
-    public void Tick()
+    /// <param name="otherDisksRespond">A majority without this node reports no long wait for its disks.</param>
+    public void Tick(bool otherDisksRespond)
     {
         var waits = hardStateUnderWay is not null || raft.Durable < raft.Last.Index;
         if (!waits || isFull())
@@ -64,7 +65,7 @@ internal sealed class StuckDiskDetector(RaftNode raft, LutraNodeOptions options,
         WaitMillis += options.HeartbeatIntervalMillis;
         if (IsStalled && !wasStalled)
             node.Log(NodeEventLevel.Warning, $"A write to the log has waited for {WaitMillis / 1000} s. This node is not ready meanwhile.");
-        ObserveOthers();
+        ObserveOthers(otherDisksRespond);
         if (LeftBehindMillis < options.Tuning.StuckDiskStopsAfterMillis)
             return;
         CoveragePoints.StuckDiskStopsNode.Hit();
@@ -72,14 +73,17 @@ internal sealed class StuckDiskDetector(RaftNode raft, LutraNodeOptions options,
     }
 
     // Entries from the first election timeout of the wait prove nothing: disks that are just as slow may store them a little earlier.
-    private void ObserveOthers()
+    private void ObserveOthers(bool otherDisksRespond)
     {
         var commit = Math.Max(raft.Commit.Value, announcedCommit.Value);
         if (WaitMillis <= options.ElectionTimeoutMillis)
             knownIndex = Math.Max(commit, raft.Last.Index.Value);
         else if (commit > knownIndex)
             (knownIndex, othersWorkUntilMillis) = (commit, WaitMillis + ((long)WorkingElectionTimeouts * options.ElectionTimeoutMillis));
-        if (WaitMillis < othersWorkUntilMillis)
+
+        // In a quiet cluster no further commit may come for days, while this node's clients miss the last one.
+        var areOthersDone = IsStalled && otherDisksRespond && commit >= raft.Last.Index.Value && commit > raft.Durable.Value;
+        if (WaitMillis < othersWorkUntilMillis || areOthersDone)
             LeftBehindMillis += options.HeartbeatIntervalMillis;
     }
 }
