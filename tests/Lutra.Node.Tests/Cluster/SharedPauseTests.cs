@@ -62,6 +62,20 @@ public sealed class SharedPauseTests
         cluster.MustPut(unlucky, "key", "1");
     }
 
+    [Fact]
+    public void The_leader_stays_if_the_pause_spares_only_a_minority()
+    {
+        var cluster = Started(5, 3);
+        var leader = cluster.Leader!;
+        cluster.MustPut(leader, "key", "1");
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(5));
+        cluster.StallAllDisks(true);
+        cluster.Nodes.First(node => node != leader).Disk.Faults.StallSyncs = false;
+        cluster.KeepWriting(leader, seconds: 35);
+        Assert.Same(leader, cluster.Leader);
+        Assert.All(cluster.Nodes, node => Assert.Equal("1", cluster.Get(node, "key")));
+    }
+
     [Theory]
     [InlineData(3, 1.2)]
     [InlineData(5, 1.2)]

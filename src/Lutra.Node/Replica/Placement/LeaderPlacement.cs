@@ -82,7 +82,8 @@ internal sealed class LeaderPlacement(
             CoveragePoints.StuckDiskEndsLeadership.Hit();
             raft.GiveUpLeadership();
         }
-        else if (attempts.For is { } cause && Now >= attempts.NextMillis && Transfer(LeadershipPolicy.Replace(cause, Candidates())))
+        else if (attempts.For is { } cause && Now >= attempts.NextMillis && CanElect(cause)
+            && Transfer(LeadershipPolicy.Replace(cause, Candidates())))
         {
             // Writes wait during each attempt, and the successor may be no better off.
             CoveragePoints.ImpairedLeaderHandsOver.Hit();
@@ -97,6 +98,10 @@ internal sealed class LeaderPlacement(
                 HandOver();
         }
     }
+
+    // A stuck disk stores no vote. If too few others can, a transfer would leave the cluster without a leader for reads and leases.
+    private bool CanElect(Impairment cause) =>
+        cause != Impairment.StuckDisk || Candidates().Count(voter => !voter.IsLate) > raft.Configuration.Voters.Count / 2;
 
     private void ObservePeers()
     {

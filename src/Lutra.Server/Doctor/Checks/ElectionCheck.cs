@@ -18,7 +18,8 @@ internal static class ElectionCheck
         yield return new Finding(
             "frequent_elections", null, FindingLevel.Warning,
             $"The cluster has elected a leader {elections} times in the last {RecentElections.WindowMinutes} minutes.",
-            "Each election delays requests. Check the nodes for crashes, CPU limits, stalling disks and packet loss. "
+            "Each election delays requests. Unless you transferred leadership yourself, "
+            + "check the nodes for crashes, CPU limits, stalling disks and packet loss. "
             + $"If such pauses are normal here, raise {cluster.Names[OptionTable.ElectionTimeout]} on all nodes.")
         {
             Over = "Elections are no longer frequent.",

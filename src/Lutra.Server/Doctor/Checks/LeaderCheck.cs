@@ -51,7 +51,7 @@ internal static class LeaderCheck
         return cluster.Voters.Count - silent.Length < cluster.Majority
             ? $"{majority} must be up and connected. These nodes are not: {string.Join(", ", silent)}. "
                 + "Only if their disks are permanently lost, see 'lutra recover --help'."
-            : "An election usually ends within seconds. If this persists, check the network between the nodes.";
+            : "An election usually ends within seconds. If this persists, check the disks and the network between the nodes.";
 
         bool HasNoData(ReportedMember member) =>
             member.Report is { IsWaiting: true, Repairing: false } || RefusalCheck.LossOf(cluster, member) is not null;
