@@ -16,11 +16,12 @@ public sealed class RolloutTests : IAsyncLifetime
         site = new JobSite { Endpoints = cluster.Address(0) };
 
         // The file hold.VALUE keeps the server from becoming ready, and bad.VALUE or bad.VALUE.REPLICA makes it exit.
+        // The file crash.VALUE makes it exit when it is already up.
         site.Script("server", """
             echo $V >>log
             while [ -e hold.$V ]; do sleep 0.05; done
             [ -z "$V" -o -e bad.$V -o -e bad.$V.$N ] && exit 9
-            trap 'rm up.$N.$V; exit 0' TERM; touch up.$N.$V; while sleep 0.2; do :; done
+            trap 'rm up.$N.$V; exit 0' TERM; touch up.$N.$V; while sleep 0.2; do [ -e crash.$V ] && exit 8; done
             """);
         await site.RunAsync("touch bad.typo");
         await SetAsync("old");
@@ -160,10 +161,106 @@ public sealed class RolloutTests : IAsyncLifetime
     {
         var replicas = await StartAsync(2);
         await BeginTurnAsync("new");
-        var holder = (await cluster.Client.Elections.LeaderAsync("roll/turn"))!.Text();
-        Signal(replicas.Single(replica => holder.EndsWith($":{replica.Id}", StringComparison.Ordinal)), "KILL");
+        Signal(await HolderAsync(replicas), "KILL");
         await site.RunAsync("rm hold.new");
         Assert.Contains("1 of 1 replicas", await StatusAsync(0), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_change_that_keeps_ending_whole_replicas_fails_and_can_be_tried_again()
+    {
+        var replica = (await StartAsync(1))[0];
+        var bad = await BeginTurnAsync("hang");
+        for (var turn = 1; turn <= 3; turn++)
+        {
+            await HasStartedAsync("hang", times: turn);
+            replica.Terminate();
+            await EndsAsync(replica, 143);
+            replica = Start(turn + 1);
+        }
+
+        Assert.Matches($"Revision {bad} failed .* repeatedly stopped", await StatusAsync(1, "--replicas 1 --wait 1m"));
+        Assert.Equal(["old", "hang", "old", "hang", "old", "hang", "old"], site.Log);
+        await site.RunAsync("rm hold.hang");
+        await cluster.Client.DeleteAsync("roll/failure");
+        await StatusAsync(0);
+    }
+
+    [Fact]
+    public async Task A_redeployment_that_interrupts_every_turn_does_not_halt_a_change()
+    {
+        var replicas = await StartAsync(3);
+        await BeginTurnAsync("new");
+        for (var turn = 1; turn <= 3; turn++)
+        {
+            await HasStartedAsync("new", times: turn);
+            var holder = await HolderAsync(replicas);
+            holder.Terminate();
+            await EndsAsync(holder, 143);
+        }
+
+        Array.ForEach([4, 5, 6], number => Start(number));
+        await HasStartedAsync("new", times: 4);
+        await site.RunAsync("rm hold.new");
+        await StatusAsync(0, "--replicas 3");
+        Assert.DoesNotContain("attempts", await site.RunAsync("lutra get --prefix roll/"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_only_replica_that_serves_goes_last()
+    {
+        var serving = (await StartAsync(1))[0];
+        var unready = Start(2, "--check 'test -e up.2.new' --check-timeout 5");
+        await StatusAsync(1, "--replicas 2");
+
+        // The pause puts the serving replica first in the queue.
+        Signal(unready, "STOP");
+        await SetAsync("typo");
+        await site.RunAsync("sh -c 'until lutra get --prefix roll/ | grep -E \"waiting|restarting|halted\"; do sleep 0.1; done'");
+        Signal(unready, "CONT");
+        await SaysAsync(serving, "keeps its settings");
+        Assert.DoesNotContain("Restarting", serving.Output, StringComparison.Ordinal);
+        await SetAsync("new");
+        await StatusAsync(0);
+    }
+
+    [Fact]
+    public async Task A_compacted_failure_ends_when_a_new_replica_is_ready_and_none_is_halted()
+    {
+        var halted = (await StartAsync(1))[0];
+        await SetAsync("typo");
+        await StatusAsync(1);
+        halted.Terminate();
+        await EndsAsync(halted, 0);
+        await SetAsync("new");
+        await CompactAsync();
+        await StartAsync(1);
+    }
+
+    [Fact]
+    public async Task A_crash_after_the_check_fails_a_change_that_is_still_rolling_out()
+    {
+        // Only one replica passes this check with the new value.
+        await StartAsync(3, "--check 'test -e up.$N.$V && { [ $V = old ] || mkdir passed; }' --check-timeout 1h");
+        var bad = await SetAsync("late");
+        await HasStartedAsync("late", times: 2);
+        await site.RunAsync("touch crash.late");
+        await StatusAsync(1);
+        await SaysAsync(Start(4), "keeps its settings");
+        Assert.Matches("(?s)(halted.*){4}", await StatusAsync(1));
+        Assert.Equal(2, site.Log.Count(line => line == "late"));
+        await site.RunAsync($"lutra undo {bad} --yes");
+        await StatusAsync(0, "--replicas 4");
+    }
+
+    [Fact]
+    public async Task A_crash_after_the_rollout_is_an_ordinary_exit()
+    {
+        var replicas = await StartAsync(2);
+        await SetAsync("new");
+        await StatusAsync(0);
+        await site.RunAsync("touch crash.new");
+        await Task.WhenAll(replicas.Select(replica => EndsAsync(replica, 8)));
     }
 
     [Fact]
@@ -212,11 +309,20 @@ public sealed class RolloutTests : IAsyncLifetime
         return replicas;
     }
 
-    private async Task BeginTurnAsync(string value)
+    private async Task<Revision> BeginTurnAsync(string value)
     {
         await site.RunAsync($"touch hold.{value}");
-        await SetAsync(value);
-        await Poll.UntilAsync(() => site.Log.Contains(value));
+        var revision = await SetAsync(value);
+        await HasStartedAsync(value, times: 1);
+        return revision;
+    }
+
+    private Task HasStartedAsync(string value, int times) => Poll.UntilAsync(() => site.Log.Count(line => line == value) >= times);
+
+    private async Task<LutraProcess> HolderAsync(LutraProcess[] replicas)
+    {
+        var holder = (await cluster.Client.Elections.LeaderAsync("roll/turn"))!.Text();
+        return replicas.Single(replica => holder.EndsWith($":{replica.Id}", StringComparison.Ordinal));
     }
 
     private async Task CompactAsync() => await cluster.Client.CompactAsync((await cluster.Client.PutAsync("unrelated", "")).Revision);

@@ -5,15 +5,21 @@ namespace Lutra.Cli.Jobs.Rollouts;
 /// <summary>Keeps a replica's report in a leased key. It writes in the background, so that an outage never delays the program.</summary>
 internal sealed class Registration(RolloutStore store) : IAsyncDisposable
 {
-    // Containers can share a host name and a process id.
-    private readonly string key = $"{store.ReplicasPrefix}{Guid.NewGuid():N}";
     private readonly PeriodicTimer timer = new(RolloutStore.RetryDelay);
     private readonly CancellationTokenSource ending = new();
     private Task keeping = Task.CompletedTask;
     private HeldLease? lease;
     private ReplicaReport? written;
 
+    /// <summary>Unique, unlike the name: containers can share a host name and a process id.</summary>
+    public string Id { get; } = $"{Guid.NewGuid():N}";
+
     public ReplicaReport Report { get; set; } = new($"{Environment.MachineName}:{Environment.ProcessId}", ReplicaReport.Starting, 0, 0);
+
+    private string Key => $"{store.ReplicasPrefix}{Id}";
+
+    public Task<List<ReplicaReport>> ReadOthersAsync(CancellationToken cancellationToken) =>
+        store.ReadReplicasAsync(exceptKey: Key, cancellationToken);
 
     /// <exception cref="LutraException">The permission is missing.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -57,7 +63,7 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
         if (report == written)
             return;
         written = null;
-        await store.Client.PutAsync(Do.PutJson(key, report, RolloutJson.Default.ReplicaReport, lease.Id), default, cancellationToken);
+        await store.Client.PutAsync(Do.PutJson(Key, report, RolloutJson.Default.ReplicaReport, lease.Id), default, cancellationToken);
         written = report;
     }
 }

@@ -1,21 +1,22 @@
-using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 
 namespace Lutra.Cli.Jobs.Rollouts;
 
 /// <summary>
-/// Runs a program, and tries changed settings only while it holds the rollout's lock. Between stopping the program and having it ready
-/// again, it never waits for the store.
+/// Runs a program, restarts it in its turn, and records the verdict. Between stopping the program and having it ready again, it never
+/// waits for the store.
 /// </summary>
 internal sealed class Replica(
-    RolloutStore store, SettingsHistory history, Registration registration, Supervisor supervisor, RolloutOptions options)
+    RolloutStore store, ChangeFinder finder, TurnQueue turns, Registration registration, Supervisor supervisor, RolloutOptions options)
     : IAsyncDisposable
 {
+    private static readonly TimeSpan CrashReadTimeout = TimeSpan.FromSeconds(5);
+
     private ProgramRun program = null!;
 
-    // This replica's settings at the revision of the recorded failure. They are kept because that revision may be compacted.
-    private SettingsVersion? rejected;
+    // The turn in which the running program became ready, if any.
+    private Turn? passedTurn;
 
     public static async Task<ExitCode> RunAsync(
         ILutraClient client, StoredEnvironment environment, RolloutOptions options, Supervisor supervisor)
@@ -34,33 +35,14 @@ internal sealed class Replica(
         }
 
         using var bursts = new ChangeBursts(client, [.. environment.Ranges, .. store.Watched]);
-        await using var replica = new Replica(store, new SettingsHistory(environment), registration, supervisor, options);
-        return await replica.FollowAsync(await replica.FirstSettingsAsync(state, supervisor.Stopping), bursts);
+        var history = new SettingsHistory(environment);
+        var finder = new ChangeFinder(store, history, registration);
+        var turns = new TurnQueue(store, history, finder, registration);
+        await using var replica = new Replica(store, finder, turns, registration, supervisor, options);
+        return await replica.FollowAsync(await finder.FirstSettingsAsync(state, supervisor.Stopping), bursts);
     }
 
     public ValueTask DisposeAsync() => program?.DisposeAsync() ?? default;
-
-    private async Task<SettingsVersion> FirstSettingsAsync(RolloutState state, CancellationToken cancellationToken)
-    {
-        var current = await history.ReadAsync(state.Revision, cancellationToken);
-        var good = state.Good > 0 ? await history.ReadAsync(state.Good, cancellationToken) : current;
-        if (good.Fault is null && !good.IsSameAs(current))
-        {
-            ErrorOutput.Hint($"Starting with the settings of revision {good.Revision}, the last good one.");
-            return good;
-        }
-
-        if (current.Fault is not null)
-            throw current.Fault;
-
-        // It is normal that the last good revision is compacted when the settings have not changed for a while.
-        if (good.Fault is not null && (state.Failure is not null || !await IsSettledAsync()))
-            ErrorOutput.Note($"The last good revision, {good.Revision}, cannot be read. Starting with the current settings.");
-        return current;
-
-        async Task<bool> IsSettledAsync() =>
-            (await store.ReadReplicasAsync(cancellationToken)).Any(replica => replica.State == ReplicaReport.Ready);
-    }
 
     private async Task<ExitCode> FollowAsync(SettingsVersion first, ChangeBursts bursts)
     {
@@ -70,104 +52,43 @@ internal sealed class Replica(
                 ErrorOutput.Note($"The replica is not ready. {reason}");
 
             // The last good settings can stop working, as when a password has changed. Exiting would only lead to them again.
-            if (program.Exit.IsCompleted && await NextTurnAsync(supervisor.Stopping) is { } rescue)
+            if (program.Exit.IsCompleted && await turns.NextAsync(program, supervisor.Stopping) is { } rescue)
                 await TakeAsync(rescue);
-            for (var timeout = TimeSpan.Zero; !program.Exit.IsCompleted;)
+            while (!program.Exit.IsCompleted)
             {
-                using var waiting = CancellationTokenSource.CreateLinkedTokenSource(supervisor.Stopping);
-                var next = bursts.ReadNextAsync(NextTurnAsync, timeout, waiting.Token);
-                if (await Task.WhenAny(next, program.Exit) != next)
-                    await waiting.CancelAsync();
-                var turn = await next;
-                if (turn is not null)
+                if (await WaitForTurnAsync(bursts) is { } turn)
                     await TakeAsync(turn);
-                timeout = turn is null ? Timeout.InfiniteTimeSpan : TimeSpan.Zero;
+                if (program.Exit.IsCompleted && await TurnThatCrashedAsync() is { } crashed)
+                    await GoBackAsync(crashed, $"The program became ready, but then exited with code {(int?)await program.Exit}.");
             }
         }
-        catch (OperationCanceledException) when (supervisor.Stopping.IsCancellationRequested || program.Exit.IsCompleted)
+        catch (OperationCanceledException) when (supervisor.Stopping.IsCancellationRequested)
         {
-            // The program has ended, or has been passed the signal.
+            // The program has been passed the signal.
         }
 
         return await program.Exit ?? supervisor.StopCode;
     }
 
-    // Reports the replica's state, and returns the current settings if it should try them.
-    private async Task<(SettingsVersion Settings, long Good)?> FindChangeAsync(CancellationToken cancellationToken)
+    // Returns null if the program exits first.
+    private async Task<Turn?> WaitForTurnAsync(ChangeBursts bursts)
     {
-        var state = await store.ReadAsync(cancellationToken);
-        var current = await history.ReadAsync(state.Revision, cancellationToken);
-        if (current.IsGone)
-            throw current.Fault!;
-        var isHalted = state.Failure is { } failure && await StillStandsAsync(failure, current, cancellationToken);
-        var isCurrent = current.IsSameAs(program.Settings);
-        if (isCurrent && program.IsReady && state.Good < program.Settings.Revision)
-            await store.RecordGoodAsync(Math.Min(program.Settings.Revision, current.Revision), cancellationToken);
-        var own = isCurrent
-            ? (program.IsReady ? ReplicaReport.Ready : ReplicaReport.Unready)
-            : (isHalted ? ReplicaReport.Halted : ReplicaReport.Waiting);
-        if (own == ReplicaReport.Halted && registration.Report.State != own)
-            ErrorOutput.Note($"The program keeps its settings until the next change. {ResultWriter.Text($"{state.Failure}")}");
-        registration.Report = registration.Report with { State = own, Answers = state.Request };
-        return own == ReplicaReport.Waiting ? (current, state.Good) : null;
-    }
-
-    // Clears the failure if the settings have changed since.
-    private async Task<bool> StillStandsAsync(RolloutFailure failure, SettingsVersion current, CancellationToken cancellationToken)
-    {
-        if (rejected?.Revision != failure.Revision)
-        {
-            var read = await history.ReadAsync(failure.Revision, cancellationToken);
-            rejected = read.IsGone ? current with { Revision = failure.Revision } : read;
-        }
-
-        if (rejected.IsSameAs(current))
-            return true;
-        await store.ClearAsync(failure, cancellationToken);
-        return false;
-    }
-
-    // Waits for the lock if there is a change to try, and does all that needs the store before the program is stopped.
-    private async Task<Turn?> NextTurnAsync(CancellationToken cancellationToken)
-    {
-        if (await FindChangeAsync(cancellationToken) is null)
-            return null;
-        var name = TextFormat.ToBytes(registration.Report.Name);
-        var entry = await QueueEntry.TakeAsync(store.Client, store.LockName, name, RolloutStore.Hold, cancellationToken);
-        Turn? turn = null;
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(supervisor.Stopping);
         try
         {
-            await entry.TryHoldAsync(CancellationToken.None, cancellationToken);
-            while (program.IsReady && await AreAllOthersStartingAsync(cancellationToken))
-                await Task.Delay(RolloutStore.RetryDelay, cancellationToken);
-
-            // While this replica waited, the change may have failed on another, or been followed by a second one.
-            if (await FindChangeAsync(cancellationToken) is not var (settings, good))
-                return null;
-            var (changes, previous) = await history.ChangesAsync(program.Settings, settings, cancellationToken);
-
-            // The recorded revision may be months old and compacted, whereas the one just before the change is readable.
-            if (program.IsReady)
-                await store.RecordGoodAsync(previous, cancellationToken);
-            if (changes.Count > SettingsHistory.ChangesMax)
-                changes.Clear();
-            else if (changes.LastOrDefault() > good)
-                changes.RemoveAll(accepted => accepted <= good);
-            return turn = new Turn(entry.Lease, settings, previous, [.. changes.OrderDescending()]);
+            for (var timeout = TimeSpan.Zero; ; timeout = Timeout.InfiniteTimeSpan)
+            {
+                var next = bursts.ReadNextAsync(token => turns.NextAsync(program, token), timeout, waiting.Token);
+                if (await Task.WhenAny(next, program.Exit) != next)
+                    await waiting.CancelAsync();
+                if (await next is { } turn)
+                    return turn;
+            }
         }
-        finally
+        catch (OperationCanceledException) when (program.Exit.IsCompleted)
         {
-            if (turn is null)
-                await RolloutStore.ReleaseAsync(entry.Lease);
+            return null;
         }
-    }
-
-    // Replicas start without the lock, so this one could be the only one that serves.
-    private async Task<bool> AreAllOthersStartingAsync(CancellationToken cancellationToken)
-    {
-        var replicas = await store.ReadReplicasAsync(cancellationToken);
-        var starting = replicas.Count(replica => replica.State is ReplicaReport.Starting or ReplicaReport.Restarting);
-        return starting > 0 && replicas.Count(replica => replica.State != ReplicaReport.Unready) - starting <= 1;
     }
 
     private async Task TakeAsync(Turn turn)
@@ -176,24 +97,56 @@ internal sealed class Replica(
         {
             if (turn.Lease.Lost.IsCancellationRequested)
                 return;
-            var previous = program.Settings;
-            var reason = turn.Settings.Fault?.Message ?? await RestartAsync(turn.Settings, "The settings have changed.");
-            if (reason is null)
+            if (turn.KnownFailure is { } failure)
             {
-                await RecordAsync(() => store.RecordGoodAsync(turn.Settings.Revision, supervisor.Stopping), Task.CompletedTask);
-                return;
+                await RecordFailureAsync(turn, failure, Task.CompletedTask);
             }
-
-            rejected = turn.Settings;
-            var failure = new RolloutFailure(registration.Report.Name, reason, turn.Settings.Revision, turn.Undo);
-            var returning = turn.Settings.Fault is null ? RestartAsync(previous, reason) : Task.CompletedTask;
-            await Task.WhenAll(
-                returning, RecordAsync(() => store.RecordFailureAsync(failure, turn.Previous, supervisor.Stopping), returning));
+            else if (await RestartAsync(turn.Settings, "The settings have changed.") is { } reason)
+            {
+                await GoBackAsync(turn, reason);
+            }
+            else
+            {
+                passedTurn = turn;
+                await RecordAsync(() => store.RecordGoodAsync(turn.Settings.Revision, supervisor.Stopping), Task.CompletedTask);
+            }
         }
         finally
         {
             await RolloutStore.ReleaseAsync(turn.Lease);
         }
+    }
+
+    // A crash counts against a change for as long as there are replicas to spare from it.
+    private async Task<Turn?> TurnThatCrashedAsync()
+    {
+        var code = await program.Exit;
+        if (passedTurn is not { } turn || code == ExitCode.Ok || code == JobExit.KilledBy(Signals.Terminate).Code)
+            return null;
+        using var reading = CancellationTokenSource.CreateLinkedTokenSource(supervisor.Stopping);
+        reading.CancelAfter(CrashReadTimeout);
+        try
+        {
+            var current = await finder.StillRollingOutAsync(turn.Settings, reading.Token);
+            return current is null || supervisor.Stopping.IsCancellationRequested ? null : turn with { Settings = current };
+        }
+        catch (Exception failure) when (failure is LutraException or OperationCanceledException)
+        {
+            // Without the store, this is an exit like any other.
+            return null;
+        }
+    }
+
+    private Task GoBackAsync(Turn turn, string reason)
+    {
+        var restart = RestartAsync(turn.Previous, reason);
+        return Task.WhenAll(restart, RecordFailureAsync(turn, turn.FailureOn(registration.Report.Name, reason), restart));
+    }
+
+    private Task RecordFailureAsync(Turn turn, RolloutFailure failure, Task restart)
+    {
+        finder.RememberRejected(turn.Settings);
+        return RecordAsync(() => store.RecordFailureAsync(failure, turn.PreviousUntil, supervisor.Stopping), restart);
     }
 
     // The next replica must find the verdict, so the write is repeated through an outage, unless the program has ended for good.
@@ -218,7 +171,8 @@ internal sealed class Replica(
     private async Task<string?> RestartAsync(SettingsVersion settings, string cause)
     {
         ErrorOutput.Hint($"{cause} Restarting the program with the settings of revision {settings.Revision}.");
-        registration.Report = registration.Report with { State = ReplicaReport.Restarting };
+        registration.Report = registration.Report with { State = ReplicaReport.Restarting, Serving = false };
+        passedTurn = null;
         await program.DisposeAsync();
         return await StartAsync(settings, ReplicaReport.Restarting);
     }
@@ -233,7 +187,4 @@ internal sealed class Replica(
         supervisor.Stopping.ThrowIfCancellationRequested();
         return verdict;
     }
-
-    /// <param name="Previous">The last revision that has the settings of the running program.</param>
-    private sealed record Turn(HeldLease Lease, SettingsVersion Settings, long Previous, long[] Undo);
 }

@@ -4,7 +4,8 @@ namespace Lutra.Cli.Jobs.Rollouts;
 
 /// <param name="Revision">The revision at which the program's settings were read.</param>
 /// <param name="Answers">The revision of the newest request for reports that the replica knew when it last read the settings.</param>
-internal sealed record ReplicaReport(string Name, string State, long Revision, long Answers)
+/// <param name="Serving">Whether the program is ready, with whichever settings it has.</param>
+internal sealed record ReplicaReport(string Name, string State, long Revision, long Answers, bool Serving = false)
 {
     public const string Starting = "starting";
     public const string Ready = "ready";
@@ -24,16 +25,23 @@ internal sealed record RolloutFailure(string Replica, string Reason, long Revisi
     public override string ToString() => $"Revision {Undo.FirstOrDefault(Revision)} failed on replica {Replica}. {Reason}";
 }
 
+/// <summary>A turn that has begun and has no verdict.</summary>
+/// <param name="Id">The replica's <see cref="Registration.Id"/>.</param>
+/// <param name="Revision">A revision that has the settings which it tried.</param>
+internal sealed record Attempt(string Id, string Replica, long Revision);
+
 /// <summary>The shared keys of a rollout at one revision.</summary>
 /// <param name="Good">The last good revision, or 0.</param>
 /// <param name="Request">The revision of the newest request for reports, or 0.</param>
 /// <param name="IsUnchanged">Conditions that hold until the last good revision or the failure is written.</param>
-internal sealed record RolloutState(long Revision, long Good, RolloutFailure? Failure, long Request, Compare[] IsUnchanged);
+internal sealed record RolloutState(
+    long Revision, long Good, RolloutFailure? Failure, Attempt[] Attempts, long Request, Compare[] IsUnchanged);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(List<ReplicaReport>))]
+[JsonSerializable(typeof(Attempt[]))]
 [JsonSerializable(typeof(RolloutFailure))]
 internal sealed partial class RolloutJson : JsonSerializerContext;

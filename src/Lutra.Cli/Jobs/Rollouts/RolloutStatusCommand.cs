@@ -80,7 +80,7 @@ internal sealed class RolloutStatusCommand : ClientCommand
 
         async Task<Progress> ReadAsync()
         {
-            var reports = (await store.ReadReplicasAsync(cancellationToken)).ConvertAll(
+            var reports = (await store.ReadReplicasAsync(exceptKey: null, cancellationToken)).ConvertAll(
                 report => report.Answers >= request || !report.IsSettled() ? report : report with { State = Unconfirmed });
             return new Progress(reports, await store.ReadAsync(cancellationToken), expected);
         }

@@ -29,6 +29,8 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
 
     private string GoodKey => $"{Prefix}good";
 
+    private string AttemptsKey => $"{Prefix}attempts";
+
     private string RequestKey => $"{Prefix}request";
 
     /// <summary>Ends a lease without waiting out an outage, in which it expires by itself.</summary>
@@ -40,9 +42,9 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
 
     public async Task<RolloutState> ReadAsync(CancellationToken cancellationToken)
     {
-        var read = await client.Transaction().Then(Do.Get(GoodKey), Do.Get(FailureKey), Do.Get(RequestKey))
+        var read = await client.Transaction().Then(Do.Get(GoodKey), Do.Get(FailureKey), Do.Get(RequestKey), Do.Get(AttemptsKey))
             .RunAsync(default, cancellationToken);
-        var (good, failure, request) = (read.ReadKey(0), read.ReadKey(1), read.ReadKey(2));
+        var (good, failure, request, attempts) = (read.ReadKey(0), read.ReadKey(1), read.ReadKey(2), read.ReadKey(3));
         var goodRevision = good is null ? 0 : Parse(good, RolloutJson.Default.Int64);
 
         // A key that names a revision after its own was imported from another store.
@@ -50,12 +52,14 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
             read.Revision.Value,
             goodRevision < good?.ModRevision.Value ? goodRevision : 0,
             failure is null ? null : Parse(failure, RolloutJson.Default.RolloutFailure),
+            attempts is null ? [] : Parse(attempts, RolloutJson.Default.AttemptArray),
             request?.ModRevision.Value ?? 0,
             [When.Unchanged(GoodKey, good?.ModRevision ?? default), When.Unchanged(FailureKey, failure?.ModRevision ?? default)]);
     }
 
-    public async Task<List<ReplicaReport>> ReadReplicasAsync(CancellationToken cancellationToken) =>
+    public async Task<List<ReplicaReport>> ReadReplicasAsync(string? exceptKey, CancellationToken cancellationToken) =>
         await new RangePager(client).KeysAsync(Do.GetPrefix(ReplicasPrefix), cancellationToken)
+            .Where(found => found.KeyText() != exceptKey)
             .Select(found => Parse(found, RolloutJson.Default.ReplicaReport))
             .OrderBy(replica => replica.Name, StringComparer.Ordinal)
             .ToListAsync(cancellationToken);
@@ -64,8 +68,18 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
     public async Task<long> RequestReportsAsync(CancellationToken cancellationToken) =>
         (await client.PutAsync(Do.Put(RequestKey, ""), default, cancellationToken)).Revision.Value;
 
-    public Task RecordGoodAsync(long revision, CancellationToken cancellationToken) =>
-        UpdateAsync(state => state.Failure is null && state.Good < revision ? [Do.Put(GoodKey, $"{revision}")] : [], cancellationToken);
+    public async Task RecordAttemptsAsync(Attempt[] attempts, CancellationToken cancellationToken) =>
+        await client.PutAsync(Do.PutJson(AttemptsKey, attempts, RolloutJson.Default.AttemptArray), default, cancellationToken);
+
+    public Task RecordGoodAsync(long revision, CancellationToken cancellationToken) => UpdateAsync(
+        state =>
+        {
+            if (state.Failure is not null || state.Good >= revision)
+                return [];
+            var put = Do.Put(GoodKey, $"{revision}");
+            return state.Attempts.Any(attempt => attempt.Revision <= revision) ? [put, Do.Delete(AttemptsKey)] : [put];
+        },
+        cancellationToken);
 
     /// <param name="previous">Becomes the last good revision again if other replicas have already accepted the failed settings.</param>
     public Task RecordFailureAsync(RolloutFailure failure, long previous, CancellationToken cancellationToken) => UpdateAsync(
@@ -73,9 +87,9 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
         {
             if (state.Failure?.Revision >= failure.Revision)
                 return [];
-            var put = Do.PutJson(FailureKey, failure, RolloutJson.Default.RolloutFailure);
+            Operation[] verdict = [Do.PutJson(FailureKey, failure, RolloutJson.Default.RolloutFailure), Do.Delete(AttemptsKey)];
             var wasAccepted = state.Good >= failure.Undo.FirstOrDefault() && state.Good <= failure.Revision;
-            return wasAccepted ? [put, Do.Put(GoodKey, $"{previous}")] : [put];
+            return wasAccepted ? [.. verdict, Do.Put(GoodKey, $"{previous}")] : verdict;
         },
         cancellationToken);
 
