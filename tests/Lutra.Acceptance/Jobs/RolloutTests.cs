@@ -264,6 +264,17 @@ public sealed class RolloutTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_first_start_that_fails_during_an_outage_keeps_its_exit_code()
+    {
+        await site.RunAsync("touch hold.old");
+        var replica = Start(1);
+        await site.LogsAsync(replica, "old");
+        cluster.Process(0).Kill();
+        await site.RunAsync("mv hold.old bad.old");
+        await EndsAsync(replica, 9);
+    }
+
+    [Fact]
     public async Task On_etcd_a_deletion_that_ends_the_program_too_soon_is_found_and_halted()
     {
         Tools.Require("etcd");

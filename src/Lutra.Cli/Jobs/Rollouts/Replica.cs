@@ -66,6 +66,10 @@ internal sealed class Replica(
         {
             // The program has been passed the signal.
         }
+        catch (LutraException failure) when (program.Exit.IsCompleted)
+        {
+            ErrorOutput.Note($"No newer settings can be tried. {failure.Message}");
+        }
 
         return await program.Exit ?? supervisor.StopCode;
     }
