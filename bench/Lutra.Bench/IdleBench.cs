@@ -3,8 +3,8 @@ namespace Lutra.Bench;
 /// <summary>Memory and CPU of an idle node.</summary>
 internal static class IdleBench
 {
-    // By then the JIT compiler has recompiled what the start used.
-    private static readonly TimeSpan Settle = TimeSpan.FromSeconds(30);
+    // By then the JIT compiler has recompiled what the start used, and the node has collected its garbage as idle.
+    private static readonly TimeSpan Settle = TimeSpan.FromSeconds(70);
     private static readonly TimeSpan For = TimeSpan.FromSeconds(20);
 
     public static async Task<int> RunAsync(string lutra)
