@@ -225,6 +225,15 @@ public sealed class RolloutTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_only_replica_that_serves_does_not_wait_for_ever_for_one_that_keeps_starting()
+    {
+        await StartAsync(1, "--check true --check-timeout 10");
+        await ReportOtherAsync("starting");
+        await SetAsync("new");
+        await HasStartedAsync("new", times: 1);
+    }
+
+    [Fact]
     public async Task A_compacted_failure_ends_when_a_new_replica_is_ready_and_none_is_halted()
     {
         var halted = (await StartAsync(1))[0];
@@ -254,11 +263,12 @@ public sealed class RolloutTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_crash_after_the_rollout_is_an_ordinary_exit()
+    public async Task A_crash_after_the_rollout_is_an_ordinary_exit_even_if_a_later_change_has_halted_another_replica()
     {
         var replicas = await StartAsync(2);
         await SetAsync("new");
         await StatusAsync(0);
+        await ReportOtherAsync("halted");
         await site.RunAsync("touch crash.new");
         await Task.WhenAll(replicas.Select(replica => EndsAsync(replica, 8)));
     }
@@ -334,6 +344,12 @@ public sealed class RolloutTests : IAsyncLifetime
     {
         var holder = (await cluster.Client.Elections.LeaderAsync("roll/turn"))!.Text();
         return replicas.Single(replica => holder.EndsWith($":{replica.Id}", StringComparison.Ordinal));
+    }
+
+    private async Task ReportOtherAsync(string state)
+    {
+        var now = (await cluster.Client.GetAsync("app/V"))!.ModRevision;
+        await cluster.Client.PutAsync("roll/replicas/other", $$"""{"name":"other","state":"{{state}}","revision":{{now}},"answers":0}""");
     }
 
     private async Task CompactAsync() => await cluster.Client.CompactAsync((await cluster.Client.PutAsync("unrelated", "")).Revision);

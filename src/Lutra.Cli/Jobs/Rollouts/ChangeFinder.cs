@@ -66,14 +66,19 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
     }
 
     /// <summary>Returns the settings at the newest revision if they are still current and another replica has yet to accept them.</summary>
-    public async Task<SettingsVersion?> StillRollingOutAsync(SettingsVersion settings, CancellationToken cancellationToken)
+    public async Task<SettingsVersion?> StillRollingOutAsync(Turn turn, CancellationToken cancellationToken)
     {
         var others = await registration.ReadOthersAsync(cancellationToken);
-        if (!others.Any(other => other.State is ReplicaReport.Waiting or ReplicaReport.Restarting or ReplicaReport.Halted))
+        if (!others.Any(LacksChange))
             return null;
         var state = await store.ReadAsync(cancellationToken);
         var current = await history.ReadAsync(state.Revision, cancellationToken);
-        return current.IsSameAs(settings) ? current : null;
+        return current.IsSameAs(turn.Settings) ? current : null;
+
+        // A replica with overrides of its own may be held up by a later change, which says nothing about this one.
+        bool LacksChange(ReplicaReport other) => other.State is ReplicaReport.Waiting or ReplicaReport.Halted
+            ? other.Revision < turn.Undo.FirstOrDefault(turn.Settings.Revision)
+            : other.State == ReplicaReport.Restarting;
     }
 
     public void RememberRejected(SettingsVersion settings) => (rejected, isRejectedPresumed) = (settings, false);

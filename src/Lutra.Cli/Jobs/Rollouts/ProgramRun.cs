@@ -62,7 +62,7 @@ internal sealed class ProgramRun : IAsyncDisposable
     {
         try
         {
-            var isReady = await readiness.WaitAsync(options.MinReady + options.CheckTimeout);
+            var isReady = await readiness.WaitAsync(options.ReadyTimeout);
             return isReady ? null : $"The program exited with code {(int?)await Exit}.";
         }
         catch (TimeoutException)

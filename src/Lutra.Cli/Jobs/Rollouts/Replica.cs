@@ -37,7 +37,7 @@ internal sealed class Replica(
         using var bursts = new ChangeBursts(client, [.. environment.Ranges, .. store.Watched]);
         var history = new SettingsHistory(environment);
         var finder = new ChangeFinder(store, history, registration);
-        var turns = new TurnQueue(store, history, finder, registration);
+        var turns = new TurnQueue(store, history, finder, registration, options.ReadyTimeout);
         await using var replica = new Replica(store, finder, turns, registration, supervisor, options);
         return await replica.FollowAsync(await finder.FirstSettingsAsync(state, supervisor.Stopping), bursts);
     }
@@ -131,7 +131,7 @@ internal sealed class Replica(
         reading.CancelAfter(CrashReadTimeout);
         try
         {
-            var current = await finder.StillRollingOutAsync(turn.Settings, reading.Token);
+            var current = await finder.StillRollingOutAsync(turn, reading.Token);
             return current is null || supervisor.Stopping.IsCancellationRequested ? null : turn with { Settings = current };
         }
         catch (Exception failure) when (failure is LutraException or OperationCanceledException)

@@ -4,7 +4,10 @@ using Lutra.Documents;
 
 namespace Lutra.Cli.Jobs.Rollouts;
 
-internal sealed record RolloutOptions(string Prefix, TimeSpan Grace, TimeSpan MinReady, string? Check, TimeSpan CheckTimeout);
+internal sealed record RolloutOptions(string Prefix, TimeSpan Grace, TimeSpan MinReady, string? Check, TimeSpan CheckTimeout)
+{
+    public TimeSpan ReadyTimeout => MinReady + CheckTimeout;
+}
 
 /// <summary>The options of <c>lutra run</c> for rollouts.</summary>
 internal sealed class RolloutFlags

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Lutra.Cli.Input;
 
 namespace Lutra.Cli.Jobs.Rollouts;
@@ -15,7 +16,8 @@ internal sealed record Turn(HeldLease Lease, SettingsVersion Settings, SettingsV
 }
 
 /// <summary>Waits for the rollout's lock, and does all that needs the store before a program is stopped.</summary>
-internal sealed class TurnQueue(RolloutStore store, SettingsHistory history, ChangeFinder finder, Registration registration)
+internal sealed class TurnQueue(
+    RolloutStore store, SettingsHistory history, ChangeFinder finder, Registration registration, TimeSpan readyTimeout)
 {
     private const int InterruptionsMax = 2;
     private const string InterruptedReason =
@@ -25,6 +27,7 @@ internal sealed class TurnQueue(RolloutStore store, SettingsHistory history, Cha
     public async Task<Turn?> NextAsync(ProgramRun program, CancellationToken cancellationToken)
     {
         long? request = null;
+        Stopwatch? givingWay = null;
         var name = TextFormat.ToBytes(registration.Report.Name);
         while (await finder.FindAsync(program, cancellationToken) is not null)
         {
@@ -54,7 +57,11 @@ internal sealed class TurnQueue(RolloutStore store, SettingsHistory history, Cha
             if (others.Count == 0 || others.Any(other => other.Serving))
                 return false;
             request ??= await store.RequestReportsAsync(cancellationToken);
-            return others.Any(other => !other.IsSettled() || other.Answers < request);
+
+            // Replicas in a crash loop are always starting, and this change may be their cure.
+            var mayBecomeReady = (givingWay ??= Stopwatch.StartNew()).Elapsed < readyTimeout;
+            return others.Any(other =>
+                other.State == ReplicaReport.Starting ? mayBecomeReady : !other.IsSettled() || other.Answers < request);
         }
     }
 
