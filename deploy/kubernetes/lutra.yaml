@@ -23,7 +23,7 @@ data:
   members: "3"
   join: "false"
   acceptOlderCopy: "false"
-  pods: "bdea9d0e0c651f9f"
+  pods: "d18aee164e1ae6c0"
 ---
 # Source: lutra/templates/services.yaml
 apiVersion: v1
