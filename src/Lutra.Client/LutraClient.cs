@@ -106,7 +106,7 @@ public sealed class LutraClient : ILutraClient, ITokenClient, IDisposable
     public ValueTask<TransactionResult> TransactAsync(
         TransactionOperation transaction, WriteOptions options = default, CancellationToken cancellationToken = default)
     {
-        var (known, safety) = Prepare(options);
+        var (known, safety) = transaction.IsRead(options) ? (options, CallSafety.Read) : Prepare(options);
         return calls.RunAsync(safety, (endpoint, stop) => endpoint.TransactAsync(transaction, known, stop), cancellationToken);
     }
 

@@ -3,7 +3,19 @@ using System.Collections.Immutable;
 namespace Lutra;
 
 /// <summary>An operation that can be sent alone or inside a transaction.</summary>
-public abstract record Operation;
+public abstract record Operation
+{
+    /// <summary>Whether this is a range, or a transaction that has only ranges in all of its branches.</summary>
+    internal bool OnlyReads => this is RangeOperation
+        || (this is TransactionOperation transaction
+            && transaction.Then.All(static each => each is { OnlyReads: true })
+            && transaction.Else.All(static each => each is { OnlyReads: true }));
+
+    /// <summary>
+    /// Whether the store executes this as a read. With an idempotency key it goes through the log, which remembers its result.
+    /// </summary>
+    internal bool IsRead(WriteOptions options) => options.IdempotencyKey is null && OnlyReads;
+}
 
 /// <summary>
 /// Writes a key. With <paramref name="IgnoreValue"/> or <paramref name="IgnoreLease"/> the key must exist and keeps its value or lease.

@@ -58,8 +58,13 @@ internal sealed class GrpcEndpoint(EtcdConnection server, RestEndpoint rest, boo
     }
 
     public ValueTask<TransactionResult> TransactAsync(
-        TransactionOperation transaction, WriteOptions options = default, CancellationToken cancellationToken = default) =>
-        server.WriteAsync(Keys + "Txn", EtcdRequests.Of(transaction), Pb.TxnResponse.Parser, EtcdReplies.ToResult, options, cancellationToken);
+        TransactionOperation transaction, WriteOptions options = default, CancellationToken cancellationToken = default)
+    {
+        var request = EtcdRequests.Of(transaction);
+        return transaction.IsRead(options)
+            ? server.ReadAsync(Keys + "Txn", request, Pb.TxnResponse.Parser, EtcdReplies.ToResult, cancellationToken)
+            : server.WriteAsync(Keys + "Txn", request, Pb.TxnResponse.Parser, EtcdReplies.ToResult, options, cancellationToken);
+    }
 
     public ValueTask<CompactResult> CompactAsync(Revision revision, CancellationToken cancellationToken = default) => server.WriteAsync(
         Keys + "Compact", new Pb.CompactionRequest { Revision = revision.Value }, Pb.CompactionResponse.Parser,

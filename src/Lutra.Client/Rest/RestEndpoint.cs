@@ -87,8 +87,10 @@ internal sealed class RestEndpoint(HttpClient http, Uri endpoint) : ILutraClient
         TransactionOperation transaction, WriteOptions options = default, CancellationToken cancellationToken = default)
     {
         using var content = Json(TransactionWriter.ToBody(transaction), LutraJson.Lenient.TransactionBody);
-        var answer = await WriteAsync(HttpMethod.Post, "/txn", content, options, cancellationToken).ConfigureAwait(false);
-        return Parse(answer, LutraJson.Lenient.TransactionReply, ReplyReader.ToResult, isWrite: true);
+        var isWrite = !transaction.IsRead(options);
+        var answer = await SendAsync(HttpMethod.Post, "/txn", content, options.IdempotencyKey, isWrite, cancellationToken)
+            .ConfigureAwait(false);
+        return Parse(Succeeded(answer, isWrite), LutraJson.Lenient.TransactionReply, ReplyReader.ToResult, isWrite);
     }
 
     public async ValueTask<CompactResult> CompactAsync(Revision revision, CancellationToken cancellationToken = default)

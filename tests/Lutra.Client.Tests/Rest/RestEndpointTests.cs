@@ -1,4 +1,5 @@
 using Lutra.Client.Connections;
+using Lutra.Client.Grpc;
 using Lutra.Client.Login;
 using Lutra.Client.Rest;
 using Lutra.Client.Tests.Support;
@@ -56,6 +57,18 @@ public sealed class RestEndpointTests
         var client = transport.Open(server.Endpoint);
         Assert.Contains("https://", (await Assert.ThrowsAsync<LutraException>(() => client.RangeAsync(Get).AsTask())).Message, StringComparison.Ordinal);
         Assert.Equal(LutraError.OutcomeUnknown, (await Assert.ThrowsAsync<LutraException>(() => client.PutAsync(Put).AsTask())).Error);
+    }
+
+    [Theory]
+    [InlineData(LutraTransport.Rest)]
+    [InlineData(LutraTransport.Grpc)]
+    public async Task A_transaction_that_only_reads_is_never_unknown(LutraTransport kind)
+    {
+        await using var server = new ScriptedSocket("", "");
+        await using IClientTransport transport = kind == LutraTransport.Rest ? new RestTransport() : new GrpcTransport();
+        var read = new TransactionOperation([], [Get], []);
+        var failure = await Assert.ThrowsAsync<LutraException>(() => transport.Open(server.Endpoint).TransactAsync(read).AsTask());
+        Assert.Equal(LutraError.Unavailable, failure.Error);
     }
 
     [Fact]

@@ -32,6 +32,19 @@ public sealed class CallLoopTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_that_only_reads_leaves_a_hanging_server_and_needs_no_key(bool addsKeys)
+    {
+        var get = new RangeOperation(KeyRange.Single(Put.Key));
+        var servers = new ScriptedTransport(Step.Hang, Step.Done);
+        await using var client = Client(servers, options => options with { AddIdempotencyKeys = addsKeys });
+        await Driven(client.Transaction().Then(get, new TransactionOperation([], [get], [get])).RunAsync().AsTask());
+        Assert.Equal(["a", "b"], servers.Asked);
+        Assert.Equal([null, null], servers.Keys);
+    }
+
     [Fact]
     public async Task A_compaction_whose_answer_is_lost_is_unknown_and_was_sent_once()
     {
@@ -190,6 +203,7 @@ public sealed class CallLoopTests
         client => client.PutAsync(Put, options).AsTask(),
         client => client.DeleteAsync(new DeleteOperation(KeyRange.All), options).AsTask(),
         client => client.TransactAsync(new TransactionOperation([], [Put], []), options).AsTask(),
+        client => client.Transaction().Then(Do.Get("a")).Else(new TransactionOperation([], [], [Put])).RunAsync(options).AsTask(),
     ];
 
     private LutraClient Client(ScriptedTransport servers, Func<LutraClientOptions, LutraClientOptions>? change = null)

@@ -16,7 +16,7 @@ internal static class OperationRunner
     /// <summary>Executes an operation up to the point where the keys of its result can be read in slices. Dispose the result.</summary>
     public static ValueTask<ResultReader> OpenAsync(
         NodeHost host, Caller caller, OperationRequest request, CancellationToken cancellationToken) =>
-        request.Write.IdempotencyKey is null && ReadOnlyTransaction.IsReadOnly(request.Operation)
+        request.Operation.IsRead(request.Write)
             ? OpenReadAsync(host, caller, request, cancellationToken)
             : OpenWriteAsync(host, caller, request, cancellationToken);
 

@@ -9,9 +9,6 @@ internal sealed class ReadOnlyTransaction(ReadState state, ResultReader reader, 
 {
     private int ranges;
 
-    public static bool IsReadOnly(Operation operation) =>
-        operation is RangeOperation || (operation is TransactionOperation transaction && transaction.Then.All(IsReadOnly) && transaction.Else.All(IsReadOnly));
-
     public async ValueTask<OperationResult> RunAsync(TransactionOperation transaction)
     {
         var succeeded = await AllHoldAsync(transaction.Compares).ConfigureAwait(false);
