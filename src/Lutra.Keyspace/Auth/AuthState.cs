@@ -119,6 +119,10 @@ public sealed class AuthState
     /// <summary>Whether <paramref name="stamp"/> is the <see cref="PasswordStamp"/> that the user has now.</summary>
     internal bool HasPassword(string name, ulong stamp) => PasswordStamp.Is(stamp) && Users.TryGetValue(name, out var user) && PasswordStamp.Of(user) == stamp;
 
+    /// <summary>The parts of a range that an authenticated caller may read, in order.</summary>
+    internal IReadOnlyList<KeyRange> ReadableWithin(in Caller caller, KeyRange range) =>
+        MayAll(caller) ? [range] : RightsOf(caller).Read.Within(range);
+
     /// <summary>Whether an authenticated caller needs no permissions.</summary>
     internal bool MayAll(in Caller caller) => !IsEnabled || caller.Kind == CallerKind.Inside || RightsOf(caller).IsRoot;
 

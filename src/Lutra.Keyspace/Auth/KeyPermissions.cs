@@ -40,6 +40,17 @@ internal sealed class KeyPermissions
         return end.IsEmpty || range.End is not { } asked || (!asked.IsEmpty && asked.Span.SequenceCompareTo(end.Span) <= 0);
     }
 
+    /// <summary>The permitted parts of a range, in order.</summary>
+    public IReadOnlyList<KeyRange> Within(KeyRange range)
+    {
+        var (from, end) = Whole(range);
+        return [.. ranges
+            .Select(one => (
+                From: one.From.Span.SequenceCompareTo(from.Span) > 0 ? one.From : from, End: IsLater(one.End, end) ? end : one.End))
+            .Where(part => part.End.IsEmpty || part.From.Span.SequenceCompareTo(part.End.Span) < 0)
+            .Select(part => new KeyRange(part.From, part.End))];
+    }
+
     /// <summary>Finds the end of the permitted range that contains a key; false if the key is not permitted.</summary>
     public bool TryFindEnd(ReadOnlySpan<byte> from, out ReadOnlyMemory<byte> end)
     {

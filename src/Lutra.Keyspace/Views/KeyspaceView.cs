@@ -127,8 +127,21 @@ public sealed class KeyspaceView : IDisposable
     public Configuration ConfigurationAt(LogIndex index) =>
         tables.TryGet(TableKeys.Configuration, index.Value, out _, out var bytes) ? Configuration.Decode(bytes.Span) : Configuration.Empty;
 
-    /// <inheritdoc cref="PrefixSizes.Of"/>
-    public IReadOnlyList<PrefixSize> LargestPrefixes(int countMax) => PrefixSizes.Of(tables, countMax);
+    /// <summary>Estimates the size of the current versions in a range. It reads a bounded number of blocks, and no large values.</summary>
+    internal long LiveBytesOf(KeyRange range) => (long)KeyUsage.Of(tables, range, withHistory: false).LiveBytes;
+
+    /// <inheritdoc cref="UsageSurvey.Step"/>
+    internal PrefixUsage? Step(UsageSurvey survey) => survey.Step(tables);
+
+    /// <summary>A sample of the versions in some ranges.</summary>
+    internal PrefixSizes SizesOf(IReadOnlyList<KeyRange> ranges) => PrefixSizes.Of(tables, prefixLength: 0, ranges);
+
+    /// <summary>Estimates which folders take the most space, history included, the largest first.</summary>
+    public IReadOnlyList<PrefixSize> LargestPrefixes(int countMax)
+    {
+        var sizes = SizesOf([KeyRange.All]);
+        return [.. sizes.Largest(withKeys: false, countMax).Select(one => new PrefixSize(one.Name, one.Usage.Bytes / sizes.Total.Bytes))];
+    }
 
     /// <summary>
     /// A hash of the whole state: equal on all nodes that applied the same entries, no matter what is flushed or merged. Reads everything

@@ -173,18 +173,17 @@ internal sealed class Table
     /// <summary>
     /// The block of entries at this offset. Null if something else is there, and for a few blocks that the index finds only by key.
     /// </summary>
-    /// <param name="skipsLarge">Leaves out a large value instead of reading it. A blob is never read.</param>
-    public Block? FindBlockAt(long offset, bool skipsLarge) =>
-        Newest.FindBlockAt(offset, skipsLarge || HasBlobs) ?? Older?.FindBlockAt(offset, skipsLarge || HasBlobs);
+    /// <remarks>A blob is not read: its block has only the key.</remarks>
+    public Block? FindBlockAt(long offset) => Newest.FindBlockAt(offset) ?? Older?.FindBlockAt(offset);
 
     /// <summary>The same for a position in several tables, as if they were concatenated.</summary>
     /// <returns>The index of the table, and its block.</returns>
-    public static (int Table, Block? Block) FindBlockIn(Table[] tables, long place, bool skipsLarge = false)
+    public static (int Table, Block? Block) FindBlockIn(Table[] tables, long place)
     {
         var table = 0;
         while (place >= tables[table].Record.LengthBytes)
             place -= tables[table++].Record.LengthBytes;
-        return (table, tables[table].FindBlockAt(place, skipsLarge));
+        return (table, tables[table].FindBlockAt(place));
     }
 
     public TableFilter Filter() =>

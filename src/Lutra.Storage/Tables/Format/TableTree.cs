@@ -85,7 +85,7 @@ internal sealed class TableTree(Table table, TreeRoot start)
     }
 
     /// <inheritdoc cref="Table.FindBlockAt"/>
-    public Block? FindBlockAt(long offset, bool skipsLarge)
+    public Block? FindBlockAt(long offset)
     {
         var scan = new ScanMemory();
         var block = Root();
@@ -101,7 +101,7 @@ internal sealed class TableTree(Table table, TreeRoot start)
             }
             if (level == IndexLevels - 1 && handle.Offset > offset)
                 return null;
-            if (level == IndexLevels - 1 && handle.IsLarge && skipsLarge)
+            if (level == IndexLevels - 1 && handle.IsLarge && table.HasBlobs)
                 return BlockBuilder.OfKey(block.Key(child), block.Version(child));
             block = Child(block, child, scan);
         }
@@ -132,7 +132,7 @@ internal sealed class TableTree(Table table, TreeRoot start)
         : block.IsReference(0) ? throw Damaged("a large block has a blob reference")
         : block;
 
-    private BlockHandle Handle(Block index, int entry)
+    public BlockHandle Handle(Block index, int entry)
     {
         var value = index.ValueSpan(entry);
         return value.Length - BlockHandle.SizeBytes is 0 or BlobReference.HeadBytes

@@ -1,42 +1,89 @@
 namespace Lutra.Storage.Tables;
 
-/// <summary>Takes entries at even distances from everything that is stored, to estimate which keys use the space.</summary>
-internal static class SpaceSample
+/// <summary>An entry of a <see cref="SpaceSample"/>.</summary>
+/// <param name="Weight">The number of entries like it that it represents.</param>
+/// <param name="Run">The index of the run that has it; 0 also for a memtable or a blob table.</param>
+internal readonly record struct SampledEntry(byte[] Key, ulong Version, int ValueBytes, double Weight, int Run = 0)
 {
-    private const int BlocksMax = 512;
-    private const int EntriesMax = 4096;
+    /// <summary>The header of an entry in a block, and its offset.</summary>
+    public const int OverheadBytes = Block.EntryHeaderBytes + sizeof(int);
 
-    // About the size of a block: a small store has fewer than the maximum.
-    private const int BlockBytes = 8 * 1024;
+    public long Bytes => OverheadBytes + Key.Length + ValueBytes;
+}
 
-    /// <returns>Keys, each with the number of bytes that it represents.</returns>
-    public static IEnumerable<(byte[] Key, long Bytes)> Of(TableVersion version, uint visible)
+/// <summary>
+/// A weighted sample of the entries in a range of keys. Its cost and its relative error depend on the size of the sample, not on that of
+/// the range or the store. A range that fits into the sample is taken whole. Large values are not read.
+/// </summary>
+internal sealed record SpaceSample(List<SampledEntry> Entries, bool IsWhole)
+{
+    private const int EntriesPerBlock = 4;
+
+    /// <param name="to">The key after the range; null: it has no end.</param>
+    /// <param name="blocksMax">About the number of blocks to read on each level of the trees.</param>
+    /// <param name="withOlder">False leaves out versions that are known to have been replaced. Others may have been, too.</param>
+    public static SpaceSample Of(TableVersion version, uint visible, byte[] from, byte[]? to, int blocksMax, bool withOlder)
     {
-        foreach (var sample in OfMemtable(version.Active, visible))
-            yield return sample;
-        foreach (var sample in version.Waiting.SelectMany(memtable => OfMemtable(memtable, uint.MaxValue)))
-            yield return sample;
+        var trees = new TreeSample(from, to, blocksMax);
+        AddTables(version.ReadableRuns.SelectMany((run, index) => run.Tables.Select(table => (table, index))));
 
-        var lengthBytes = version.Tables.Sum(table => table.Record.LengthBytes);
-        var stepBytes = Math.Max(BlockBytes, lengthBytes / BlocksMax);
-        for (var place = stepBytes / 2; place < lengthBytes; place += stepBytes)
+        // A sample of blocks can miss the few references that stand for most of the bytes. The blob tables have the true proportions.
+        if (trees.IsWhole)
+            trees.Entries.AddRange(trees.References);
+        else
+            AddTables(version.Blobs.Tables.Select(table => (table, 0)));
+
+        var entries = trees.Entries;
+        foreach (var cursor in version.OpenMemtables(visible))
         {
-            if (Table.FindBlockIn(version.Tables, place, skipsLarge: true) is not (var table, { Count: > 0 } block))
-                continue;
-            var key = block.Key(block.Count / 2);
-            yield return ((version.Tables[table].HasBlobs ? BlobReference.KeyOf(key) : key).ToArray(), stepBytes);
+            byte[] key = [];
+            for (cursor.Seek(from, ulong.MaxValue); cursor.IsValid && trees.IsBeforeEnd(cursor.Key); cursor.Next())
+            {
+                key = cursor.Key.SequenceEqual(key) ? key : cursor.Key.ToArray();
+                entries.Add(new SampledEntry(key, cursor.Version, cursor.Value.Length, 1));
+            }
+        }
+
+        // Sampled apart, so that much history does not make the estimate of the current versions coarse.
+        var (newest, older) = SplitByAge(entries);
+        var entriesMax = blocksMax * EntriesPerBlock;
+        List<SampledEntry> chosen = [.. Thin(newest, entriesMax), .. withOlder ? Thin(older, entriesMax) : []];
+        chosen.RemoveAll(entry => IsCopied(version, entry));
+        return new SpaceSample(chosen, trees.IsWhole && newest.Count <= entriesMax && (!withOlder || older.Count <= entriesMax));
+
+        void AddTables(IEnumerable<(Table Table, int Run)> tables)
+        {
+            trees.Add(tables, ofOlder: false);
+            if (withOlder)
+                trees.Add(tables, ofOlder: true);
         }
     }
 
-    private static IEnumerable<(byte[] Key, long Bytes)> OfMemtable(Memtable memtable, uint visible)
+    private static IEnumerable<SampledEntry> Thin(List<SampledEntry> entries, int countMax) =>
+        SizeSampling.Choose(entries, entry => entry.Bytes * entry.Weight, countMax)
+            .Select(chosen => chosen.Item with { Weight = chosen.Item.Weight * chosen.Factor });
+
+    private static (List<SampledEntry> Newest, List<SampledEntry> Older) SplitByAge(List<SampledEntry> entries)
     {
-        var step = 1 + (Math.Min(memtable.Count, visible) / EntriesMax);
-        var cursor = new MemtableCursor(memtable, visible);
-        cursor.Seek([], ulong.MaxValue);
-        for (var at = 0L; cursor.IsValid; cursor.Next(), at++)
+        var hashes = entries.ConvertAll(entry => KeyHash.Of(entry.Key));
+        var versions = new Dictionary<ulong, ulong>(entries.Count);
+        for (var at = 0; at < entries.Count; at++)
+            versions[hashes[at]] = Math.Max(entries[at].Version, versions.GetValueOrDefault(hashes[at]));
+        List<SampledEntry> newest = new(versions.Count), older = [];
+        for (var at = 0; at < entries.Count; at++)
+            (entries[at].Version == versions[hashes[at]] ? newest : older).Add(entries[at]);
+        return (newest, older);
+    }
+
+    /// <summary>Until a merge ends, the entries that it has written are in two runs.</summary>
+    private static bool IsCopied(TableVersion version, SampledEntry entry)
+    {
+        var hash = KeyHash.Of(entry.Key);
+        for (var run = 0; run < entry.Run; run++)
         {
-            if (at % step == 0)
-                yield return (cursor.Key.ToArray(), step * (cursor.Key.Length + cursor.Value.Length));
+            if (version.Runs[run].TryGet(entry.Key, hash, entry.Version, ValuePart.None, out var found) && found.Version == entry.Version)
+                return true;
         }
+        return false;
     }
 }

@@ -45,6 +45,9 @@ internal sealed class TableVersion
     /// <summary>The same tables without the blob tables, newest first.</summary>
     public TableRun[] Runs { get; }
 
+    /// <summary>None while a store that was cleared has not been flushed.</summary>
+    public TableRun[] ReadableRuns => readableRuns;
+
     public BlobTables Blobs { get; }
 
     /// <summary>The runs, and the blob tables as one more.</summary>
@@ -131,6 +134,10 @@ internal sealed class TableVersion
 
     /// <summary>The size of tables and memtables.</summary>
     public long EstimatedBytes => Active.EntryBytes + Waiting.Sum(memtable => (long)memtable.EntryBytes) + Tables.Sum(table => table.Record.LengthBytes);
+
+    /// <summary>Newest first.</summary>
+    public IEnumerable<EntryCursor> OpenMemtables(uint visible) =>
+        readableWaiting.Select(memtable => new MemtableCursor(memtable, uint.MaxValue)).Prepend(new MemtableCursor(Active, visible));
 
     /// <summary>Newest first.</summary>
     public EntryCursor[] OpenCursors(uint visible, ScanMemory? scan)

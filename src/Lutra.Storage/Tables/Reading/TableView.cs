@@ -65,8 +65,13 @@ public sealed class TableView : IDisposable
     /// <summary>The approximate size of a full scan.</summary>
     public long EstimatedBytes => Held.EstimatedBytes;
 
+    /// <summary>Keys from everything that is stored, each with the number of bytes that it represents.</summary>
+    public IEnumerable<(byte[] Key, long Bytes)> SampleSpace() =>
+        Sample([], null, blocksMax: 512, withOlder: true).Entries.Select(entry => (entry.Key, (long)(entry.Bytes * entry.Weight)));
+
     /// <inheritdoc cref="SpaceSample.Of"/>
-    public IEnumerable<(byte[] Key, long Bytes)> SampleSpace() => SpaceSample.Of(Held, visible);
+    internal SpaceSample Sample(byte[] from, byte[]? to, int blocksMax, bool withOlder) =>
+        SpaceSample.Of(Held, visible, from, to, blocksMax, withOlder);
 
     /// <summary>
     /// A reader skipped entries that a merge would drop. They may take too little space to cause one, like the tombstones at the head of a
