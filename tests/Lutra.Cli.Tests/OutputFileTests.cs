@@ -24,6 +24,7 @@ public sealed class OutputFileTests : IDisposable
     [Fact]
     public async Task A_link_keeps_pointing_to_its_file()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Symbolic links need a privilege.");
         var (link, file) = (Path.Combine(folder, "link"), Path.Combine(folder, "file"));
         File.CreateSymbolicLink(link, "file");
         await OutputFile.WriteAsync(Path.GetRelativePath(Environment.CurrentDirectory, link), async output => await output.WriteAsync("1"u8.ToArray()));

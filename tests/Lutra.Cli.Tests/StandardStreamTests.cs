@@ -8,6 +8,7 @@ public sealed class StandardStreamTests
     [Fact]
     public void A_reader_that_has_gone_is_told_apart_from_a_full_disk()
     {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux has /dev/full.");
         using var writer = new AnonymousPipeServerStream(PipeDirection.Out);
         writer.DisposeLocalCopyOfClientHandle();
         Assert.True(FailureOf((int)writer.SafePipeHandle.DangerousGetHandle()).ReaderHasGone);
