@@ -38,6 +38,16 @@ public sealed partial class CheckScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task A_workflow_runs_every_step_of_the_full_tier()
+    {
+        var steps = (await checkout.RunAsync("./check", "full", "unknown")).Output.Split("tier are: ")[1].Split(' ');
+        var workflow = File.ReadAllText(Path.Combine(Repository.Root(), ".github/workflows/full.yml"));
+        Assert.Contains(".ci/run full build ${{ matrix.steps }}", workflow, StringComparison.Ordinal);
+        var named = workflow.Split("steps:")[1].Split("uses:")[0].Split([' ', '\n']);
+        Assert.Equal(["build"], steps.Select(step => step.Split('-')[0]).Except(named));
+    }
+
+    [Fact]
     public async Task The_parts_of_the_full_tier_cover_every_test_and_mutant()
     {
         Assert.Equal(0, (await checkout.RunAsync("./check", "full")).ExitCode);

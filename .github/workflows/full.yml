@@ -1,0 +1,25 @@
+# Every step of the full tier. The name of a step selects all its parts.
+name: full
+
+on:
+  schedule:
+    - cron: '17 2 * * 0'
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  full:
+    strategy:
+      fail-fast: false
+      matrix:
+        steps:
+          - format files tests determinism models
+          - packages acceptance
+          - packages faults simulation
+          - mutants
+    uses: ./.github/workflows/check.yml
+    with:
+      command: .ci/run full build ${{ matrix.steps }}
