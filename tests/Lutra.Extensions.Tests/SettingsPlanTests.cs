@@ -35,6 +35,31 @@ public sealed class SettingsPlanTests
     }
 
     [Fact]
+    public async Task A_preview_writes_nothing_and_is_refused_once_a_setting_has_changed()
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
+        var first = await node.ApplySettingsAsync("shop", """{"a": 1, "b": 1}""");
+        var preview = await node.PreviewSettingsAsync("shop", """{"a": 2}""");
+        Assert.Equal((first, "shop/b"), (node.Revision, Assert.Single(preview.Kept).KeyText()));
+
+        var other = await node.PutAsync("shop/c", "1");
+        Assert.Null(await preview.TryApplyAsync());
+        Assert.Equal(other.Revision, node.Revision);
+
+        await node.ApplySettingsAsync("shop", """{"a": 2}""", prune: true);
+        Assert.Equal("""{"a":"2"}""", string.Concat((await node.ReadSettingsAsync("shop")).Where(each => !char.IsWhiteSpace(each))));
+    }
+
+    [Fact]
+    public async Task Replicas_that_apply_the_same_document_at_once_write_it_once()
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
+        var before = node.Revision;
+        var revisions = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => node.ApplySettingsAsync("shop/", """{"a": 1}""").AsTask()));
+        Assert.All(revisions, revision => Assert.Equal(before.Next, revision));
+    }
+
+    [Fact]
     public async Task Pruning_spares_neighbours_and_leased_keys_which_may_also_come_meanwhile()
     {
         await using var node = await LutraNode.StartInMemoryAsync();

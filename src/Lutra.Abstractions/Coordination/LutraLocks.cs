@@ -21,6 +21,17 @@ public sealed class LutraLocks
     public ValueTask<HeldLock?> TryAcquireAsync(string name, HoldOptions? options = null, CancellationToken cancellationToken = default) =>
         TryAcquireWithinAsync(name, TimeSpan.Zero, options, cancellationToken);
 
+    /// <summary>Lists the holder and the waiters of a lock, or the leader and the other candidates of an election.</summary>
+    /// <exception cref="LutraException">The name is empty, or the store is unavailable or denies the read.</exception>
+    public async ValueTask<LockStatus> StatusAsync(string name, CancellationToken cancellationToken = default)
+    {
+        List<KeyValue> entries = [];
+        var pages = new LockQueue(client, name).ReadAsync(newestFirst: false, default, keysOnly: false, cancellationToken);
+        await foreach (var page in pages.ConfigureAwait(false))
+            entries.AddRange(page.Entries);
+        return new LockStatus(entries);
+    }
+
     /// <summary>Waits for the lock, and returns null if others still have it after the timeout. A free lock is always acquired.</summary>
     /// <param name="timeout">From zero to 49 days, or <see cref="Timeout.InfiniteTimeSpan"/>. Requests to the store have their own timeout.</param>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>

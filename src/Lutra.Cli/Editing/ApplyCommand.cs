@@ -43,8 +43,7 @@ internal sealed class ApplyCommand : ClientCommand
             throw new LutraException(LutraError.InvalidArgument, $"--prefix needs a value, but is followed by {given}.");
 
         var document = await DocumentFile.ReadAsync(parsed.GetRequiredValue(file), parsed.GetValue(format), cancellationToken);
-        var stored = await StoredSettings.ReadAsync(client, given, default, default, cancellationToken);
-        var plan = new SettingsPlan(stored, document, options.Prunes(parsed));
+        var plan = await SettingsPreview.CreateAsync(client, given, document, options.Prunes(parsed), cancellationToken);
 
         // Standard output has only JSON, if that was asked for.
         var text = writer.IsJson ? Console.Error : Console.Out;
@@ -55,25 +54,26 @@ internal sealed class ApplyCommand : ClientCommand
         var writes = plan.Changes.Count > 0 && !options.IsDryRun(parsed);
         if (writes && !await options.ConfirmAsync(parsed, plan.Changes.Count, cancellationToken))
             return ExitCode.Error;
-        if ((writes ? await WriteAsync(client, plan, cancellationToken) : stored) is not { } after)
+        if ((writes ? await WriteAsync(plan, cancellationToken) : plan.Revision) is not { } revision)
         {
-            ErrorOutput.Write($"Keys under {SettingNames.Quote(stored.Prefix)} changed meanwhile. Nothing was written; apply it again.");
+            var folder = SettingNames.Quote(SettingNames.Folder(given));
+            ErrorOutput.Write($"Keys under {folder} changed meanwhile. Nothing was written; apply it again.");
             return ExitCode.CompareFailed;
         }
 
-        var advice = CanUndo(client) ? $" To take it back: lutra undo {after.Revision}" : "";
+        var advice = CanUndo(client) ? $" To take it back: lutra undo {revision}" : "";
         if (writes)
-            await text.WriteLineAsync($"Applied as revision {after.Revision}.{advice}");
+            await text.WriteLineAsync($"Applied as revision {revision}.{advice}");
         if (writer.IsJson)
-            ResultWriter.Json(JsonOf(plan, after.Revision, writes));
+            ResultWriter.Json(JsonOf(plan, revision, writes));
         return ExitCode.Ok;
     }
 
-    private static async Task<StoredSettings?> WriteAsync(ILutraClient client, SettingsPlan plan, CancellationToken cancellationToken)
+    private static async Task<Revision?> WriteAsync(SettingsPreview plan, CancellationToken cancellationToken)
     {
         try
         {
-            return await plan.WriteAsync(client, cancellationToken);
+            return await plan.TryApplyAsync(cancellationToken);
         }
         catch (LutraException refused) when (refused.Error == LutraError.TooLarge)
         {
@@ -90,7 +90,7 @@ internal sealed class ApplyCommand : ClientCommand
         change.Before is { } before ? ResultWriter.Text(before.Value.Span) : null,
         change.After is { } after ? ResultWriter.Text(after.Value.Span) : null);
 
-    private static IEnumerable<string> NotesOf(SettingsPlan plan, SettingsDocument document, bool canUndo)
+    private static IEnumerable<string> NotesOf(SettingsPreview plan, SettingsDocument document, bool canUndo)
     {
         KeyValue[] puts = [.. plan.Changes.Select(each => each.After).OfType<KeyValue>()];
         if (Describe(puts.Where(each => each.KeyText().Contains(SettingNames.EscapedSlash, StringComparison.Ordinal))) is { } escaped)
@@ -117,7 +117,7 @@ internal sealed class ApplyCommand : ClientCommand
         };
     }
 
-    private static JsonObject JsonOf(SettingsPlan plan, Revision revision, bool isApplied) => new()
+    private static JsonObject JsonOf(SettingsPreview plan, Revision revision, bool isApplied) => new()
     {
         ["revision"] = revision.Value,
         ["applied"] = isApplied,

@@ -64,21 +64,19 @@ internal sealed class LockCommand : JobCommand
     private static async Task<ExitCode> ShowAsync(
         ILutraClient client, string name, ResultWriter writer, CancellationToken cancellationToken)
     {
-        List<KeyValue> entries = [];
-        await foreach (var page in new LockQueue(client, name).ReadAsync(newestFirst: false, default, keysOnly: false, cancellationToken))
-            entries.AddRange(page.Entries);
+        var status = await client.Locks.StatusAsync(name, cancellationToken);
         if (writer.IsJson)
         {
             ResultWriter.Json(new JsonObject
             {
                 ["name"] = name,
-                ["holder"] = entries.Select(JsonOf).FirstOrDefault(),
-                ["waiters"] = new JsonArray([.. entries.Skip(1).Select(JsonOf)]),
+                ["holder"] = status.Holder is null ? null : JsonOf(status.Holder),
+                ["waiters"] = new JsonArray([.. status.Waiters.Select(JsonOf)]),
             });
         }
-        else if (entries.Count > 0)
+        else if (status.Holder is { } holder)
         {
-            writer.CompactRows(["state", "value", "token", "lease"], entries.Select((entry, at) => new[]
+            writer.CompactRows(["state", "value", "token", "lease"], status.Waiters.Prepend(holder).Select((entry, at) => new[]
             {
                 at == 0 ? "holder" : "waiter", ResultWriter.Text(entry.Value.Span), $"{entry.CreateRevision.Value}", $"{entry.Lease}",
             }));

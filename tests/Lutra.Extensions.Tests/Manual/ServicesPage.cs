@@ -44,7 +44,24 @@ internal static class ServicesPage
         var (locks, cancellationToken) = (app.Services.GetRequiredService<IDistributedLockProvider>(), CancellationToken.None);
         await using (var handle = await locks.AcquireLockAsync("locks/invoices", cancellationToken: cancellationToken))
             await WriteInvoicesAsync(handle.HandleLostToken);
+        await ChangeSettingsAsync(app.Services.GetRequiredService<ILutraClient>());
         await app.StopAsync();
+    }
+
+    private static async Task ChangeSettingsAsync(ILutraClient store)
+    {
+        var status = await store.Locks.StatusAsync("locks/invoices");
+        Console.WriteLine($"Fencing token {status.Holder?.CreateRevision}, {status.Waiters.Count} waiting");
+
+        await store.ApplySettingsAsync("shop/", """{ "Mail": { "Host": "mail1", "Port": 25 } }""");
+        var json = await store.ReadSettingsAsync("shop/");
+        var preview = await store.PreviewSettingsAsync("shop/", json.Replace("mail1", "mail2"), prune: true);
+        foreach (var change in preview.Changes)
+            Console.WriteLine($"{change.Before?.Text()} -> {change.After?.Text()}");
+        var revision = await preview.TryApplyAsync();
+
+        var host = await store.GetAsync("shop/Mail/Host");
+        Assert.Equal(("mail2", revision, 1, 1), (host!.Text(), host!.ModRevision, preview.Changes.Count, preview.Unchanged));
     }
 
     private static ValueTask<string> GreetAsync(string name, CancellationToken cancellationToken) =>
