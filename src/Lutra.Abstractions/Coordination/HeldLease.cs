@@ -5,6 +5,9 @@ namespace Lutra;
 /// </summary>
 public sealed class HeldLease : IAsyncDisposable
 {
+    /// <summary>The time to live of a lease that the store does not let expire. It is still renewed, to notice a revocation.</summary>
+    internal const long EndlessTtlSeconds = 9_000_000_000;
+
     // Fractions of the time to live: the retry interval, and how much earlier than the servers the lease counts as lost here, because
     // clocks run at different speeds.
     private const int RetriesPerLife = 20;
@@ -27,7 +30,7 @@ public sealed class HeldLease : IAsyncDisposable
         this.client = client;
         time = options.Time;
         Id = granted.Lease;
-        life = TimeSpan.FromSeconds(granted.TtlSeconds);
+        life = TimeSpan.FromSeconds(granted.TtlSeconds == EndlessTtlSeconds ? options.TtlSeconds : granted.TtlSeconds);
         aliveSince = askedAt;
         if (time == TimeProvider.System)
             LeaseWatchdog.Add(this);
@@ -61,7 +64,7 @@ public sealed class HeldLease : IAsyncDisposable
         options ??= new HoldOptions();
         var askedAt = options.Time.GetTimestamp();
         var granting = client is IEmbeddedStore own
-            ? own.GrantHeldLeaseAsync(options.TtlSeconds, cancellationToken)
+            ? own.GrantHeldLeaseAsync(options, cancellationToken)
             : client.GrantLeaseAsync(options.TtlSeconds, cancellationToken: cancellationToken);
         return new HeldLease(client, await granting.ConfigureAwait(false), options, askedAt);
     }
@@ -153,7 +156,8 @@ public sealed class HeldLease : IAsyncDisposable
         try
         {
             var status = await client.KeepAliveAsync(Id, either.Token).ConfigureAwait(false);
-            life = TimeSpan.FromSeconds(status.TtlSeconds);
+            if (status.TtlSeconds != EndlessTtlSeconds)
+                life = TimeSpan.FromSeconds(status.TtlSeconds);
             Volatile.Write(ref aliveSince, askedAt);
             lastFailure = null;
             return true;

@@ -15,6 +15,9 @@ public sealed record HoldOptions
     /// <summary>More frequent renewals leave more of the time to live for an outage.</summary>
     internal int RenewalsPerLife { get; init; } = 3;
 
+    /// <summary>The holder is a hosted service, which a test cannot reach to renew its lease when it advances a fake clock.</summary>
+    internal bool IsOfService { get; init; }
+
     internal long TtlSeconds => TimeToLive >= TimeSpan.FromSeconds(2) && TimeToLive <= TimeSpan.FromDays(365)
         ? (long)Math.Ceiling(TimeToLive.TotalSeconds)
         : throw new LutraException(LutraError.InvalidArgument, $"The time to live is {TimeToLive}, but must be from two seconds to a year.");

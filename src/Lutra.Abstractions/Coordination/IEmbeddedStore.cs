@@ -14,5 +14,6 @@ internal interface IEmbeddedStore
     /// <summary>The quota or the size of the disk, whichever is less; null without either.</summary>
     long? CapacityBytes { get; }
 
-    ValueTask<GrantLeaseResult> GrantHeldLeaseAsync(long ttlSeconds, CancellationToken cancellationToken);
+    /// <summary>Under a test's clock, the lease may have <see cref="HeldLease.EndlessTtlSeconds"/> instead of what was asked for.</summary>
+    ValueTask<GrantLeaseResult> GrantHeldLeaseAsync(HoldOptions options, CancellationToken cancellationToken);
 }

@@ -8,7 +8,7 @@ namespace Lutra.Extensions.Hosting;
 internal sealed class LeaderServiceHost<TService>(IServiceProvider services, string name, LeaderServiceOptions options, ILogger<TService> logger) : BackgroundService
     where TService : class, ILeaderService
 {
-    private readonly HoldOptions hold = new() { TimeToLive = options.TimeToLive };
+    private readonly HoldOptions hold = new() { TimeToLive = options.TimeToLive, IsOfService = true };
     private readonly LeaderServiceFailures failures = services.GetRequiredService<LeaderServiceFailures>();
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -377,8 +377,14 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
 
     long? IEmbeddedStore.CapacityBytes => new[] { Options.QuotaBytes, Reporter.MeasureDisk()?.TotalBytes }.Where(bytes => bytes > 0).Min();
 
-    ValueTask<GrantLeaseResult> IEmbeddedStore.GrantHeldLeaseAsync(long ttlSeconds, CancellationToken cancellationToken) =>
-        processLeases.GrantAsync(ttlSeconds, cancellationToken);
+    ValueTask<GrantLeaseResult> IEmbeddedStore.GrantHeldLeaseAsync(HoldOptions options, CancellationToken cancellationToken)
+    {
+        // A holder that renews by the real clock cannot keep up with a test's. It ends with this node, so its lease need not expire.
+        var ttlSeconds = options.TtlSeconds;
+        var isSpared = testClock is not null && options.Time == TimeProvider.System
+            && (options.IsOfService || Options.Tuning.Leases.SparesHolders);
+        return processLeases.GrantAsync(isSpared ? HeldLease.EndlessTtlSeconds : ttlSeconds, cancellationToken);
+    }
 
     internal NodeLifecycle Lifecycle { get; }
 
