@@ -14,6 +14,7 @@ builder.AddLutraNode();
 builder.Services.AddLutraHybridCache(options => options.JsonSerializerOptions = ShopJson.Default.Options);
 builder.Services.AddLutraOutputCache();
 builder.Services.AddLeaderService<Reporting>("leaders/reporting");
+builder.Services.AddScheduledJob<Closing>("jobs/closing", "@daily");
 builder.Services.AddDataProtection().SetApplicationName("shop").PersistKeysToLutra();
 builder.Services.AddHealthChecks().AddLutra();
 builder.Services.ConfigureHttpJsonOptions(options => options.SerializerOptions.TypeInfoResolverChain.Insert(0, ShopJson.Default));

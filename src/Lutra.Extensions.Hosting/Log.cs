@@ -45,4 +45,25 @@ internal static partial class Log
     [LoggerMessage(13, LogLevel.Warning,
         "The cache '{Prefix}' has no space for invalidations. Each one empties the replicas' memory until the history is compacted.")]
     public static partial void CacheOverdrawn(this ILogger logger, string prefix);
+
+    [LoggerMessage(30, LogLevel.Information, "The job '{Name}' now has the schedule '{Schedule}', and is next due at {Due:u}.")]
+    public static partial void JobScheduled(this ILogger logger, string name, string schedule, DateTimeOffset due);
+
+    [LoggerMessage(31, LogLevel.Information, "The job '{Name}' has finished its run of {Due:u}.")]
+    public static partial void JobSucceeded(this ILogger logger, string name, DateTimeOffset due);
+
+    [LoggerMessage(32, LogLevel.Error, "The job '{Name}' has failed in its run of {Due:u}, at attempt {Attempt}.")]
+    public static partial void JobFailed(this ILogger logger, Exception failure, string name, DateTimeOffset due, int attempt);
+
+    [LoggerMessage(33, LogLevel.Warning, "The job '{Name}' was interrupted in its run of {Due:u}.")]
+    public static partial void JobInterrupted(this ILogger logger, Exception? failure, string name, DateTimeOffset due);
+
+    [LoggerMessage(34, LogLevel.Warning, "The job '{Name}' has missed its runs since {First:u}. The run of {Due:u} replaces them.")]
+    public static partial void JobRunsMissed(this ILogger logger, string name, DateTimeOffset first, DateTimeOffset due);
+
+    [LoggerMessage(35, LogLevel.Warning, "The job '{Name}' skips its run of {Due:u}, which would be later than MaxLateness allows.")]
+    public static partial void JobRunSkipped(this ILogger logger, string name, DateTimeOffset due);
+
+    [LoggerMessage(36, LogLevel.Error, "{Warning}")]
+    public static partial void JobNeedsAttention(this ILogger logger, string warning);
 }

@@ -3,7 +3,7 @@ using Lutra.Documents;
 
 namespace Lutra;
 
-/// <summary>Reads and writes the keys under a prefix as one JSON document, as <c>lutra get --format</c> and <c>lutra apply</c> do.</summary>
+/// <summary>Reads and writes the keys under a prefix as one JSON document, as <c>lutra get</c> and <c>lutra apply</c> do.</summary>
 public static class SettingsExtensions
 {
     private const int AttemptsMax = 10;
@@ -20,7 +20,7 @@ public static class SettingsExtensions
 
     /// <summary>Finds the changes that would make a prefix match a JSON document. Nothing is written.</summary>
     /// <param name="prefix">Such as <c>shop/</c>. A missing slash is added.</param>
-    /// <param name="json">A document such as <c>appsettings.json</c>. Its setting <c>Mail:Host</c> is the key <c>shop/Mail/Host</c>.</param>
+    /// <param name="json">Such as <c>appsettings.json</c>. Its setting <c>Mail:Host</c> is the key <c>shop/Mail/Host</c>.</param>
     /// <param name="prune">Also delete the keys under the prefix that the document lacks, unless they have a lease.</param>
     /// <exception cref="LutraException">
     /// The document is invalid or too large, pruning was asked for with an empty document or prefix, or the read failed.

@@ -5,8 +5,10 @@ using Microsoft.Extensions.Logging;
 namespace Lutra.Extensions.Hosting;
 
 /// <summary>Takes part in the election of a leader service and runs it while this process leads.</summary>
-internal sealed class LeaderServiceHost<TService>(IServiceProvider services, string name, LeaderServiceOptions options, ILogger<TService> logger) : BackgroundService
-    where TService : class, ILeaderService
+/// <param name="resolve">Finds the service in the scope of a run.</param>
+internal sealed class LeaderServiceHost(
+    IServiceProvider services, string name, LeaderServiceOptions options, Func<IServiceProvider, ILeaderService> resolve, ILogger logger)
+    : BackgroundService
 {
     private readonly HoldOptions hold = new() { TimeToLive = options.TimeToLive, IsOfService = true };
     private readonly LeaderServiceFailures failures = services.GetRequiredService<LeaderServiceFailures>();
@@ -53,7 +55,7 @@ internal sealed class LeaderServiceHost<TService>(IServiceProvider services, str
         {
             try
             {
-                var service = scope.ServiceProvider.GetRequiredService<TService>();
+                var service = resolve(scope.ServiceProvider);
 
                 // On a starved thread pool, the leadership may have ended before this code runs.
                 cancellationToken.ThrowIfCancellationRequested();

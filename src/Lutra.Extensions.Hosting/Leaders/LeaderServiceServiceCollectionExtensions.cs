@@ -28,7 +28,8 @@ public static class LeaderServiceServiceCollectionExtensions
             throw new ArgumentException($"The leader service '{name}' needs a {nameof(options.TimeToLive)} of at least 2 seconds and a {nameof(options.RestartDelay)} that is not negative.", nameof(configure));
         services.TryAddScoped<TService>();
         services.TryAddSingleton(provider => new LeaderServiceFailures(provider.GetTime()));
-        return services.AddSingleton<IHostedService>(provider =>
-            new LeaderServiceHost<TService>(provider, name, options, provider.GetRequiredService<ILogger<TService>>()));
+        return services.AddSingleton<IHostedService>(provider => new LeaderServiceHost(
+            provider, name, options, static scope => scope.GetRequiredService<TService>(),
+            provider.GetRequiredService<ILogger<TService>>()));
     }
 }

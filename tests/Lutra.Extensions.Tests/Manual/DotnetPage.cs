@@ -56,7 +56,7 @@ internal static class DotnetPage
 
     private static void Register(WebApplicationBuilder builder)
     {
-        builder.Services.AddLeaderService<Cleanup>("leaders/cleanup");
+        builder.Services.AddLeaderService<Counting>("leaders/counting");
         builder.Services.AddOpenTelemetry()
             .WithTracing(tracing => tracing.AddSource("Lutra.Client", "Lutra.Node"))
             .WithMetrics(metrics => metrics.AddMeter("Lutra.Client", "Lutra.Node"));
@@ -81,14 +81,14 @@ internal static class DotnetPage
     }
 }
 
-internal sealed class Cleanup(ILutraClient store) : ILeaderService
+internal sealed class Counting(ILutraClient store) : ILeaderService
 {
     public async Task RunAsync(Leadership leadership, CancellationToken cancellationToken)
     {
-        while (true)
+        await foreach (var _ in store.WatchAsync("orders/", cancellationToken))
         {
-            await store.Transaction().If(leadership.IsHeld).Then(Do.DeletePrefix("drafts/")).RunAsync(cancellationToken);
-            await Task.Delay(TimeSpan.FromDays(1), cancellationToken);
+            var count = await store.ListAsync("orders/", cancellationToken).CountAsync(cancellationToken);
+            await store.Transaction().If(leadership.IsHeld).Then(Do.Put("order-count", $"{count}")).RunAsync(cancellationToken);
         }
     }
 }

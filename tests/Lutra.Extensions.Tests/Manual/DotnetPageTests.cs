@@ -45,7 +45,7 @@ public sealed partial class DotnetPageTests(RunningStore empty) : IClassFixture<
         Assert.Equal(HttpStatusCode.OK, (await http.PutAsync("name/beaver", null)).StatusCode);
         Assert.Equal("beaver", await http.GetStringAsync("name"));
         var store = app.Services.GetRequiredService<ILutraClient>();
-        await Poll.UntilAsync(async () => await store.Elections.LeaderAsync("leaders/cleanup") is not null);
+        await Poll.UntilAsync(async () => (await store.GetAsync("order-count"))?.Text() == "0");
 
         app.Lifetime.StopApplication();
         await running;
@@ -69,6 +69,9 @@ public sealed partial class DotnetPageTests(RunningStore empty) : IClassFixture<
 
     [Fact]
     public Task A_test_advances_the_clock() => DotnetPage.TestAsync();
+
+    [Fact]
+    public Task A_test_runs_a_scheduled_job() => JobsPage.TestAsync();
 
     [Fact]
     public async Task A_node_runs_without_a_host()

@@ -17,7 +17,8 @@ public sealed class IntelliSenseTests
     private static readonly Type[] OfNode = [typeof(LutraNode), typeof(LutraNodeOptions), typeof(global::Lutra.Node.NodeEvent)];
 
     // These end without failing, or are implemented by the application.
-    private static readonly string[] NeverFail = ["DisposeAsync", "StopAsync", "StartInMemoryAsync", "ILeaderService.RunAsync"];
+    private static readonly string[] NeverFail =
+        ["DisposeAsync", "StopAsync", "StartInMemoryAsync", "ILeaderService.RunAsync", "IScheduledJob.RunAsync"];
 
     private static readonly Dictionary<string, XElement> Comments = Packages.Append("Node")
         .SelectMany(package => XDocument.Load(Path.Combine(AppContext.BaseDirectory, $"Lutra.{package}.xml")).Descendants("member"))
