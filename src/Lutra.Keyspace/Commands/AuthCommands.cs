@@ -4,30 +4,42 @@ using Lutra.Keyspace.Commands;
 namespace Lutra.Keyspace.Auth;
 
 /// <summary>A change of users and roles. The log contains only bcrypt hashes, never passwords.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record AuthCommand : Command;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EnableAuthCommand : AuthCommand;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DisableAuthCommand : AuthCommand;
 
 /// <param name="PasswordHash">Empty if the user has no password.</param>
 /// <param name="NoPassword">The user cannot log in with a password.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AddUserCommand(string Name, string PasswordHash, bool NoPassword) : AuthCommand;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteUserCommand(string Name) : AuthCommand;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SetPasswordCommand(string Name, string PasswordHash) : AuthCommand;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GrantRoleCommand(string User, string Role) : AuthCommand;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RevokeRoleCommand(string User, string Role) : AuthCommand;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AddRoleCommand(string Name) : AuthCommand;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteRoleCommand(string Name) : AuthCommand;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GrantPermissionCommand(string Role, Permission Permission) : AuthCommand;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RevokePermissionCommand(string Role, KeyRange Range) : AuthCommand;
 
 /// <summary>Stores or deletes (null) all these accounts, or none. Refused unless the auth revision is still the given one.</summary>
@@ -47,4 +59,5 @@ internal sealed record ReplaceAccountsCommand(
 /// users or roles changed since <paramref name="AuthRevision"/>, because the password may have changed.
 /// </summary>
 /// <param name="RandomPart">Random letters and digits.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GrantTokenCommand(string User, string RandomPart, ulong AuthRevision) : AuthCommand;

@@ -4,6 +4,7 @@ using static Lutra.Keyspace.Auth.AccountRules;
 namespace Lutra.Keyspace.Auth;
 
 /// <summary>Checks of auth commands that need no state.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class AuthRules
 {
     /// <summary>Null if the command is valid.</summary>

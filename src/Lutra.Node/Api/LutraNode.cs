@@ -219,6 +219,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// The prefixes that take the most space on this node, history included, the largest first. Estimated from a sample, which is read on
     /// the caller's thread.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IReadOnlyList<PrefixSize> LargestPrefixes(int countMax)
     {
         using var view = Host.Pin();
@@ -235,6 +236,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// the first piece. Does not block writes.
     /// </summary>
     /// <exception cref="LutraException">The node is overloaded or unavailable.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IAsyncEnumerable<EtcdSnapshotPiece> EtcdSnapshotAsync(
         ReadOptions options = default, CancellationToken cancellationToken = default) =>
         inside.EtcdSnapshotAsync(options, cancellationToken);

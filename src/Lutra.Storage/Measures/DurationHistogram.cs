@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 namespace Lutra.Storage.Measures;
 
 /// <summary>Durations in fixed buckets. Thread-safe; recording takes two interlocked additions and allocates nothing.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DurationHistogram(TimeProvider time)
 {
     // From the sync of a fast disk to the longest request timeout.
@@ -52,6 +53,7 @@ public sealed class DurationHistogram(TimeProvider time)
 
 /// <param name="Counts">The count of each bucket of <see cref="DurationHistogram.BoundsSeconds"/>, then of durations above the last
 /// bound.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DurationCounts(ImmutableArray<long> Counts, double SumSeconds)
 {
     public long Count => Counts.Sum();

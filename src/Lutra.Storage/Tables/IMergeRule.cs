@@ -1,6 +1,7 @@
 namespace Lutra.Storage.Tables;
 
 /// <summary>Decides which entries a merge may drop. The tables themselves know only bytes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMergeRule
 {
     /// <summary>
@@ -31,6 +32,7 @@ public interface IMergeRule
 /// Receives the entries of a merge in order (key ascending, newest version first) and decides which to keep. The first is always the first
 /// of the store, also if the merge goes on at a later key.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMergePass
 {
     bool Keep(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value);

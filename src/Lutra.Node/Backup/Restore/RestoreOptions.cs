@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Lutra.Keyspace.Snapshots;
 
 namespace Lutra.Node.Restore;
 
 /// <summary>Settings for restoring a node.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RestoreOptions
 {
     /// <summary>Contains one folder per node id. Option: --dir.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Lutra.Keyspace.Snapshots.Etcd;
 using Lutra.Node.Formation;
 using Lutra.Node.Identity;
@@ -8,6 +9,7 @@ using Lutra.Storage.Files;
 namespace Lutra.Node.Hosting;
 
 /// <summary>Works on data folders while no node runs on them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FolderTools
 {
     /// <summary>

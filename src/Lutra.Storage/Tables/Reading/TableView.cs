@@ -4,6 +4,7 @@ using Lutra.Storage.Files;
 namespace Lutra.Storage.Tables;
 
 /// <summary>A consistent view of the whole store, for one thread at a time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TableView : IDisposable
 {
     private readonly uint visible;
