@@ -40,6 +40,8 @@ internal sealed class AuthApplyCommand : ClientCommand
             ErrorOutput.Note($"not in the file, and deleted only with --prune: {ResultWriter.Text(first)}{more}.");
         }
 
+        foreach (var warning in plan.Warnings ?? [])
+            ErrorOutput.Hint($"Warning: {ResultWriter.Text(warning)}");
         if (plan.Changes.Length > 0 && !options.IsDryRun(parsed))
         {
             if (!await options.ConfirmAsync(parsed, plan.Changes.Length, cancellationToken))

@@ -258,7 +258,7 @@ internal sealed class AuthApplier(TableStore tables)
         if (!State.Users.ContainsKey(command.User))
             return new Outcome(null, NoUser(command.User));
         var token = string.Create(CultureInfo.InvariantCulture, $"{command.RandomPart}.{index}");
-        Events.Add(new TokenIssued(command.User, token) { Login = envelope });
+        Events.Add(new TokenIssued(command.User, token) { Login = envelope, IsHashed = command.IsHashed });
         return new Outcome(new GrantTokenResult(revision, token), null);
     }
 

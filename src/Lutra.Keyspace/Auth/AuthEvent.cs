@@ -11,6 +11,9 @@ public sealed record TokenIssued(string User, string Token) : AuthEvent
 {
     /// <summary>When and through which process the user logged in.</summary>
     internal CommandEnvelope Login { get; init; }
+
+    /// <summary>Whether <see cref="Token"/> is <see cref="TokenText.Hashed"/>.</summary>
+    internal bool IsHashed { get; init; }
 }
 
 /// <summary>The user was deleted or has a new password, so its tokens are invalid.</summary>

@@ -25,6 +25,7 @@ internal static class AuthCodec
         RevokePermission = 11,
         GrantToken = 12,
         ReplaceAccounts = 13,
+        GrantHashedToken = 14,
     }
 
     public static void Write(ByteWriter target, AuthCommand command)
@@ -72,7 +73,7 @@ internal static class AuthCodec
                 AuthRecords.WriteRange(target, revoke.Range);
                 break;
             case GrantTokenCommand grant:
-                Begin(target, Change.GrantToken, grant.User);
+                Begin(target, grant.IsHashed ? Change.GrantHashedToken : Change.GrantToken, grant.User);
                 target.Bytes(Encoding.ASCII.GetBytes(grant.RandomPart));
                 target.Varint(grant.AuthRevision);
                 break;
@@ -104,7 +105,7 @@ internal static class AuthCodec
                     ReadAccounts(ref source, int.MaxValue, IssuerRecord.Read));
         }
 
-        if (change is < Change.AddUser or > Change.GrantToken)
+        if (change is < Change.AddUser or > Change.GrantHashedToken)
             throw new FormatException($"unknown auth command {(byte)change}");
         var name = Text(ref source);
         switch (change)
@@ -130,7 +131,7 @@ internal static class AuthCodec
             case Change.RevokePermission:
                 return new RevokePermissionCommand(name, AuthRecords.ReadRange(ref source, copies: false));
             default:
-                return new GrantTokenCommand(name, Ascii(ref source), source.Varint());
+                return new GrantTokenCommand(name, Ascii(ref source), source.Varint()) { IsHashed = change == Change.GrantHashedToken };
         }
     }
 

@@ -60,4 +60,8 @@ internal sealed record ReplaceAccountsCommand(
 /// </summary>
 /// <param name="RandomPart">Random letters and digits.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrantTokenCommand(string User, string RandomPart, ulong AuthRevision) : AuthCommand;
+public sealed record GrantTokenCommand(string User, string RandomPart, ulong AuthRevision) : AuthCommand
+{
+    /// <summary>Whether <see cref="RandomPart"/> is only the hash of that part, as it then is in the result and the event.</summary>
+    internal bool IsHashed { get; init; }
+}

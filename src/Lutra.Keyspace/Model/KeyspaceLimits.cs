@@ -57,6 +57,9 @@ public static class KeyspaceLimits
     /// <summary>From this level on an issuer may name the claim of its subjects, and nested claims.</summary>
     internal const uint IssuerClaimsFeatureLevel = 7;
 
+    /// <summary>From this level on the log has only the hash of a new token.</summary>
+    internal const uint HashedTokensFeatureLevel = 7;
+
     /// <summary>The limit for keys and for the ends of ranges.</summary>
     public const int KeyBytesMax = LutraLimits.KeySizeBytesMax;
 

@@ -1,9 +1,10 @@
 namespace Lutra.Node.Admission;
 
 /// <summary>Waiters in round-robin order of their clients, and in order of arrival for each client. Not thread-safe.</summary>
-internal sealed class FairQueue<T>
+internal sealed class FairQueue<TClient, T>
+    where TClient : notnull
 {
-    private readonly Dictionary<ClientAccount, LinkedListNode<LinkedList<T>>> lanes = [];
+    private readonly Dictionary<TClient, LinkedListNode<LinkedList<T>>> lanes = [];
     private readonly LinkedList<LinkedList<T>> order = [];
 
     public bool IsEmpty => order.Count == 0;
@@ -21,11 +22,13 @@ internal sealed class FairQueue<T>
         }
     }
 
-    public bool Has(ClientAccount client) => lanes.ContainsKey(client);
+    public bool Has(TClient client) => lanes.ContainsKey(client);
 
-    public bool HasOthersThan(ClientAccount client) => order.Count > (Has(client) ? 1 : 0);
+    public int CountOf(TClient client) => lanes.GetValueOrDefault(client)?.Value.Count ?? 0;
 
-    public LinkedListNode<T> Add(ClientAccount client, T waiter)
+    public bool HasOthersThan(TClient client) => order.Count > (Has(client) ? 1 : 0);
+
+    public LinkedListNode<T> Add(TClient client, T waiter)
     {
         if (!lanes.TryGetValue(client, out var lane))
             lanes[client] = lane = order.AddLast(new LinkedList<T>());
@@ -34,7 +37,7 @@ internal sealed class FairQueue<T>
 
     /// <summary>Removes a waiter and ends the turn of its client.</summary>
     /// <returns>False if it was removed before.</returns>
-    public bool Remove(ClientAccount client, LinkedListNode<T> waiter)
+    public bool Remove(TClient client, LinkedListNode<T> waiter)
     {
         if (waiter.List is null)
             return false;

@@ -18,6 +18,8 @@ internal readonly record struct FeatureGate(uint? Level)
     {
         // An ordinary lease can replace a bound one, because it only lasts longer.
         GrantLeaseCommand { IsBound: true } grant when !Has(KeyspaceLimits.BoundLeasesFeatureLevel) => grant with { IsBound = false },
+        GrantTokenCommand { IsHashed: false } login when Has(KeyspaceLimits.HashedTokensFeatureLevel) =>
+            login with { RandomPart = TokenText.HashOf(login.RandomPart), IsHashed = true },
         FollowCommand when !Has(KeyspaceLimits.FollowingFeatureLevel) => throw NeedsRelease("Following", "0.4.0"),
         ReplaceAccountsCommand { HasSubjectOrNestedClaim: true } when !Has(KeyspaceLimits.IssuerClaimsFeatureLevel) =>
             throw NeedsRelease("An issuer with subject_claim or a nested groups_claim", "0.6.0"),

@@ -34,7 +34,7 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time, int
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock gate = new();
-    private readonly FairQueue<Waiter> waiting = new();
+    private readonly FairQueue<ClientAccount, Waiter> waiting = new();
     private readonly Dictionary<Reservation, long> transfers = [];
     private long mainBytes;
     private long expressBytes;

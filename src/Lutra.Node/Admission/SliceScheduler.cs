@@ -17,8 +17,8 @@ internal sealed class SliceScheduler(int runningMax)
     public const int BusyTurns = 32;
 
     private readonly Lock gate = new();
-    private readonly FairQueue<Waiter> starting = new();
-    private readonly FairQueue<Waiter> continuing = new();
+    private readonly FairQueue<ClientAccount, Waiter> starting = new();
+    private readonly FairQueue<ClientAccount, Waiter> continuing = new();
     private bool wasStart;
     private int running;
 
@@ -31,7 +31,8 @@ internal sealed class SliceScheduler(int runningMax)
     /// <summary>The same for a short first slice.</summary>
     public ValueTask<Turn> FirstTurnAsync(ClientAccount client, CancellationToken cancellationToken) => WaitAsync(starting, client, cancellationToken);
 
-    private async ValueTask<Turn> WaitAsync(FairQueue<Waiter> waiting, ClientAccount client, CancellationToken cancellationToken)
+    private async ValueTask<Turn> WaitAsync(
+        FairQueue<ClientAccount, Waiter> waiting, ClientAccount client, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var waiter = new Waiter(client);
@@ -50,7 +51,7 @@ internal sealed class SliceScheduler(int runningMax)
         return new Turn(this, client);
     }
 
-    private void Cancel(FairQueue<Waiter> waiting, LinkedListNode<Waiter> place, CancellationToken token)
+    private void Cancel(FairQueue<ClientAccount, Waiter> waiting, LinkedListNode<Waiter> place, CancellationToken token)
     {
         lock (gate)
         {

@@ -20,7 +20,6 @@ internal sealed class WatchHub : IStage
 
     private readonly KeyspaceStore keyspace;
     private readonly IScheduler scheduler;
-    private readonly int watchesMax;
     private readonly ConcurrentQueue<Watcher> notified = new();
 
     // Changed by steps only.
@@ -34,12 +33,13 @@ internal sealed class WatchHub : IStage
 
     private readonly Lock gate = new();
     private readonly HashSet<Watcher> open = [];
+    private readonly WatchLimit limit;
     private long lastNumber;
     private bool ended;
 
     public WatchHub(KeyspaceStore keyspace, IScheduler scheduler, int watchesMax, WatchTuning tuning)
     {
-        (this.keyspace, this.scheduler, this.watchesMax, Tuning) = (keyspace, scheduler, watchesMax, tuning);
+        (this.keyspace, this.scheduler, limit, Tuning) = (keyspace, scheduler, new WatchLimit(watchesMax), tuning);
         live = new WatchGroup(tuning, default);
         behind = new CatchUpScans(keyspace, tuning, live);
         RecentParts = new RecentParts(tuning.RecentPartsBytes);
@@ -83,7 +83,8 @@ internal sealed class WatchHub : IStage
 
     /// <summary>Throws <see cref="LutraException"/> if the changes were compacted, there are too many watches, or the node stops.</summary>
     /// <param name="from">The first wanted revision; none: after the newest one here.</param>
-    public Watcher Open(WatchOperation watch, Revision from, Action signal, IWatchMemory? memory = null)
+    /// <param name="user">Empty without authentication.</param>
+    public Watcher Open(WatchOperation watch, Revision from, Action signal, IWatchMemory? memory = null, string user = "")
     {
         var history = keyspace.ClearedAt;
         if (from.Value > 0)
@@ -93,10 +94,10 @@ internal sealed class WatchHub : IStage
         {
             if (ended)
                 throw new LutraException(LutraError.Stopped, "The node is stopping.");
-            if (open.Count >= watchesMax)
-                throw new LutraException(LutraError.Overloaded, $"Too many watches: this node has {open.Count}, and the limit is {watchesMax}.");
+            limit.Add(user);
             var watcher = new Watcher(this, Volatile.Read(ref lastNumber) + 1, watch, next, signal, memory)
             {
+                User = user,
                 ClearedAt = history,
                 KnownCompaction = CompactRevision,
             };
@@ -112,6 +113,7 @@ internal sealed class WatchHub : IStage
         {
             if (!open.Remove(watcher) || ended)
                 return;
+            limit.Remove(watcher.User);
         }
 
         Notify(watcher);

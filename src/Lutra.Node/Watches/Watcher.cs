@@ -43,6 +43,9 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
 
     public long Number => number;
 
+    /// <summary>Whose share of the <see cref="WatchLimit"/> it takes.</summary>
+    public string User { get; init; } = "";
+
     /// <summary>Identifies the history to which its revisions belong; see <see cref="StateRecord.ClearedAt"/>.</summary>
     public ulong ClearedAt { get; init; }
 

@@ -21,6 +21,8 @@ internal sealed class StreamAccess(
     private AuthState checkedIn = granted;
     private Refusal? refusal;
 
+    public string? User => caller.Name;
+
     /// <summary>Throws <see cref="LutraException"/> once access has ended. Call it after taking data and before passing it on.</summary>
     public void Check()
     {

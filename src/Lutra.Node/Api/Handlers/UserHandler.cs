@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Node.Admission;
+using Lutra.Node.Apply;
 using Lutra.Node.Loop;
 
 namespace Lutra.Node.Api;
@@ -14,6 +15,8 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
     private const string Letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
     private readonly PasswordHashing passwords = new(options.BcryptCost);
+
+    public FailedLogins FailedLogins { get; } = new();
 
     public AuthState State => loop.Replica?.Keyspace.Auth ?? AuthState.Initial;
 
@@ -41,7 +44,11 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
     {
         var state = State;
         var user = state.Users.GetValueOrDefault(name);
-        var isRight = await passwords.VerifyAsync(password, user is { NoPassword: false } ? user.PasswordHash : null, client, cancellationToken).ConfigureAwait(false);
+        var hash = user is { NoPassword: false } ? user.PasswordHash : null;
+        var isRight = await passwords.VerifyAsync(name, password, hash, client, cancellationToken).ConfigureAwait(false);
+        if (!isRight)
+            FailedLogins.Add(user?.Name, client);
+
         // The check is slow, and other users may have changed meanwhile.
         if (State is var now && now.Users.GetValueOrDefault(name)?.PasswordHash == user?.PasswordHash)
             state = now;
@@ -78,7 +85,9 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
             try
             {
                 var command = new GrantTokenCommand(name, RandomNumberGenerator.GetString(Letters, DrawnLetters), CallerOf(name, seen).AuthRevision);
-                return ((GrantTokenResult)await writes.Write(command, default, Caller.Inside).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false)).Token;
+                var granted = await writes.Write(command, default, Caller.Inside).AsTask().WaitAsync(cancellationToken)
+                    .ConfigureAwait(false);
+                return TokenText.WithRandomPart(((GrantTokenResult)granted).Token, command.RandomPart);
             }
             catch (LutraException changed) when (changed.Error == LutraError.AuthRevisionOld && tries < TriesMax)
             {
@@ -97,7 +106,7 @@ internal sealed class UserHandler(NodeLoop loop, LutraNodeOptions options, Write
 
         // The number after the last dot is the index of the entry that granted the token. If this node has not applied it yet, it waits. It
         // may also have applied it since the first lookup.
-        if (token.Length > 128 || !ulong.TryParse(token.AsSpan(token.LastIndexOf('.') + 1), out var index))
+        if (token.Length > SimpleTokens.TokenLengthMax || !ulong.TryParse(token.AsSpan(token.LastIndexOf('.') + 1), out var index))
             return null;
         if (index > replica.Keyspace.Applied.Index.Value)
             await reads.UpToDate().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -64,7 +64,9 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
     {
         Check(watch);
         access?.Check();
-        var watcher = damage.Read((Hub, watch, signal, client), static asked => asked.Hub.Open(asked.watch, asked.watch.From, asked.signal, asked.client));
+        var watcher = damage.Read(
+            (Hub, watch, signal, client, User: access?.User ?? ""),
+            static asked => asked.Hub.Open(asked.watch, asked.watch.From, asked.signal, asked.client, asked.User));
         var sizeBytes = WatchBytes + watch.Range.From.Length + (watch.Range.End?.Length ?? 0);
         if (client.TryCharge(sizeBytes))
             return new WatchReader(watcher, damage, client, sizeBytes, access);

@@ -45,6 +45,7 @@ internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts cl
         var loads = clients.Report();
         report.Throttled = loads.Sum(client => client.Load[LoadCount.Throttled]);
         report.Dropped = loads.Sum(client => client.Load[LoadCount.Dropped]);
+        report.FailedLogins = host.Users.FailedLogins.Describe(clients.Time, isForRoot);
         report.Settings = new ReportedSettings
         {
             HeartbeatIntervalMillis = options.HeartbeatIntervalMillis,

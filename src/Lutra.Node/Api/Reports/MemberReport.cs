@@ -143,6 +143,9 @@ internal sealed record MemberReport
     /// <summary>Null unless the access log has dropped lines in the last hour. Since 0.5.0.</summary>
     public string? AccessLogLoss { get; set; }
 
+    /// <summary>Null unless many logins have failed in the last minute. Since 0.6.0.</summary>
+    public string? FailedLogins { get; set; }
+
     /// <summary>The heaviest and the most limited clients. Only for root.</summary>
     public ReportedClient[] Clients { get; set; } = [];
 

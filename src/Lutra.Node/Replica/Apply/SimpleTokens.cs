@@ -13,8 +13,12 @@ internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long st
     /// <summary>When this many exist, the least recently used ones are dropped.</summary>
     public const int TokensMax = 100_000;
 
+    public const int TokenLengthMax = 128;
+
     private readonly Lock gate = new();
-    private readonly Dictionary<string, Held> held = new(StringComparer.Ordinal);
+
+    // The flag is part of the key, so that a hash from the log is not accepted as a token.
+    private readonly Dictionary<(string Token, bool IsHashed), Held> held = [];
 
     public int Count
     {
@@ -31,11 +35,17 @@ internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long st
         var now = nowMillis();
         lock (gate)
         {
-            if (!held.TryGetValue(token, out var found))
-                return null;
+            if (!held.TryGetValue((token, false), out var found))
+            {
+                // Only the first use at this node pays for the hash.
+                if (token.Length > TokenLengthMax || !held.Remove((TokenText.Hashed(token), true), out found))
+                    return null;
+                held.Add((token, false), found);
+            }
+
             if (found.EndsAtMillis <= now)
             {
-                held.Remove(token);
+                held.Remove((token, false));
                 return null;
             }
 
@@ -55,7 +65,7 @@ internal sealed class SimpleTokens(Func<long> nowMillis, long ttlMillis, long st
                 {
                     case TokenIssued granted:
                         MakeRoom();
-                        held[granted.Token] = new Held(granted.User, IssuedAtMillis(granted) + ttlMillis);
+                        held[(granted.Token, granted.IsHashed)] = new Held(granted.User, IssuedAtMillis(granted) + ttlMillis);
                         break;
                     case UserTokensRevoked ended:
                         RemoveWhere(one => one.User == ended.User);

@@ -5,7 +5,7 @@ using Lutra.Server.Logging;
 
 namespace Lutra.Server.Doctor.Checks;
 
-/// <summary>Finds nodes that throttle their clients or fail to log them, and limits that are nearly reached.</summary>
+/// <summary>Finds nodes that throttle, refuse or fail to log their clients, and limits that are nearly reached.</summary>
 internal static class ClientCheck
 {
     public static IEnumerable<Finding> Of(ClusterView cluster)
@@ -14,6 +14,8 @@ internal static class ClientCheck
         {
             if (node.Throttled + node.Dropped > 0)
                 yield return Throttling(cluster, node);
+            if (node.FailedLogins is not null)
+                yield return FailedLogins(node);
             if (node.AccessLogLoss is not null)
                 yield return AccessLogLoss(cluster, node);
             foreach (var limit in node.Capacity ?? [])
@@ -23,6 +25,13 @@ internal static class ClientCheck
             }
         }
     }
+
+    private static Finding FailedLogins(MemberReport node) => new(
+        "failed_logins", node.Name, FindingLevel.Warning, $"Node {node.Name} refused {node.FailedLogins}.",
+        "Look for clients with an old password. Checking passwords takes up to half of the node's processors.")
+    {
+        Over = $"Node {node.Name} no longer gets many wrong passwords.",
+    };
 
     private static Finding AccessLogLoss(ClusterView cluster, MemberReport node) => new(
         "access_log", node.Name, FindingLevel.Warning, $"The access log of node {node.Name} has dropped {node.AccessLogLoss}.",

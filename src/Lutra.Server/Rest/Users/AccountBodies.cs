@@ -29,7 +29,11 @@ internal sealed record BindingEntry(string Issuer, string? Subject = null, strin
 internal sealed record AccountsReply(ulong AuthRevision, int BcryptCost, AccountsBody Accounts);
 
 /// <param name="Kept">What only pruning would delete.</param>
-internal sealed record AppliedAccounts(ulong AuthRevision, bool Applied, int Unchanged, AccountChange[] Changes, string[] Kept);
+internal sealed record AppliedAccounts(ulong AuthRevision, bool Applied, int Unchanged, AccountChange[] Changes, string[] Kept)
+{
+    /// <summary>Effects that the changes do not show; null if there are none.</summary>
+    public string[]? Warnings { get; init; }
+}
 
 /// <param name="Before">A description without secrets; null if it is created.</param>
 /// <param name="After">Null if it is deleted.</param>

@@ -170,7 +170,7 @@ internal sealed class PermissionClient(WorkloadContext context, int number, Auth
             {
                 if (isOld)
                     violated($"A4: {Name} got a token for a password that had been changed (at {Now})");
-                user.LoggedIn(granted.Token);
+                user.LoggedIn(TokenText.WithRandomPart(granted.Token, draw));
             }
 
             Continue();

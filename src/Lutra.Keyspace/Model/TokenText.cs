@@ -1,0 +1,17 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Lutra.Keyspace.Auth;
+
+/// <summary>A token that was granted through the log: a random part, a dot, and the index of its entry.</summary>
+internal static class TokenText
+{
+    /// <summary>The random part is too long to be guessed, so it needs neither a salt nor a slow hash.</summary>
+    public static string HashOf(string randomPart) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(randomPart)));
+
+    /// <summary>The token with the hash in place of its random part.</summary>
+    public static string Hashed(string token) => token.LastIndexOf('.') is > 0 and var dot ? HashOf(token[..dot]) + token[dot..] : "";
+
+    /// <summary>The token for the client, from the one that was granted, whether that is hashed or not.</summary>
+    public static string WithRandomPart(string granted, string randomPart) => randomPart + granted[granted.LastIndexOf('.')..];
+}
