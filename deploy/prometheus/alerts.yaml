@@ -69,7 +69,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is slow, which delays writes."
       - alert: LutraWritesFail
-        expr: rate(lutra_proposals_failed_total[5m]) > 0
+        expr: rate(lutra_proposals_failed_total{reason!="quota_exceeded"}[5m]) > 0
         labels:
           severity: warning
         annotations:
@@ -158,3 +158,17 @@ groups:
           severity: warning
         annotations:
           summary: "A {{ $labels.use }} certificate of {{ $labels.instance }} is due for renewal. Run lutra doctor."
+      - alert: LutraPrefixNearlyFull
+        expr: max by (namespace, job, prefix) (lutra_prefix_quota_used_bytes / lutra_prefix_quota_bytes) > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The prefix {{ $labels.prefix }} of {{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota."
+      - alert: LutraDoctorFinding
+        expr: max by (namespace, job, code, level) (lutra_findings{level!="note"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A node of {{ $labels.job }} reports the {{ $labels.level }} {{ $labels.code }}. Run lutra doctor."

@@ -128,6 +128,7 @@ public sealed class LutraServer : IAsyncDisposable
                 GrpcCounters = etcd.Counters,
                 Peers = new PeerStreamHandler(options.Rest.PeerDoor, logger, application.Lifetime.ApplicationStopping) { Upgraded = drain.Connections.Upgraded },
                 ConnectionsMax = connectionsMax,
+                Findings = () => reports.OwnFindings,
                 Certificates = serverTls?.Credentials,
             };
             var gateway = new EtcdGateway(etcd, logger);

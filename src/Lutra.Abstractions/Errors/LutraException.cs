@@ -106,6 +106,9 @@ public enum LutraError
 
     /// <summary>The cluster follows another store, which the message names. Writes fail until it takes over.</summary>
     ReadOnly,
+
+    /// <summary>The prefix that the message names is full. Puts into it fail until keys are deleted or its quota is raised.</summary>
+    QuotaExceeded,
 }
 
 /// <summary>A request failed or its outcome is unknown. Programs read <see cref="Error"/>; the message is for people.</summary>

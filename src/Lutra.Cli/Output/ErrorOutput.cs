@@ -32,6 +32,8 @@ internal static class ErrorOutput
         Write(refusal.Error == LutraError.UserRequired ? $"{refusal.Message} Add --user NAME:PASSWORD." : refusal.Message);
         if (refusal.Error is LutraError.NoSpace or LutraError.Corrupt)
             Hint("See: lutra doctor, and lutra alarm --help");
+        if (refusal.Error == LutraError.QuotaExceeded)
+            Hint("See: lutra du");
         return ExitCodeOf(refusal);
     }
 

@@ -7,7 +7,7 @@ using Lutra.Server.Rest.Users;
 
 namespace Lutra.Cli.Users;
 
-/// <summary>Users, roles, issuers and bindings as YAML or JSON. Only the shape is checked here; the server checks the content.</summary>
+/// <summary>Accounts and quotas as YAML or JSON. Only the shape is checked here; the server checks the content.</summary>
 internal static class AccessFile
 {
     private static readonly JsonTypeInfo<AccountsBody> Shape = AccountsJson.Strict.AccountsBody;
@@ -31,6 +31,8 @@ internal static class AccessFile
             (JsonTypeInfoKind.Enumerable, _) => node is SettingsNode.Scalar { Text: null } ? new JsonArray() : throw Expected("a list"),
             (_, SettingsNode.Scalar { Text: { } text }) when type == typeof(bool?) =>
                 bool.TryParse(text, out var truth) ? (JsonNode)truth : throw Expected("true or false"),
+            (_, SettingsNode.Scalar { Text: { } text }) when type == typeof(long) =>
+                ByteSize.TryParse(text, out var bytes) ? (JsonNode)bytes : throw Expected("a size such as 500MiB"),
             (_, SettingsNode.Scalar { Text: { } text }) =>
                 type == typeof(string) || System.Buffers.Text.Base64.IsValid(text) ? (JsonNode)text : throw Expected("base64"),
             _ => throw Expected("a single value"),

@@ -14,10 +14,10 @@ namespace Lutra.Cli.Users;
 internal sealed class AuthApplyCommand : ClientCommand
 {
     private readonly Argument<string> file = new("file") { Description = "A YAML or JSON file; - is standard input" };
-    private readonly ApplyOptions options = new("Also delete the users, roles, issuers and bindings that the file lacks, except root");
+    private readonly ApplyOptions options = new("Also delete the accounts, bindings and quotas that the file lacks, except root");
 
     public AuthApplyCommand()
-        : base("apply", "Makes users, roles, issuers and bindings match a file")
+        : base("apply", "Makes users, roles, issuers, bindings and quotas match a file")
     {
         Add(file);
         options.AddTo(this);

@@ -13,7 +13,7 @@ internal sealed class AuthExportCommand : ClientCommand
     private readonly Option<bool> hashes = new("--with-hashes") { Description = "Include password hashes, which another cluster needs" };
 
     public AuthExportCommand()
-        : base("export", "Prints users, roles, issuers and bindings as YAML") => Add(hashes);
+        : base("export", "Prints users, roles, issuers, bindings and quotas as YAML") => Add(hashes);
 
     public static ValueTask<AccountsReply> ReadAsync(LutraClient client, bool withHashes, CancellationToken cancellationToken) =>
         client.CallRestAsync(

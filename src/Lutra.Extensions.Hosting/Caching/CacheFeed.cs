@@ -50,7 +50,7 @@ internal sealed class CacheFeed
                     : With(announcement);
                 return await writing.ConfigureAwait(false);
             }
-            catch (LutraException refused) when (refused.Error is LutraError.NoSpace or LutraError.TooLarge)
+            catch (LutraException refused) when (refused.Error is LutraError.NoSpace or LutraError.QuotaExceeded or LutraError.TooLarge)
             {
                 return await With(new DeleteOperation(keys.Feed)).ConfigureAwait(false);
             }

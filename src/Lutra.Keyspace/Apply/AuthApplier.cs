@@ -62,7 +62,7 @@ internal sealed class AuthApplier(TableStore tables)
             Events.Add(new AllTokensRevoked());
         State = new AuthState(
             command.IsEnabled, command.AuthRevision, AccountReplacement.Replace(State.Users, command.Users),
-            AccountReplacement.Replace(State.Roles, command.Roles), State.Issuers);
+            AccountReplacement.Replace(State.Roles, command.Roles), State.Issuers, State.Quotas);
         WriteSum();
     }
 
@@ -73,6 +73,8 @@ internal sealed class AuthApplier(TableStore tables)
         Write(command.Users, command.Roles);
         foreach (var (name, issuer) in command.Issuers)
             Write(TableKeys.Issuers, name, issuer, IssuerRecord.Write);
+        foreach (var (prefix, quota) in command.Quotas)
+            Write(TableKeys.Quotas, prefix, quota, QuotaRecord.Write);
         State = after;
         return null;
     }
@@ -105,7 +107,7 @@ internal sealed class AuthApplier(TableStore tables)
             return new Refusal(LutraError.RootUserMissing, "User root does not exist. Add it and grant it the role root.");
         if (!root.IsRoot)
             return new Refusal(LutraError.RootRoleMissing, "User root does not have the role root. Grant it first.");
-        State = new AuthState(true, State.Revision, State.Users, State.Roles, State.Issuers);
+        State = new AuthState(true, State.Revision, State.Users, State.Roles, State.Issuers, State.Quotas);
         return null;
     }
 
@@ -113,7 +115,7 @@ internal sealed class AuthApplier(TableStore tables)
     {
         if (!State.IsEnabled)
             return null;
-        State = new AuthState(false, State.Revision + 1, State.Users, State.Roles, State.Issuers);
+        State = new AuthState(false, State.Revision + 1, State.Users, State.Roles, State.Issuers, State.Quotas);
         Events.Add(new AllTokensRevoked());
         return null;
     }
@@ -216,7 +218,7 @@ internal sealed class AuthApplier(TableStore tables)
         }
 
         tables.Put(AuthRecords.KeyOf(TableKeys.Roles, name), index, AuthRecords.GoneRecord);
-        State = new AuthState(State.IsEnabled, State.Revision + 1, users.ToImmutable(), State.Roles.Remove(name), issuers);
+        State = new AuthState(State.IsEnabled, State.Revision + 1, users.ToImmutable(), State.Roles.Remove(name), issuers, State.Quotas);
         return null;
     }
 

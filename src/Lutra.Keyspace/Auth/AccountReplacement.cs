@@ -10,22 +10,23 @@ internal static class AccountReplacement
     {
         after = new AuthState(
             before.IsEnabled, before.Revision + (ulong)CountChanges(before, command),
-            Replace(before.Users, command.Users), Replace(before.Roles, command.Roles), Replace(before.Issuers, command.Issuers));
+            Replace(before.Users, command.Users), Replace(before.Roles, command.Roles), Replace(before.Issuers, command.Issuers),
+            Replace(before.Quotas, command.Quotas));
         if (after is { Users.Count: > KeyspaceLimits.UsersMax } or { Roles.Count: > KeyspaceLimits.RolesMax }
-            or { Issuers.Count: > KeyspaceLimits.IssuersMax })
+            or { Issuers.Count: > KeyspaceLimits.IssuersMax } or { Quotas.Count: > KeyspaceLimits.QuotasMax })
         {
             return new Refusal(
                 LutraError.TooLarge,
-                $"The limits are {KeyspaceLimits.UsersMax} users, {KeyspaceLimits.RolesMax} roles "
-                + $"and {KeyspaceLimits.IssuersMax} issuers.");
+                $"The limits are {KeyspaceLimits.UsersMax} users, {KeyspaceLimits.RolesMax} roles, "
+                + $"{KeyspaceLimits.IssuersMax} issuers and {KeyspaceLimits.QuotasMax} quotas.");
         }
 
-        return CheckRevision(before, command) ?? CheckRoot(before, after) ?? CheckNames(after);
+        return CheckRevision(before, command) ?? CheckRoot(before, after) ?? CheckNames(after) ?? CheckOverlap(after);
     }
 
     public static Refusal? CheckRevision(AuthState before, ReplaceAccountsCommand command) => command.AuthRevision == before.Revision
         ? null
-        : Refused("Users, roles or issuers changed meanwhile. Nothing was written; apply it again.");
+        : Refused("Users, roles, issuers or quotas changed meanwhile. Nothing was written; apply it again.");
 
     public static ImmutableSortedDictionary<string, T> Replace<T>(
         ImmutableSortedDictionary<string, T> accounts, ImmutableArray<(string Name, T? Account)> changes)
@@ -55,11 +56,17 @@ internal static class AccountReplacement
             .FirstOrDefault(refusal => refusal is not null);
     }
 
+    // In the order of keys, a prefix is directly followed by those that it contains.
+    private static Refusal? CheckOverlap(AuthState state) => state.Quotas.Keys.Zip(state.Quotas.Keys.Skip(1))
+        .Where(pair => pair.Second.StartsWith(pair.First, StringComparison.Ordinal))
+        .Select(pair => AccountRules.Invalid($"The quotas of {pair.First} and {pair.Second} would overlap. A key can have only one quota."))
+        .FirstOrDefault();
+
     // At least as many as single commands would make. A standby cannot read passwords, and notices a new one only because the auth
     // revision has risen by more than the changes that it sees.
     private static int CountChanges(AuthState before, ReplaceAccountsCommand command)
     {
-        var count = command.Issuers.Length;
+        var count = command.Issuers.Length + command.Quotas.Length;
         foreach (var (name, user) in command.Users)
         {
             var old = before.Users.GetValueOrDefault(name);

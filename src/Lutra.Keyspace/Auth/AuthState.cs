@@ -4,7 +4,7 @@ using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Auth;
 
-/// <summary>Users, roles, issuers, and whether authentication is enabled. Immutable.</summary>
+/// <summary>Users, roles, issuers, quotas, and whether authentication is enabled. Immutable.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AuthState
 {
@@ -13,7 +13,7 @@ public sealed class AuthState
 
     private const int CachedIdentitiesMax = 10_000;
 
-    public static readonly AuthState Initial = new(false, 1, None<UserAccount>(), None<RoleAccount>(), None<Issuer>());
+    public static readonly AuthState Initial = new(false, 1, None<UserAccount>(), None<RoleAccount>(), None<Issuer>(), None<PrefixQuota>());
 
     // Both are computed on first use.
     private readonly ConcurrentDictionary<string, Rights> userRights = new(StringComparer.Ordinal);
@@ -21,8 +21,9 @@ public sealed class AuthState
 
     internal AuthState(
         bool isEnabled, ulong revision, ImmutableSortedDictionary<string, UserAccount> users,
-        ImmutableSortedDictionary<string, RoleAccount> roles, ImmutableSortedDictionary<string, Issuer> issuers) =>
-        (IsEnabled, Revision, Users, Roles, Issuers) = (isEnabled, revision, users, roles, issuers);
+        ImmutableSortedDictionary<string, RoleAccount> roles, ImmutableSortedDictionary<string, Issuer> issuers,
+        ImmutableSortedDictionary<string, PrefixQuota> quotas) =>
+        (IsEnabled, Revision, Users, Roles, Issuers, Quotas) = (isEnabled, revision, users, roles, issuers, quotas);
 
     /// <summary>Whether authentication is enabled.</summary>
     public bool IsEnabled { get; }
@@ -38,6 +39,9 @@ public sealed class AuthState
 
     internal ImmutableSortedDictionary<string, Issuer> Issuers { get; }
 
+    /// <summary>By prefix, in the order of keys. They do not overlap, and also hold while authentication is disabled.</summary>
+    internal ImmutableSortedDictionary<string, PrefixQuota> Quotas { get; }
+
     /// <summary>
     /// Creates a state from another cluster's users and roles, and sorts them. Throws <see cref="FormatException"/> if they are invalid.
     /// </summary>
@@ -48,7 +52,8 @@ public sealed class AuthState
             Math.Max(revision, 1),
             users.ToImmutableSortedDictionary(user => user.Name, user => user with { Roles = [.. user.Roles.Distinct().Order(NameOrder.Instance)] }, NameOrder.Instance),
             roles.ToImmutableSortedDictionary(role => role.Name, Ordered, NameOrder.Instance),
-            None<Issuer>());
+            None<Issuer>(),
+            None<PrefixQuota>());
         if (state.Users.Values.FirstOrDefault(user => AccountRules.Check(user) is not null) is { } invalidUser)
             throw new FormatException($"user {invalidUser.Name} is invalid");
         if (state.Roles.Values.FirstOrDefault(role => AccountRules.Check(role) is not null) is { } invalidRole)
@@ -145,9 +150,11 @@ public sealed class AuthState
         ? AccountRules.Invalid($"There cannot be both a user {name} and an issuer {issuer}, whose identities have such names.")
         : null;
 
-    internal AuthState With(ImmutableSortedDictionary<string, UserAccount> users) => new(IsEnabled, Revision + 1, users, Roles, Issuers);
+    internal AuthState With(ImmutableSortedDictionary<string, UserAccount> users) =>
+        new(IsEnabled, Revision + 1, users, Roles, Issuers, Quotas);
 
-    internal AuthState With(ImmutableSortedDictionary<string, RoleAccount> roles) => new(IsEnabled, Revision + 1, Users, roles, Issuers);
+    internal AuthState With(ImmutableSortedDictionary<string, RoleAccount> roles) =>
+        new(IsEnabled, Revision + 1, Users, roles, Issuers, Quotas);
 
     private Rights RightsOf(in Caller caller) => caller.Identity is { } identity
         ? externalRights.GetOrAdd(identity, static (one, state) => state.MatchBindings(one), this)

@@ -14,13 +14,13 @@ internal static class AuthTable
         var (isEnabled, revision) = AuthRecords.ReadSum(sum);
         return new AuthState(
             isEnabled, revision, Load(tables, TableKeys.Users, AuthRecords.ReadUser), Load(tables, TableKeys.Roles, AuthRecords.ReadRole),
-            Load(tables, TableKeys.Issuers, IssuerRecord.Read));
+            Load(tables, TableKeys.Issuers, IssuerRecord.Read), Load(tables, TableKeys.Quotas, QuotaRecord.Read));
     }
 
     /// <summary>The table entries of a state, sorted by table key, for building new tables; none if the state never changed.</summary>
     public static IEnumerable<(byte[] Key, byte[] Value)> EntriesOf(AuthState state)
     {
-        if (state is { IsEnabled: false, Revision: 1, Users.Count: 0, Roles.Count: 0, Issuers.Count: 0 })
+        if (state is { IsEnabled: false, Revision: 1, Users.Count: 0, Roles.Count: 0, Issuers.Count: 0, Quotas.Count: 0 })
             yield break;
         var value = new ByteWriter();
         AuthRecords.WriteSum(value, state.IsEnabled, state.Revision);
@@ -31,6 +31,8 @@ internal static class AuthTable
             yield return (AuthRecords.KeyOf(TableKeys.Roles, name), AuthRecords.Encode(role, AuthRecords.Write));
         foreach (var (name, issuer) in state.Issuers)
             yield return (AuthRecords.KeyOf(TableKeys.Issuers, name), AuthRecords.Encode(issuer, IssuerRecord.Write));
+        foreach (var (prefix, quota) in state.Quotas)
+            yield return (AuthRecords.KeyOf(TableKeys.Quotas, prefix), AuthRecords.Encode(quota, QuotaRecord.Write));
     }
 
     private static ImmutableSortedDictionary<string, T> Load<T>(TableView tables, byte space, Func<string, ReadOnlyMemory<byte>, T?> read)

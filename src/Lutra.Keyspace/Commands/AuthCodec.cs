@@ -26,6 +26,7 @@ internal static class AuthCodec
         GrantToken = 12,
         ReplaceAccounts = 13,
         GrantHashedToken = 14,
+        ReplaceAccountsAndQuotas = 15,
     }
 
     public static void Write(ByteWriter target, AuthCommand command)
@@ -78,11 +79,13 @@ internal static class AuthCodec
                 target.Varint(grant.AuthRevision);
                 break;
             case ReplaceAccountsCommand replace:
-                target.Byte((byte)Change.ReplaceAccounts);
+                target.Byte((byte)(replace.Quotas.IsEmpty ? Change.ReplaceAccounts : Change.ReplaceAccountsAndQuotas));
                 target.Varint(replace.AuthRevision);
                 WriteAccounts(target, replace.Users, AuthRecords.Write);
                 WriteAccounts(target, replace.Roles, AuthRecords.Write);
                 WriteAccounts(target, replace.Issuers, IssuerRecord.Write);
+                if (!replace.Quotas.IsEmpty)
+                    WriteAccounts(target, replace.Quotas, QuotaRecord.Write);
                 break;
             default:
                 throw new ArgumentException($"No encoding for {command.GetType().Name}.", nameof(command));
@@ -99,10 +102,10 @@ internal static class AuthCodec
             case Change.Disable:
                 return new DisableAuthCommand();
             case Change.ReplaceAccounts:
-                return new ReplaceAccountsCommand(
-                    source.Varint(), ReadAccounts(ref source, int.MaxValue, AuthRecords.ReadUser),
-                    ReadAccounts(ref source, int.MaxValue, AuthRecords.ReadRole),
-                    ReadAccounts(ref source, int.MaxValue, IssuerRecord.Read));
+                return ReadReplacement(ref source);
+            case Change.ReplaceAccountsAndQuotas:
+                var replace = ReadReplacement(ref source) with { Quotas = ReadAccounts(ref source, int.MaxValue, QuotaRecord.Read) };
+                return replace.Quotas.IsEmpty ? throw new FormatException("the list of quotas is empty") : replace;
         }
 
         if (change is < Change.AddUser or > Change.GrantHashedToken)
@@ -158,6 +161,10 @@ internal static class AuthCodec
 
         return accounts.MoveToImmutable();
     }
+
+    private static ReplaceAccountsCommand ReadReplacement(ref ByteReader source) => new(
+        source.Varint(), ReadAccounts(ref source, int.MaxValue, AuthRecords.ReadUser),
+        ReadAccounts(ref source, int.MaxValue, AuthRecords.ReadRole), ReadAccounts(ref source, int.MaxValue, IssuerRecord.Read));
 
     private static void Begin(ByteWriter target, Change change, string name)
     {

@@ -49,6 +49,9 @@ internal sealed record ReplaceAccountsCommand(
     ImmutableArray<(string Name, RoleAccount? Account)> Roles,
     ImmutableArray<(string Name, Issuer? Account)> Issuers) : AuthCommand
 {
+    /// <summary>By prefix. They need <see cref="KeyspaceLimits.QuotasFeatureLevel"/>.</summary>
+    public ImmutableArray<(string Name, PrefixQuota? Account)> Quotas { get; init; } = [];
+
     /// <summary>Whether it needs <see cref="KeyspaceLimits.IssuerClaimsFeatureLevel"/>.</summary>
     public bool HasSubjectOrNestedClaim =>
         Issuers.Any(issuer => issuer.Account?.Settings is { SubjectClaim: not null } or { GroupsClaim: ['/', ..] });

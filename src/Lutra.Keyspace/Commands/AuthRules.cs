@@ -29,7 +29,7 @@ public static class AuthRules
                 ? null
                 : Invalid("A token must consist of 8 to 64 letters and digits.")),
         ReplaceAccountsCommand replace => CheckAll(replace.Users, AccountRules.Check) ?? CheckAll(replace.Roles, AccountRules.Check)
-            ?? CheckAll(replace.Issuers, IssuerRules.Check),
+            ?? CheckAll(replace.Issuers, IssuerRules.Check) ?? CheckAll(replace.Quotas, PrefixQuota.Check),
         _ => null,
     };
 
@@ -48,6 +48,6 @@ public static class AuthRules
     private static Refusal? CheckAll<T>(ImmutableArray<(string Name, T? Account)> changes, Func<T, Refusal?> check)
         where T : class =>
         changes.DistinctBy(change => change.Name).Count() < changes.Length
-            ? Invalid("A user, role or issuer is given twice.")
+            ? Invalid("A user, role, issuer or quota is given twice.")
             : changes.Select(change => change.Account).OfType<T>().Select(check).FirstOrDefault(refusal => refusal is not null);
 }

@@ -209,6 +209,7 @@ public static class CommandCodec
 
     private static ushort FeatureLevelOf(EnvelopeParts parts, Command command) =>
         command is ReplaceAccountsCommand { HasSubjectOrNestedClaim: true } ? (ushort)KeyspaceLimits.IssuerClaimsFeatureLevel
+        : command is ReplaceAccountsCommand { Quotas.IsEmpty: false } ? (ushort)KeyspaceLimits.QuotasFeatureLevel
         : command is GrantTokenCommand { IsHashed: true } ? (ushort)KeyspaceLimits.HashedTokensFeatureLevel
         : command is ReplaceAccountsCommand || parts.HasFlag(EnvelopeParts.External) ? (ushort)KeyspaceLimits.IssuersFeatureLevel
         : command is GrantLeaseCommand { IsBound: true } ? (ushort)KeyspaceLimits.BoundLeasesFeatureLevel

@@ -33,7 +33,7 @@ internal sealed class KeyspaceMergePass(bool includesOldest, long floorMax = lon
             TableKeys.Revisions => (long)version >= state.Floor,
             TableKeys.Small => isNewest && KeepSmall(key, value),
             TableKeys.RetiredSessions => false,
-            TableKeys.Leases or TableKeys.LeaseKeys or TableKeys.Users or TableKeys.Roles or TableKeys.Issuers =>
+            TableKeys.Leases or TableKeys.LeaseKeys or TableKeys.Users or TableKeys.Roles or TableKeys.Issuers or TableKeys.Quotas =>
                 isNewest && !(includesOldest && IsEnded(key[0], value)),
             TableKeys.Idempotency => isNewest && !IdempotencyRecord.ReadHead(value).IsForgotten(state),
             var space => throw new FormatException($"The tables contain the unknown key prefix {space:x2}."),
@@ -45,7 +45,7 @@ internal sealed class KeyspaceMergePass(bool includesOldest, long floorMax = lon
     {
         TableKeys.Leases => LeaseRecord.IsEnded(value),
         TableKeys.LeaseKeys => AttachmentRecord.IsDetached(value),
-        TableKeys.Users or TableKeys.Roles or TableKeys.Issuers => Auth.AuthRecords.IsGone(value),
+        TableKeys.Users or TableKeys.Roles or TableKeys.Issuers or TableKeys.Quotas => Auth.AuthRecords.IsGone(value),
         _ => false,
     };
 

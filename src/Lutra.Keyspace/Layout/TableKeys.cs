@@ -32,6 +32,9 @@ internal static class TableKeys
     /// <summary>Issuers with their bindings, by name. Version: log index.</summary>
     public const byte Issuers = 0x08;
 
+    /// <summary>Quotas by their prefix. Version: log index.</summary>
+    public const byte Quotas = 0x09;
+
     /// <summary>The clients' keys. Version: revision.</summary>
     public const byte User = 0x10;
 

@@ -60,6 +60,9 @@ public static class KeyspaceLimits
     /// <summary>From this level on the log has only the hash of a new token.</summary>
     internal const uint HashedTokensFeatureLevel = 7;
 
+    /// <summary>From this level on a prefix may have a quota.</summary>
+    internal const uint QuotasFeatureLevel = 7;
+
     /// <summary>The limit for keys and for the ends of ranges.</summary>
     public const int KeyBytesMax = LutraLimits.KeySizeBytesMax;
 
@@ -128,6 +131,8 @@ public static class KeyspaceLimits
     internal const int IssuersMax = 100;
 
     internal const int BindingsOfIssuerMax = 10_000;
+
+    internal const int QuotasMax = 1_000;
 
     /// <summary>Enough for every kind of alarm on many more members than a cluster has.</summary>
     public const int AlarmsMax = 1_000;

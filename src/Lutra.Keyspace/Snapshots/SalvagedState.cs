@@ -97,7 +97,7 @@ internal sealed class SalvagedState
         tables.SalvageKeys([], lost).TakeWhile(key => key[0] <= TableKeys.User).Where(key => key[0] switch
         {
             TableKeys.Small => TableKeys.Alarms.SequenceEqual(key) || (TableKeys.Auth.SequenceEqual(key) && !HasLostUsers),
-            TableKeys.Users or TableKeys.Roles or TableKeys.Issuers => !HasLostUsers,
+            TableKeys.Users or TableKeys.Roles or TableKeys.Issuers or TableKeys.Quotas => !HasLostUsers,
             _ => key[0] is TableKeys.Idempotency or TableKeys.Leases or TableKeys.User,
         });
 

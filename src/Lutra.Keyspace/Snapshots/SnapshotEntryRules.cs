@@ -16,6 +16,7 @@ internal sealed class SnapshotEntryRules(SnapshotHeader header)
     private int users;
     private int roles;
     private int issuers;
+    private int quotas;
 
     public long LogTimeMillis => state.TimeMillis;
 
@@ -56,6 +57,10 @@ internal sealed class SnapshotEntryRules(SnapshotHeader header)
             case TableKeys.Issuers:
                 Require(IssuerRecord.Read(AuthRecords.NameOf(key), value) is not null, "the snapshot contains a deleted issuer");
                 Require(++issuers <= KeyspaceLimits.IssuersMax, "it has too many issuers");
+                break;
+            case TableKeys.Quotas:
+                Require(QuotaRecord.Read(AuthRecords.NameOf(key), value) is not null, "the snapshot contains a deleted quota");
+                Require(++quotas <= KeyspaceLimits.QuotasMax, "it has too many quotas");
                 break;
             case TableKeys.User:
                 CheckUser(key, version, value);

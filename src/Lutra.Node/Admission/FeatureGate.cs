@@ -23,6 +23,8 @@ internal readonly record struct FeatureGate(uint? Level)
         FollowCommand when !Has(KeyspaceLimits.FollowingFeatureLevel) => throw NeedsRelease("Following", "0.4.0"),
         ReplaceAccountsCommand { HasSubjectOrNestedClaim: true } when !Has(KeyspaceLimits.IssuerClaimsFeatureLevel) =>
             throw NeedsRelease("An issuer with subject_claim or a nested groups_claim", "0.6.0"),
+        ReplaceAccountsCommand { Quotas.IsEmpty: false } when !Has(KeyspaceLimits.QuotasFeatureLevel) =>
+            throw NeedsRelease("A quota for a prefix", "0.6.0"),
         ReplaceAccountsCommand when !Has(KeyspaceLimits.IssuersFeatureLevel) => throw NeedsRelease("Applying accounts", "0.5.0"),
 
         // Every release reads these two, so they are refused only while a new cluster agrees on its level.

@@ -48,6 +48,7 @@ public static class ProblemCodes
 
     /// <summary>The cluster follows another store.</summary>
     public const string ReadOnly = "read_only";
+    public const string QuotaExceeded = "quota_exceeded";
 
     /// <summary><c>If-Match</c> or <c>If-None-Match</c> failed.</summary>
     public const string CompareFailed = "compare_failed";

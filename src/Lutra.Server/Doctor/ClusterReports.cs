@@ -54,6 +54,9 @@ internal sealed class ClusterReports : IAsyncDisposable
     /// <summary>These routes serve Lutra's own programs, so openapi.json leaves them out.</summary>
     public IReadOnlyList<RestRoute> Routes { get; }
 
+    /// <inheritdoc cref="SelfCheck.Findings"/>
+    public IReadOnlyList<Finding> OwnFindings => check.Findings;
+
     public async ValueTask DisposeAsync()
     {
         node()?.Reporter.AddServerSections = null;
@@ -110,8 +113,13 @@ internal sealed class ClusterReports : IAsyncDisposable
         var all = await Task.WhenAll(list.Select(member =>
             member.Id == asked.Member.Id ? Task.FromResult(asked) : members.AskAsync(member, report, caller, own.Timeout, call.Aborted)));
         var largest = status.Cluster is null ? [] : await prefixes.ReadableByAsync(call);
-        return (asked.Member, new ClusterView(report, all, node()?.Options.Names ?? OptionNames.Embedded) { Prefixes = largest });
+        var names = node()?.Options.Names ?? OptionNames.Embedded;
+        return (asked.Member, new ClusterView(report, all, names) { Prefixes = largest, Quotas = QuotasReadableBy(call) });
     }
+
+    private QuotaUse[] QuotasReadableBy(RestCall call) => call.Node is CallerNode caller && node() is { Lifecycle.Running: { } host } local
+        ? [.. host.QuotaUses.Where(use => local.Auth.CheckRead(caller.Caller, use.Quota.Range) is null)]
+        : [];
 
     private static bool IsRoot(RestCall call) => call.Node is CallerNode { IsRestricted: false };
 

@@ -16,6 +16,9 @@ internal sealed record ClusterView(MemberReport Own, IReadOnlyList<ReportedMembe
     /// <summary>The largest prefixes on the node that was asked, if the caller may read them.</summary>
     public IReadOnlyList<PrefixShare> Prefixes { get; init; } = [];
 
+    /// <summary>The quotas of the prefixes that the caller may read, as the node that was asked estimates their use.</summary>
+    public IReadOnlyList<QuotaUse> Quotas { get; init; } = [];
+
     public int Majority => (Voters.Count / 2) + 1;
 
     public bool HasLeader => Own.Leader is not null;

@@ -1,3 +1,4 @@
+using Lutra.Protocol;
 using Lutra.Server.Doctor.Checks;
 using Lutra.Server.Logging;
 using Microsoft.Extensions.Logging;
@@ -5,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Lutra.Server.Doctor;
 
 /// <summary>
-/// Checks the cluster every few seconds as this node sees it, for its log. The other members are not asked: their connections show whether
-/// they answer.
+/// Checks the cluster every few seconds as this node sees it, for its log and metrics. The other members are not asked: their connections
+/// show whether they answer.
 /// </summary>
 internal sealed class SelfCheck : IAsyncDisposable
 {
@@ -25,6 +26,7 @@ internal sealed class SelfCheck : IAsyncDisposable
     private NodeStatus? status;
     private IReadOnlyList<ClusterMember> members = [];
     private long? summarized;
+    private volatile IReadOnlyList<Finding> latest = [];
 
     public SelfCheck(Func<LutraNode?> node, OwnReports reports, LargestPrefixes prefixes, ILogger logger, TimeProvider time)
     {
@@ -32,6 +34,9 @@ internal sealed class SelfCheck : IAsyncDisposable
         findings = new FindingLog(logger, time);
         checking = CheckAsync();
     }
+
+    /// <summary>The findings of the last check. Thread-safe.</summary>
+    public IReadOnlyList<Finding> Findings => latest;
 
     public async ValueTask DisposeAsync()
     {
@@ -67,8 +72,9 @@ internal sealed class SelfCheck : IAsyncDisposable
             var report = await reports.CreateAsync(status, isForRoot: true, stopping.Token);
             var own = ReportedMember.Own(local.Standing, members, report);
             ReportedMember[] all = [.. members.Select(member => member.Id == own.Member.Id ? own : ReportedMember.SeenBy(report, member))];
-            var cluster = new ClusterView(report, all, local.Options.Names);
-            findings.Update(ClusterCheck.Run(cluster), cluster);
+            var cluster = new ClusterView(report, all, local.Options.Names) { Quotas = local.Host.QuotaUses };
+            latest = ClusterCheck.Run(cluster);
+            findings.Update(latest, cluster);
             if (status.LeaderLabel is null || (summarized is { } last && time.GetElapsedTime(last) < SummaryInterval))
                 return;
             summarized = time.GetTimestamp();

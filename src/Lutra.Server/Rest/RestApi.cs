@@ -75,6 +75,9 @@ internal sealed class RestApi
     /// <summary>The gRPC calls of the same server, which <c>/metrics</c> includes; null if it serves none.</summary>
     public GrpcCounters? GrpcCounters { get; init; }
 
+    /// <summary>The findings of the node's last check of itself.</summary>
+    public Func<IReadOnlyList<Protocol.Finding>> Findings { get; init; } = static () => [];
+
     /// <summary>Null if the host application accepts the connections.</summary>
     public int? ConnectionsMax { get; init; }
 

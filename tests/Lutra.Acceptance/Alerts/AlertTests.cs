@@ -29,6 +29,22 @@ public sealed class AlertTests
     }
 
     [Fact]
+    public async Task A_full_prefix()
+    {
+        await using var cluster = await RealCluster.StartAsync(3, [.. Small, "--auto-compaction-size=1GiB"]);
+        using var prometheus = Scrape(cluster);
+        using var http = new HttpClient { BaseAddress = cluster.Urls[0] };
+        await prometheus.QuietAsync("LutraPrefixNearlyFull");
+        using var quota = new StringContent("""{"quotas":[{"prefix":"shop/","bytes":10}]}""", null, "application/json");
+        (await http.PutAsync("/auth/accounts", quota)).EnsureSuccessStatusCode();
+
+        await prometheus.FiresAsync("LutraPrefixNearlyFull", async () => await cluster.Client.PutAsync("shop/name", "otter"));
+        await prometheus.FiresAsync("LutraDoctorFinding");
+        await prometheus.UntilAsync("ALERTS{alertname='LutraDoctorFinding',code='prefix_quota',level='problem'}");
+        await prometheus.QuietAsync("LutraWritesFail", "LutraDiskFull");
+    }
+
+    [Fact]
     public async Task Changing_leaders_and_lost_members()
     {
         await using var cluster = await RealCluster.StartAsync(3, Small);

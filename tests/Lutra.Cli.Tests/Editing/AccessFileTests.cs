@@ -152,6 +152,37 @@ public sealed class AccessFileTests : IAsyncLifetime
         Assert.Equal("shop/kept", await RunAsync(0, "keys", "-o", "plain"));
     }
 
+    [Fact]
+    public async Task Removing_a_trust_domain_warns_that_its_certificates_log_in_by_name()
+    {
+        Assert.DoesNotContain("Warning", await ApplyAsync(0, Everything), StringComparison.Ordinal);
+        var renamed = await ApplyAsync(0, "issuers: [{name: other, url: 'spiffe://example.org'}]", "--prune");
+        Assert.DoesNotContain("Warning", renamed, StringComparison.Ordinal);
+        var removed = await ApplyAsync(0, "users: [{name: root, roles: [root]}]", "--prune", "--dry-run");
+        Assert.Contains("Warning: Without an issuer, certificates of spiffe://example.org log in", removed, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Quotas_are_checked_exported_and_pruned()
+    {
+        Assert.DoesNotContain("quotas", await RunAsync(0, "auth", "export"), StringComparison.Ordinal);
+        var preview = await ApplyAsync(0, "quotas: [{prefix: shop/, bytes: 2KiB}]");
+        Assert.Contains("+ quota shop/ = 2048 bytes", preview, StringComparison.Ordinal);
+        Assert.StartsWith("No changes", await ApplyAsync(0, await RunAsync(0, "auth", "export"), "--prune"), StringComparison.Ordinal);
+        string[] invalid =
+        [
+            "prefix: a", "prefix: a, bytes: 0", "prefix: a, bytes: -1", "prefix: a, bytes: much", "prefix: '', bytes: 1",
+            "prefix: s, bytes: 1",
+        ];
+        foreach (var quota in invalid)
+            await ApplyAsync(2, $"quotas: [{{{quota}}}]");
+
+        await node.Node.PutAsync("shop/large", Incompressible.Text(5000));
+        Assert.Contains("The prefix shop/ uses", await RunAsync(1, "put", "shop/more", "1"), StringComparison.Ordinal);
+        await ApplyAsync(0, "users: [{name: root, roles: [root]}]", "--prune");
+        await RunAsync(0, "put", "shop/more", "1");
+    }
+
     private Task WriteAsync(string name, string text) => File.WriteAllTextAsync(Path.Combine(folder.FullName, name), text);
 
     private async Task<string> ApplyAsync(int exit, string text, params string[] options)

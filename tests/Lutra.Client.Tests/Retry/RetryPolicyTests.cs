@@ -22,6 +22,7 @@ public sealed class RetryPolicyTests
     [InlineData(LutraError.NoSpace, false, false, false)]
     [InlineData(LutraError.Corrupt, false, false, false)]
     [InlineData(LutraError.ReadOnly, false, false, false)]
+    [InlineData(LutraError.QuotaExceeded, false, false, false)]
     [InlineData(LutraError.Denied, false, false, false)]
     [InlineData(LutraError.LeaseExists, false, false, false)]
     [InlineData(LutraError.MemberNotFound, false, false, false)]

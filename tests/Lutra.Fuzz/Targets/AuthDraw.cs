@@ -47,8 +47,11 @@ internal sealed class AuthDraw(Random random)
         8 => new DeleteRoleCommand(Name()),
         9 => new GrantPermissionCommand(Name(), Permission()),
         10 => new RevokePermissionCommand(Name(), Permission().Range),
-        11 => new ReplaceAccountsCommand(1, [(Name(), User())], [(Name(), Role())], [("ci", Issuer()), ("old", null)]),
-        _ => new GrantTokenCommand(Name(), "abcdefghABCDEFGH", (ulong)random.Next(1, 9)),
+        11 => new ReplaceAccountsCommand(1, [(Name(), User())], [(Name(), Role())], [("ci", Issuer()), ("old", null)])
+        {
+            Quotas = random.Next(2) == 0 ? [] : [("a/", new("a/", random.Next(1, 1000))), ("b/", null)],
+        },
+        _ => new GrantTokenCommand(Name(), "abcdefghABCDEFGH", (ulong)random.Next(1, 9)) { IsHashed = random.Next(2) == 0 },
     };
 
     public Caller Identity() => Caller.External("ci", Name(), Roles())!.Value;

@@ -47,6 +47,15 @@ public sealed class AuthFormatTests
         Assert.Throws<FormatException>(() => CommandCodec.Decode((byte[])[.. payload, 0]));
     }
 
+    [Fact]
+    public void A_hashed_token_needs_feature_level_7()
+    {
+        var command = new GrantTokenCommand("u", "abcdefgh", 1) { IsHashed = true };
+        var payload = CommandCodec.Encode(envelope, command);
+        Assert.Equal((7, 14), (payload[2], payload[CommandHeader.SizeBytes]));
+        Assert.Equal(command, CommandCodec.Decode(payload).Command);
+    }
+
     [Theory]
     [InlineData(CallerKind.Nobody, "0100", "00")]
     [InlineData(CallerKind.Inside, "0200", "04")]

@@ -73,5 +73,6 @@ public sealed class PasswordHashingTests
         Assert.Contains(flood, login => login.Exception?.InnerException is LutraException { Error: LutraError.Overloaded });
     }
 
-    private ValueTask<bool> VerifyAsync(string password, string? hash) => hashing.VerifyAsync(password, hash, accounts.Embedded, TestContext.Current.CancellationToken);
+    private ValueTask<bool> VerifyAsync(string password, string? hash) =>
+        hashing.VerifyAsync("user", password, hash, accounts.Embedded, TestContext.Current.CancellationToken);
 }

@@ -55,4 +55,15 @@ public sealed class SimpleTokensTests
         Assert.NotNull(tokens.Use("one more"));
         Assert.Null(tokens.Use("t1"));
     }
+
+    [Fact]
+    public void A_hashed_token_works_beside_a_plain_one_and_its_hash_does_not()
+    {
+        var hashed = TokenText.Hashed("secret.2");
+        tokens.Applied([new TokenIssued("old", "plain.1"), new TokenIssued("u", hashed) { IsHashed = true }]);
+        Assert.Equal((null, null), (tokens.Use(hashed), tokens.Use("secret.3")));
+        Assert.Equal(("old", "u", "u", null), (tokens.Use("plain.1"), tokens.Use("secret.2"), tokens.Use("secret.2"), tokens.Use(hashed)));
+        tokens.Applied([new UserTokensRevoked("u")]);
+        Assert.Null(tokens.Use("secret.2"));
+    }
 }

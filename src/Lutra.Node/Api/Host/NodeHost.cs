@@ -162,6 +162,9 @@ internal sealed class NodeHost : IDisposable
 
     public Revision CompactRevision => loop.Replica?.Keyspace.CompactRevision ?? default;
 
+    /// <inheritdoc cref="QuotaMeter.Uses"/>
+    public IReadOnlyList<QuotaUse> QuotaUses => loop.Replica?.Maintenance.Quotas.Uses ?? [];
+
     /// <inheritdoc cref="HistorySize.ExcessRevision"/>
     public long ExcessRevision => loop.Replica?.Maintenance.HistorySize.ExcessRevision ?? 0;
 

@@ -35,8 +35,10 @@ internal sealed class ReplicaMaintenance : IDisposable
         (context, options, this.storage, this.raft) = (replica.Node, replica.Options, storage, raft);
         var (tuning, tickMillis) = (options.Tuning, options.HeartbeatIntervalMillis);
         var disk = new DiskSpace(storage.Log, storage.Tables, context.Files, options.SegmentSizeBytes);
+        Quotas = new QuotaMeter(replica, storage.Keyspace, raft);
         Space = new SpaceMonitor(
-            raft, disk, new Quota(options.QuotaBytes, storage.Tables), new GarbageCollection(storage.Tables, storage.Keyspace), replica);
+            raft, disk, new Quota(options.QuotaBytes, storage.Tables), new PrefixQuotas(Quotas),
+            new GarbageCollection(storage.Tables, storage.Keyspace), replica);
         History = new HistoryAges(replica, storage.Keyspace);
         HistorySize = new HistorySize(options, storage.Tables, storage.Keyspace, History);
         Capacity = new CapacityMonitor(replica, storage, raft, watches, History);
@@ -47,6 +49,8 @@ internal sealed class ReplicaMaintenance : IDisposable
     }
 
     public SpaceMonitor Space { get; }
+
+    public QuotaMeter Quotas { get; }
 
     public HistoryAges History { get; }
 
@@ -75,6 +79,7 @@ internal sealed class ReplicaMaintenance : IDisposable
     public void Tick(long nowMillis)
     {
         Space.Tick();
+        Quotas.Tick();
         History.Tick();
         HistorySize.Tick(nowMillis);
         Capacity.Tick(nowMillis);

@@ -9,7 +9,8 @@ namespace Lutra.Node.Maintenance;
 /// Reports to peers whether this node's disk and quota have space, and delays or refuses writes if this node or a majority has none.
 /// Loop only.
 /// </summary>
-internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, GarbageCollection garbage, ReplicaContext context)
+internal sealed class SpaceMonitor(
+    RaftNode raft, DiskSpace room, Quota quota, PrefixQuotas prefixes, GarbageCollection garbage, ReplicaContext context)
 {
     // A full follower still has room in its log for these.
     private const int SmallBytesMax = 4 * 1024;
@@ -57,6 +58,8 @@ internal sealed class SpaceMonitor(RaftNode raft, DiskSpace room, Quota quota, G
     /// </summary>
     public ForwardResult? RefusalOf(ReadOnlyMemory<byte> command)
     {
+        if (prefixes.RefusalOf(command) is { } ofPrefix)
+            return ofPrefix;
         var isMajorityFull = IsMajorityFull;
         if (room.HasRoomFor(command.Length) && !isMajorityFull)
         {

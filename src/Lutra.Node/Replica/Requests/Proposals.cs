@@ -23,7 +23,8 @@ internal sealed class Proposals(
     private readonly Dictionary<ulong, ulong[]> forwarded = [];
     private readonly List<ClientWrite> scratch = [];
 
-    // Refused during a change of leadership. They are sent again to the next leader, or after a while, since a transfer may be abandoned.
+    // Refused during a change of leadership, or until the use of a quota is estimated. They are sent again to the next leader, or after
+    // a while.
     private readonly List<ClientWrite> deferred = [];
     private long resendMillis;
     private Term resentBefore;
@@ -97,12 +98,8 @@ internal sealed class Proposals(
         for (var at = 0; at < numbers.Length; at++)
         {
             // Appended writes are completed when they are applied here.
-            if (reply.Results[at] is not { Error: { } error } refused || pending.Take(numbers[at]) is not { } write)
-                continue;
-            if (error == LutraError.Unavailable)
-                Defer(write);
-            else
-                FailOrAwaitSpace(write, refused);
+            if (reply.Results[at] is { Error: not null } refused && pending.Take(numbers[at]) is { } write)
+                FailOrPostpone(write, refused);
         }
     }
 
@@ -156,22 +153,33 @@ internal sealed class Proposals(
     /// <summary>The node stops: unsent writes are certainly not done, the others are unknown.</summary>
     public void Stop()
     {
-        deferred.ForEach(write => write.Failed(LutraError.Stopped, "The node is stopping. Nothing was changed."));
-        deferred.Clear();
+        EndUnsent(deferred);
         Flush();
-        withoutSpace.ForEach(write => write.Failed(LutraError.Stopped, "The node is stopping. Nothing was changed."));
-        withoutSpace.Clear();
+        EndUnsent(deferred);
+        EndUnsent(withoutSpace);
         while (withoutLeader.TryDequeue(out var waiting))
             waiting.Write.Failed(LutraError.Stopped, "The node is stopping. Nothing was changed.");
         EndWhere(_ => true, LutraError.OutcomeUnknown,
             "The node stopped before the write was confirmed: it may or may not have been applied.");
     }
 
+    private static void EndUnsent(List<ClientWrite> writes)
+    {
+        writes.ForEach(write => write.Failed(LutraError.Stopped, "The node is stopping. Nothing was changed."));
+        writes.Clear();
+    }
+
     private bool MayWaitForSpace(ClientWrite write) =>
         clock.NowMillis < write.DeadlineMillis - options.RequestTimeoutMillis + room.WaitMillisMax;
 
-    private void FailOrAwaitSpace(ClientWrite write, ForwardResult refusal)
+    private void FailOrPostpone(ClientWrite write, ForwardResult refusal)
     {
+        if (refusal.Error == LutraError.Unavailable)
+        {
+            Defer(write);
+            return;
+        }
+
         if (refusal != ForwardResult.Collecting)
         {
             write.Failed(refusal.Error!.Value, refusal.Message ?? "The leader refused the command. Nothing was changed.");
@@ -213,7 +221,7 @@ internal sealed class Proposals(
             if (clock.NowMillis < write.DeadlineMillis)
                 Submit(write);
             else
-                write.Failed(LutraError.Unavailable, "Leadership is changing. Nothing was changed.");
+                write.Failed(LutraError.Unavailable, "Leadership is changing, or the leader is busy. Nothing was changed.");
         }
     }
 
@@ -222,7 +230,7 @@ internal sealed class Proposals(
         if (room.RefusalOf(write.Command) is { } noRoom)
         {
             CoveragePoints.WriteRefusedForSpace.Hit();
-            FailOrAwaitSpace(write, noRoom);
+            FailOrPostpone(write, noRoom);
             return;
         }
 

@@ -26,6 +26,9 @@ internal static class ErrorMap
         LutraError.Unavailable => new(StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "Unavailable"),
         LutraError.Overloaded => new(StatusCodes.Status503ServiceUnavailable, ProblemCodes.Overloaded, "Overloaded"),
         LutraError.NoSpace => new(StatusCodes.Status507InsufficientStorage, ProblemCodes.NoSpace, "No space"),
+
+        // Not 507: clients that do not know the code would take any 5xx for an unknown outcome, and try again.
+        LutraError.QuotaExceeded => new(StatusCodes.Status409Conflict, ProblemCodes.QuotaExceeded, "Quota exceeded"),
         LutraError.Corrupt => new(StatusCodes.Status409Conflict, ProblemCodes.Corrupt, "Corrupt cluster"),
         LutraError.ReadOnly => new(StatusCodes.Status409Conflict, ProblemCodes.ReadOnly, "Read-only cluster"),
         LutraError.OutcomeUnknown => new(StatusCodes.Status504GatewayTimeout, ProblemCodes.OutcomeUnknown, "Outcome unknown"),

@@ -19,6 +19,7 @@ internal static class ClusterCheck
             .. ProgressCheck.Of(cluster),
             .. ClientCheck.Of(cluster),
             .. SpaceCheck.Of(cluster),
+            .. QuotaCheck.Of(cluster),
             .. CacheCheck.Of(cluster),
             .. TlsCheck.Of(cluster),
             .. IssuerCheck.Of(cluster),

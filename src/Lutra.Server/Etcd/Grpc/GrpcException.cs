@@ -33,6 +33,7 @@ internal sealed class GrpcException(GrpcStatusCode code, string message) : Excep
         LutraError.OutcomeUnknown => EtcdErrors.Timeout,
         LutraError.Stopped => EtcdErrors.Stopped,
         LutraError.ReadOnly => new(GrpcStatusCode.FailedPrecondition, $"lutra: {refusal.Message}"),
+        LutraError.QuotaExceeded => new(GrpcStatusCode.ResourceExhausted, $"lutra: {refusal.Message}"),
         _ => EtcdErrors.OfProblem(ErrorMap.ToProblem(refusal).Code) ?? new(GrpcStatusCode.Unknown, refusal.Message),
     };
 }

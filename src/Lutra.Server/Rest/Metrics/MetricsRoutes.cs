@@ -33,6 +33,8 @@ internal static class MetricsRoutes
 
         if (call.Api.LocalNode() is { } local)
             ClientMetrics.Write(text, local.Clients, call.Api.ConnectionsMax, showsPrefixes: !local.Auth.IsEnabled);
+        QuotaMetrics.Write(text, call.Api.LocalNode()?.Lifecycle.Running?.QuotaUses ?? []);
+        FindingMetrics.Write(text, call.Api.Findings());
         CertificateMetrics.Write(text, call.Api.Certificates, call.Api.LocalNode()?.Lifecycle.Running?.Tls as PeerTls);
         text.One(
             "lutra_access_log_dropped_total", MetricKind.Counter, "Lines that could not be written to the access log.",

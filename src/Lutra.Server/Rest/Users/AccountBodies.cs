@@ -6,7 +6,8 @@ namespace Lutra.Server.Rest.Users;
 
 /// <summary>The content of an access file. See <c>docs/reference/access-file.md</c>.</summary>
 internal sealed record AccountsBody(
-    RoleEntry[]? Roles = null, UserEntry[]? Users = null, IssuerEntry[]? Issuers = null, BindingEntry[]? Bindings = null);
+    RoleEntry[]? Roles = null, UserEntry[]? Users = null, IssuerEntry[]? Issuers = null, BindingEntry[]? Bindings = null,
+    QuotaEntry[]? Quotas = null);
 
 internal sealed record RoleEntry(string Name, PermissionEntry[]? Permissions = null);
 
@@ -24,6 +25,8 @@ internal sealed record BindingEntry(string Issuer, string? Subject = null, strin
 {
     public required string[] Roles { get; init; }
 }
+
+internal sealed record QuotaEntry(string Prefix, long Bytes);
 
 /// <param name="BcryptCost">The cost with which this node hashes passwords.</param>
 internal sealed record AccountsReply(ulong AuthRevision, int BcryptCost, AccountsBody Accounts);

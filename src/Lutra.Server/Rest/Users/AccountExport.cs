@@ -9,7 +9,10 @@ internal static class AccountExport
         [.. state.Roles.Values.Select(role => new RoleEntry(role.Name, [.. role.Permissions.Select(EntryOf)]))],
         [.. state.Users.Values.Select(user => EntryOf(user, withHashes))],
         [.. state.Issuers.Values.Select(issuer => EntryOf(issuer.Name, issuer.Settings))],
-        [.. state.Issuers.Values.SelectMany(issuer => issuer.Bindings, EntryOf)]);
+        [.. state.Issuers.Values.SelectMany(issuer => issuer.Bindings, EntryOf)],
+
+        // Earlier releases refuse a file with this field.
+        state.Quotas.IsEmpty ? null : [.. state.Quotas.Values.Select(quota => new QuotaEntry(quota.Prefix, quota.Bytes))]);
 
     private static UserEntry EntryOf(UserAccount user, bool withHash) => user.NoPassword
         ? new(user.Name, NoPassword: true, Roles: [.. user.Roles])

@@ -11,11 +11,16 @@ internal sealed class AccountPlan(AuthState state, AccountsBody file, bool prune
     /// <summary>Has only the accounts that differ. Throws <see cref="LutraException"/> if the file is invalid.</summary>
     public ReplaceAccountsCommand ToCommand()
     {
-        if (prunes && file is { Roles: null or [], Users: null or [], Issuers: null or [] })
+        // A cluster without authentication may have nothing but quotas.
+        var hasOnlyQuotas = file.Quotas is not null && state is { Users.Count: 0, Roles.Count: 0, Issuers.Count: 0 };
+        if (prunes && !hasOnlyQuotas && file is { Roles: null or [], Users: null or [], Issuers: null or [] })
             throw Invalid("The file is empty, and pruning would delete every account. To do that, list only user root.");
         var users = Merge(state.Users, Unique(file.Users, "user", user => user.Name), UserOf, AuthState.Root);
         var roles = Merge(state.Roles, Unique(file.Roles, "role", role => role.Name), RoleOf, AuthState.Root);
         var issuers = Merge(state.Issuers, Unique(file.Issuers, "issuer", issuer => issuer.Name), IssuerOf, neverPruned: null);
+        var quotas = Merge(
+            state.Quotas, Unique(file.Quotas, "quota of", quota => quota.Prefix), quota => new PrefixQuota(quota.Prefix, quota.Bytes),
+            neverPruned: null);
         foreach (var listed in Unique(file.Bindings, "binding", AccountPreview.NameOf).Values.GroupBy(binding => binding.Issuer))
         {
             var issuer = issuers.GetValueOrDefault(listed.Key) ?? throw Invalid($"The issuer {listed.Key} of a binding would not exist.");
@@ -28,7 +33,10 @@ internal sealed class AccountPlan(AuthState state, AccountsBody file, bool prune
 
         var command = new ReplaceAccountsCommand(
             state.Revision, Differences(state.Users, users, AuthRecords.Write), Differences(state.Roles, roles, AuthRecords.Write),
-            Differences(state.Issuers, issuers, IssuerRecord.Write));
+            Differences(state.Issuers, issuers, IssuerRecord.Write))
+        {
+            Quotas = Differences(state.Quotas, quotas, QuotaRecord.Write),
+        };
         Refusal.ThrowIf(AuthRules.Check(command));
         return command;
     }

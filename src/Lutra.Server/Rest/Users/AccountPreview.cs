@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Lutra.Keyspace.Auth;
+using Lutra.Server.Logging;
 
 namespace Lutra.Server.Rest.Users;
 
@@ -56,6 +57,8 @@ internal static class AccountPreview
             yield return ($"issuer {issuer.Name}", Fields(issuer, AccountsJson.Lenient.IssuerEntry).Split(' ', 2)[1]);
         foreach (var binding in accounts.Bindings ?? [])
             yield return ($"binding {NameOf(binding)}", Roles(binding.Roles));
+        foreach (var quota in accounts.Quotas ?? [])
+            yield return ($"quota {Word(quota.Prefix)}", $"{quota.Bytes} bytes ({Figures.Size(quota.Bytes)})");
     }
 
     private static string Roles(string[]? roles) => $"roles [{string.Join(", ", (roles ?? []).Select(Word))}]";

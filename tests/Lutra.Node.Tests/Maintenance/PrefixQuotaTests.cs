@@ -1,0 +1,155 @@
+using Lutra.Keyspace;
+using Lutra.Keyspace.Auth;
+using Lutra.Keyspace.Commands;
+using Lutra.Node.Admission;
+using Lutra.Node.Tests.Cluster;
+using Lutra.Simulation.Cluster;
+using static Lutra.Node.Tests.Cluster.Requests;
+
+namespace Lutra.Node.Tests.Maintenance;
+
+public sealed class PrefixQuotaTests
+{
+    private const int QuotaBytes = 100_000;
+    private const int ValueBytes = 2000;
+
+    private static readonly byte[] Value = Incompressible.Bytes(ValueBytes);
+
+    private readonly SimulatedCluster cluster = Started(seed: 1, nodes: 3);
+
+    public PrefixQuotaTests()
+    {
+        Assert.True(cluster.Scheduler.RunUntil(
+            () => cluster.Nodes.All(node => node.Loop?.Replica?.Keyspace.FeatureLevel >= KeyspaceLimits.QuotasFeatureLevel), Long));
+        foreach (var prefix in (string[])["a/", "pay/", "shop/", "z/"])
+            SetQuota(prefix, QuotaBytes);
+    }
+
+    private SimulatedNode Follower => cluster.Nodes.First(node => node.IsUp && node != cluster.Leader);
+
+    [Fact]
+    public void A_full_prefix_refuses_only_its_puts_at_every_node_and_raises_no_alarm()
+    {
+        Fill();
+        var nested = new TransactionOperation([], [Put("pay/1")], [new TransactionOperation([], [Put("shop/more")], [])]);
+        foreach (var node in cluster.Nodes)
+        {
+            var refused = Write(node, Put("shop/more"));
+            Assert.Equal(LutraError.QuotaExceeded, refused.Error);
+            Assert.Contains("shop/", refused.Message, StringComparison.Ordinal);
+            Assert.Equal(LutraError.QuotaExceeded, Write(node, nested).Error);
+            Assert.All((string[])["pay/1", "shop", "shop0", "other"], key => Assert.True(Write(node, Put(key)).IsDone));
+            Assert.True(Write(node, new PutOperation(Bytes("shop/0"), default, IgnoreValue: true)).IsDone);
+            Assert.True(Write(node, new DeleteOperation(KeyRange.Single(Bytes("shop/none")))).IsDone);
+            Assert.True(Send(node, new GrantLeaseCommand(1 + cluster.Nodes.ToList().IndexOf(node), 60)).IsDone);
+            Assert.True(node.Loop!.Replica!.Maintenance.Space.HasRoom);
+        }
+
+        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Nodes.All(node => UseAt(node).IsFull), Long));
+    }
+
+    [Theory]
+    [InlineData("delete")]
+    [InlineData("raise")]
+    [InlineData("remove")]
+    public void Writes_resume_within_two_seconds(string remedy)
+    {
+        Fill();
+        if (remedy == "delete")
+            Assert.True(Write(Follower, new DeleteOperation(KeyRange.Prefix(Bytes("shop/1")))).IsDone);
+        else
+            SetQuota("shop/", remedy == "raise" ? 2 * QuotaBytes : null);
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(2));
+        Assert.True(Write(Follower, Put("shop/more")).IsDone);
+    }
+
+    [Fact]
+    public void A_burst_stays_within_the_margin_and_holds_up_no_other_prefix()
+    {
+        Assert.True(Write(Follower, Put("pay/0")).IsDone);
+        List<Response> responses = [];
+        for (var key = 0; key < 300; key++)
+            cluster.Nodes[key % 3].Requests.Write(new WriteCommand(Put($"shop/{key}")), null, responses.Add);
+        Assert.True(Write(Follower, Put("pay/1")).IsDone);
+        Assert.DoesNotContain(responses, response => !response.IsDone);
+
+        Assert.True(cluster.Scheduler.RunUntil(() => responses.Count == 300, Long));
+        Assert.All(responses.Where(response => !response.IsDone), response => Assert.Equal(LutraError.QuotaExceeded, response.Error));
+        Assert.InRange(responses.Count(response => response.IsDone) * ValueBytes, 0.9 * QuotaBytes, (1.1 * QuotaBytes) + ValueBytes);
+    }
+
+    [Fact]
+    public void Overwriting_is_never_refused_below_the_quota()
+    {
+        List<Response> responses = [];
+        for (var write = 0; write < 300; write++)
+            cluster.Nodes[write % 3].Requests.Write(new WriteCommand(Put($"shop/{write % 10}")), null, responses.Add);
+        Assert.True(cluster.Scheduler.RunUntil(() => responses.Count == 300, Long));
+        Assert.All(responses, response => Assert.True(response.IsDone, response.Message));
+    }
+
+    [Fact]
+    public void A_new_leader_refuses_its_first_put()
+    {
+        Fill();
+        cluster.Leader!.PowerCut();
+        Assert.True(cluster.ElectLeader(Long));
+        Assert.Equal(LutraError.QuotaExceeded, Write(cluster.Leader!, Put("shop/more")).Error);
+        Assert.True(Write(Follower, Put("pay/1")).IsDone);
+    }
+
+    [Fact]
+    public void Quotas_hold_after_a_restart_and_for_keys_that_were_there_before()
+    {
+        Assert.True(Write(Follower, Put("old/1")).IsDone);
+        SetQuota("old/", ValueBytes / 2);
+        Assert.Equal(LutraError.QuotaExceeded, Write(cluster.Leader!, Put("old/2")).Error);
+        foreach (var node in cluster.Nodes)
+            node.PowerCut();
+        cluster.StartAll();
+        Assert.True(cluster.ElectLeader(Long));
+        Assert.Equal(LutraError.QuotaExceeded, Write(cluster.Leader!, Put("old/2")).Error);
+    }
+
+    [Fact]
+    public void Quotas_and_hashed_tokens_wait_until_all_members_read_them()
+    {
+        var (old, current) = (new FeatureGate(6), new FeatureGate(7));
+        var quota = new ReplaceAccountsCommand(1, [], [], []) { Quotas = [("a/", new("a/", 1))] };
+        Assert.Contains("0.6.0", Assert.Throws<LutraException>(() => old.Admit(quota)).Message, StringComparison.Ordinal);
+        Assert.Same(quota, current.Admit(quota));
+        var login = new GrantTokenCommand("u", "abcdefgh", 1);
+        Assert.Same(login, old.Admit(login));
+        Assert.Equal(login with { RandomPart = TokenText.HashOf("abcdefgh"), IsHashed = true }, current.Admit(login));
+    }
+
+    private static PutOperation Put(string key) => new(Bytes(key), Value);
+
+    private static QuotaUse UseAt(SimulatedNode node) =>
+        node.Loop!.Replica!.Maintenance.Quotas.Uses.Single(use => use.Quota.Prefix == "shop/");
+
+    private void Fill()
+    {
+        var keys = Enumerable.Range(0, 100).TakeWhile(key => Write(Follower, Put($"shop/{key}")).IsDone).Count();
+        Assert.InRange(keys * ValueBytes, 0.9 * QuotaBytes, (1.1 * QuotaBytes) + ValueBytes);
+    }
+
+    private void SetQuota(string prefix, long? bytes)
+    {
+        var command = new ReplaceAccountsCommand(cluster.Leader!.Loop!.Replica!.Keyspace.Auth.Revision, [], [], [])
+        {
+            Quotas = [(prefix, bytes is { } limit ? new PrefixQuota(prefix, limit) : null)],
+        };
+        Assert.True(Send(cluster.Leader, command).IsDone);
+    }
+
+    private Response Write(SimulatedNode node, Operation operation) => Send(node, new WriteCommand(operation));
+
+    private Response Send(SimulatedNode node, Command command)
+    {
+        Response? ended = null;
+        node.Requests.Write(command, idempotencyKey: null, response => ended = response);
+        Assert.True(cluster.Scheduler.RunUntil(() => ended is not null, Long));
+        return ended!;
+    }
+}
