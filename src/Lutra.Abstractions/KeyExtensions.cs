@@ -41,7 +41,8 @@ public static class KeyExtensions
 
     /// <summary>
     /// Adds to the decimal number in a key, and returns the sum. A missing key counts as 0, and an existing one keeps its expiry. Callers
-    /// that compete for a key take turns, one for each commit.
+    /// that compete for a key take turns, one for each commit. For a busy counter, <see cref="KeyUpdateExtensions.UpdateAsync{T}"/> is
+    /// several times faster.
     /// </summary>
     /// <exception cref="FormatException">The value is not a whole number.</exception>
     /// <exception cref="OverflowException">The value or the sum exceeds 64 bits.</exception>

@@ -130,6 +130,9 @@ public class LutraException : Exception
     /// <summary>Tells a client that has stopped for good from a server that is stopping.</summary>
     internal bool IsClientDisposed { get; init; }
 
+    /// <summary>The store did not get to judge the request, so any other request might have failed as well.</summary>
+    internal bool IsOutage => Error is LutraError.Unavailable or LutraError.Overloaded or LutraError.OutcomeUnknown or LutraError.Stopped;
+
     /// <summary>True if the request certainly had no effect: for every error but <see cref="LutraError.OutcomeUnknown"/>.</summary>
     public bool CertainlyNotDone => Error != LutraError.OutcomeUnknown;
 }

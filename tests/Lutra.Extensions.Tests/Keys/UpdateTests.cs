@@ -77,6 +77,103 @@ public sealed partial class UpdateTests(RunningStore store)
         }
     }
 
+    [Fact]
+    public async Task Callers_of_one_process_take_turns_in_order_with_one_commit_each()
+    {
+        var client = new ScriptedClient(store.Node);
+        var calls = Enumerable.Range(0, 100).Select(_ => client.IncrementAsync("update/turns").AsTask()).ToArray();
+        var numbers = await Task.WhenAll(calls);
+        Assert.Equal(100, (await store.Node.GetAsync("update/turns"))!.Version);
+
+        // A caller loses its turn if its thread is paused for long, as on a busy machine.
+        Assert.InRange(client.Writes, 100, 150);
+        Assert.InRange(numbers.Zip(numbers.Skip(1)).Count(pair => pair.Second != pair.First + 1), 0, 25);
+    }
+
+    [Fact]
+    public async Task Nested_updates_of_the_same_key_and_of_keys_in_opposite_order_finish()
+    {
+        var node = store.Node;
+        Assert.Equal("inner outer", await node.UpdateAsync("update/nested", async old =>
+            $"{await node.UpdateAsync("update/nested", inner => inner ?? "inner")} outer"));
+
+        TaskCompletionSource one = new(), other = new();
+        await Task.WhenAll(NestAsync("update/one", "update/other", one, other), NestAsync("update/other", "update/one", other, one));
+
+        async Task NestAsync(string outer, string inner, TaskCompletionSource own, TaskCompletionSource theirs) =>
+            await node.UpdateAsync(outer, async _ =>
+            {
+                own.TrySetResult();
+                await theirs.Task;
+                await node.UpdateAsync(inner, old => old);
+                return "done";
+            });
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_remote_caller_gets_through_while_the_node_keeps_the_key_busy(bool isShared)
+    {
+        var key = $"update/far/{isShared}";
+        await using var remote = store.Connect();
+        using var done = new CancellationTokenSource();
+        var near = Enumerable.Range(0, 4).Select(_ => Task.Run(async () =>
+        {
+            while (!done.IsCancellationRequested)
+                await AddAsync(store.Node);
+        })).ToArray();
+        try
+        {
+            for (var call = 0; call < 3; call++)
+                await AddAsync(remote).WaitAsync(TimeSpan.FromMinutes(1));
+        }
+        finally
+        {
+            await done.CancelAsync();
+            await Task.WhenAll(near);
+        }
+
+        Task AddAsync(ILutraClient client) => isShared
+            ? client.UpdateAsync([key], keys => keys.PutJson(key, keys.GetJson<long>(key) + 1)).AsTask()
+            : client.IncrementAsync(key).AsTask();
+    }
+
+    [Fact]
+    public async Task In_an_outage_waiting_callers_do_not_time_out_one_after_another()
+    {
+        TaskCompletionSource queued = new(), allSent = new();
+        var client = new ScriptedClient(store.Node);
+        var sent = 0;
+        client.Write = async (_, _) =>
+        {
+            var number = Interlocked.Increment(ref sent);
+            if (number == 5)
+                allSent.SetResult();
+            await (number == 1 ? queued.Task : allSent.Task).WaitAsync(TimeSpan.FromMinutes(1));
+            throw ScriptedClient.Failure(LutraError.Unavailable);
+        };
+        var calls = Enumerable.Range(0, 5).Select(_ => client.IncrementAsync("update/outage").AsTask()).ToArray();
+        queued.SetResult();
+        foreach (var call in calls)
+            await Assert.ThrowsAsync<LutraException>(() => call);
+    }
+
+    [Fact]
+    public async Task A_waiting_caller_that_is_cancelled_passes_its_turn_on()
+    {
+        var released = new TaskCompletionSource();
+        var client = new ScriptedClient(store.Node) { Write = async (_, send) => await released.Task.ContinueWith(_ => send()).Unwrap() };
+        using var stop = new CancellationTokenSource();
+        var first = client.IncrementAsync("update/cancel").AsTask();
+        var cancelled = client.IncrementAsync("update/cancel", stop.Token).AsTask();
+        var last = client.IncrementAsync("update/cancel").AsTask();
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+        released.SetResult();
+        Assert.Equal(3, await first + await last.WaitAsync(TimeSpan.FromMinutes(1)));
+    }
+
     private sealed record Counter(int Count);
 
     [JsonSerializable(typeof(Counter))]

@@ -1,18 +1,13 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Lutra.Updates;
 
 namespace Lutra;
 
-/// <summary>Atomic read-modify-write of one key.</summary>
+/// <summary>Atomic read-modify-write of one key, with a commit for each change.</summary>
 public static partial class UpdateExtensions
 {
-    private const int BackoffMinMillis = 4;
-    private const int BackoffMaxMillis = 2000;
-
-    // Replacement characters would be written back, and so destroy a binary value.
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     /// <summary>
     /// Reads a key and writes what <paramref name="update"/> returns. If the key changed in between, starts again, until it succeeds or is
     /// cancelled. The key keeps its lease, and an unchanged value is not written. <see cref="LutraError.OutcomeUnknown"/> is not retried,
@@ -40,36 +35,10 @@ public static partial class UpdateExtensions
 
     private static byte[] KeyOf(string key) => Encoding.UTF8.GetBytes(key);
 
-    private static string? TextOf(KeyValue? found) => found is null ? null : StrictUtf8.GetString(found.Value.Span);
+    private static string? TextOf(KeyValue? found) => UpdatedValue.Of(found).Text;
 
-    private static async ValueTask<T?> RunAsync<T>(
+    private static ValueTask<T?> RunAsync<T>(
         ILutraClient client, ReadOnlyMemory<byte> key, Func<KeyValue?, ValueTask<T?>> update, Func<T, byte[]> encode,
         CancellationToken cancellationToken)
-        where T : class
-    {
-        for (var backoffMillis = BackoffMinMillis; ; backoffMillis = Math.Min(2 * backoffMillis, BackoffMaxMillis))
-        {
-            var found = await client.GetAsync(key, cancellationToken: cancellationToken).ConfigureAwait(false);
-            var value = await update(found).ConfigureAwait(false);
-            cancellationToken.ThrowIfCancellationRequested();
-            if (WriteOf(key, found, value is null ? null : encode(value)) is not { } write)
-                return value;
-
-            var unchanged = new Compare(KeyRange.Single(key), CompareTarget.ModRevision, CompareResult.Equal, found?.ModRevision.Value ?? 0);
-            var result = await client.TransactAsync(new TransactionOperation([unchanged], [write], []), cancellationToken: cancellationToken).ConfigureAwait(false);
-            if (result.Succeeded)
-                return value;
-
-            // Only one writer wins each round, so without a backoff n writers would commit n² transactions.
-            await Task.Delay(Random.Shared.Next(backoffMillis), cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    private static Operation? WriteOf(ReadOnlyMemory<byte> key, KeyValue? found, byte[]? value) => (found, value) switch
-    {
-        (null, null) => null,
-        (null, _) => new PutOperation(key, value),
-        (_, null) => new DeleteOperation(KeyRange.Single(key)),
-        _ => found.Value.Span.SequenceEqual(value) ? null : new PutOperation(key, value, IgnoreLease: true),
-    };
+        where T : class => SingleUpdates.Of(client).RunAsync(key, update, encode, cancellationToken);
 }
