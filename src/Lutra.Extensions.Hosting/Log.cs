@@ -17,6 +17,9 @@ internal static partial class Log
     [LoggerMessage(4, LogLevel.Error, "The leader service '{Name}' failed and will start again.")]
     public static partial void WorkFailed(this ILogger logger, Exception failure, string name);
 
+    [LoggerMessage(40, LogLevel.Error, "{Problem}")]
+    public static partial void StateMachineProblem(this ILogger logger, Exception? cause, string problem);
+
     [LoggerMessage(5, LogLevel.Warning, "The cache '{Prefix}' does without the store: {Reason}")]
     public static partial void CacheBypassed(this ILogger logger, string prefix, string reason);
 

@@ -5,7 +5,8 @@ namespace Lutra.Extensions.Hosting;
 
 /// <summary>Fails unless the store answers a read that needs a majority. Degraded if its node reports a problem or a warning.</summary>
 /// <param name="ownWarnings">Those of this process about its use of the store.</param>
-internal sealed class LutraHealthCheck(ILutraClient store, IEnumerable<string> ownWarnings) : IHealthCheck
+internal sealed class LutraHealthCheck(ILutraClient store, IEnumerable<string> ownWarnings, IEnumerable<HostedStateMachine> machines)
+    : IHealthCheck
 {
     private static readonly RangeOperation Probe = new(KeyRange.Single(Encoding.UTF8.GetBytes("health")), CountOnly: true);
 
@@ -27,11 +28,14 @@ internal sealed class LutraHealthCheck(ILutraClient store, IEnumerable<string> o
             return new HealthCheckResult(context.Registration.FailureStatus, failure.Message, failure);
         }
 
+        if (machines.Select(machine => machine.Failure).OfType<string>().ToArray() is [_, ..] failures)
+            return new HealthCheckResult(context.Registration.FailureStatus, string.Join(' ', failures));
+
         // An election may have ended during the read.
         if (status is { LeaderLabel: null })
             status = await TryGetStatusAsync(cancellationToken).ConfigureAwait(false);
         var warnings = status is null ? [] : status.Health == "ok" ? status.Warnings : status.Warnings.Insert(0, $"Node {status.Label}: {status.Health}.");
-        warnings = warnings.AddRange(ownWarnings);
+        warnings = warnings.AddRange(ownWarnings).AddRange(machines.Select(machine => machine.Warning).OfType<string>());
         return warnings.IsEmpty ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(string.Join(' ', warnings));
     }
 

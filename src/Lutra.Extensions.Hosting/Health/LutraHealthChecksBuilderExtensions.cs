@@ -21,6 +21,8 @@ public static class LutraHealthChecksBuilderExtensions
         this IHealthChecksBuilder builder, string? store = null, string? name = null, IEnumerable<string>? tags = null, TimeSpan? timeout = null) =>
         builder.Add(new HealthCheckRegistration(
             name ?? store ?? "lutra",
-            services => new LutraHealthCheck(services.GetStore(store), services.GetService<LeaderServiceFailures>()?.Warnings(store) ?? []),
+            services => new LutraHealthCheck(
+                services.GetStore(store), services.GetService<LeaderServiceFailures>()?.Warnings(store) ?? [],
+                services.GetServices<HostedStateMachine>().Where(machine => machine.Store == store)),
             failureStatus: null, tags, timeout ?? TimeoutDefault));
 }

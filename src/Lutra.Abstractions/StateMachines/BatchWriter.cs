@@ -1,0 +1,100 @@
+using System.Threading.Channels;
+
+namespace Lutra.StateMachines;
+
+/// <summary>
+/// Appends one process's submissions to a state machine's log, one batch at a time. It repeats a batch until the process's copy has
+/// applied it. That is safe, because the batch has its own key for as long as the head stays, and a copy that has seen the head move has
+/// seen every earlier batch.
+/// </summary>
+internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, CopyStatus status)
+{
+    private const int WaitingMax = 100_000;
+    private const int BatchBytesMax = 256 * 1024;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
+
+    private readonly Channel<Submission> waiting = Channel.CreateBounded<Submission>(WaitingMax);
+    private readonly string writer = Guid.NewGuid().ToString("N");
+
+    /// <exception cref="LutraException">Too many are waiting, or the writer has ended.</exception>
+    public void Add(Submission submission)
+    {
+        if (!waiting.Writer.TryWrite(submission))
+            throw status.Current.Failure ?? new LutraException(LutraError.Overloaded, $"{WaitingMax} commands are already waiting.");
+    }
+
+    /// <summary>Runs until <see cref="Complete"/> was called and all submissions have ended.</summary>
+    public async Task RunAsync(CancellationToken ending)
+    {
+        for (var number = 1L; await waiting.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false); number++)
+        {
+            // Submissions stay in the queue while the copy loads, so those that time out meanwhile are certainly not applied.
+            await status.WaitAsync(now => now.Cursor is not null || now.Failure is not null, CancellationToken.None).ConfigureAwait(false);
+            var submissions = Take();
+            var batch = new Batch($"{writer}-{number}", submissions);
+            try
+            {
+                follower.OwnBatch = batch;
+                await AppendAsync(batch, RecordsOf(submissions), ending).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                batch.Fail(ending.IsCancellationRequested ? CopyStatus.Disposed() : failure);
+            }
+        }
+    }
+
+    public void Complete() => waiting.Writer.TryComplete();
+
+    private List<Submission> Take()
+    {
+        List<Submission> taken = [];
+        for (var bytes = 0L; waiting.Reader.TryPeek(out var next) && (bytes == 0 || bytes + next.Record.Length <= BatchBytesMax);)
+        {
+            if (!waiting.Reader.TryRead(out _) || !next.TryClaim())
+                continue;
+            taken.Add(next);
+            bytes += next.Record.Length;
+        }
+
+        return taken;
+    }
+
+    private byte[] RecordsOf(List<Submission> submissions)
+    {
+        using var records = new MemoryStream();
+        submissions.ForEach(submission => records.Write(submission.Record));
+        if (status.Current is var now && (now.IsSnapshotDue || submissions.Exists(submission => submission.WantsSnapshot)))
+            records.Write(new LogRecord(SnapshotAfter: now.SnapshotPosition).Encode());
+        return records.ToArray();
+    }
+
+    private async Task AppendAsync(Batch batch, byte[] records, CancellationToken ending)
+    {
+        // The status is read before the batch is checked: the copy ends a batch before it publishes a later head.
+        while (await status.LoadedAsync(ending).ConfigureAwait(false) is { Cursor: { } at } seen && !batch.HasEnded)
+        {
+            var earlier = batch.SentAt?.HeadRevision == at.HeadRevision ? batch.SentAt : null;
+            batch.SentAt = at;
+            try
+            {
+                if (!await stored.AppendAsync(at, batch.Name, records, ending).ConfigureAwait(false))
+                    batch.SentAt = earlier;
+            }
+            catch (LutraException failure)
+            {
+                if (failure.CertainlyNotDone)
+                    batch.SentAt = earlier;
+                if (!stored.IsTransient(failure))
+                    throw;
+                status.LastOutage = failure;
+                await Task.Delay(RetryDelay, ending).ConfigureAwait(false);
+                continue;
+            }
+
+            await follower.CatchUpAsync(seen, now => batch.HasEnded || now.Cursor!.HeadRevision != at.HeadRevision, ending)
+                .ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,275 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Lutra.StateMachines;
+
+/// <summary>Loads one process's copy of a state machine, applies the log as it grows, and loads the copy again after a gap.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle holds nothing.")]
+internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMachineOptions options, CopyStatus status)
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FailureDelayMax = TimeSpan.FromSeconds(10);
+
+    // A server that is cut off keeps its watches open, but delivers nothing.
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly SemaphoreSlim gate = new(1);
+    private readonly SnapshotKeeper snapshots = new(stored, json, status);
+    private volatile CancellationTokenSource? watching;
+    private volatile Batch? ownBatch;
+    private MachineCopy? copy;
+    private Revision loadedAt;
+    private Revision? foreignChange;
+
+    /// <summary>The batch that this process is appending.</summary>
+    public Batch? OwnBatch
+    {
+        get => ownBatch;
+        set => ownBatch = value;
+    }
+
+    /// <summary>Waits for the snapshot that this process's last batch may have asked for.</summary>
+    /// <returns>The snapshot's version, or 0 if it was not stored.</returns>
+    public async Task<int> FinishSavingAsync()
+    {
+        // A batch ends for its callers before its snapshot begins, but within the same hold of the gate.
+        await gate.WaitAsync().ConfigureAwait(false);
+        gate.Release();
+        return await snapshots.Saving.ConfigureAwait(false);
+    }
+
+    /// <summary>Runs until it is cancelled, the store has stopped, or the copy differs and nobody handles that.</summary>
+    public async Task RunAsync(CancellationToken ending)
+    {
+        using var untraced = StoreDiagnostics.Suppress();
+        while (!ending.IsCancellationRequested)
+        {
+            try
+            {
+                if (status.Current.Cursor is null)
+                    await LoadAsync(ending).ConfigureAwait(false);
+                if (await FollowAsync(ending).ConfigureAwait(false) is { } divergence && !TryRecover(divergence))
+                    return;
+            }
+            catch (OperationCanceledException)
+            {
+                // The watch stalled, or the copy was disposed.
+            }
+            catch (LutraException failure) when (stored.IsTransient(failure))
+            {
+                status.LastOutage = failure;
+                if (!failure.IsOutage)
+                    Unload();
+                await Task.Delay(RetryDelay, ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            catch (Exception failure)
+            {
+                status.Fail(failure);
+                if (failure is LutraException { Error: LutraError.Stopped } or ObjectDisposedException)
+                    return;
+                await WaitForRepairAsync(ending).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Runs a function on the state, with every command that was acknowledged before the call.</summary>
+    public async ValueTask<T> ReadAsync<T>(Func<object, T> read, CancellationToken cancellationToken)
+    {
+        while (!await TryReachTailAsync(cancellationToken).ConfigureAwait(false))
+            await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(false);
+        await gate.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return read(copy!.State);
+        }
+        finally
+        {
+            gate.Release();
+        }
+    }
+
+    /// <summary>Waits for something that the store is known to have, and restarts the watch if it does not arrive.</summary>
+    /// <returns>False if the copy was unloaded first.</returns>
+    public async ValueTask<bool> CatchUpAsync(
+        CopyStatus.Progress seen, Func<CopyStatus.Progress, bool> holds, CancellationToken cancellationToken)
+    {
+        var wait = status.WaitAsync(now => IsUnloaded(now) || holds(now), cancellationToken);
+        if (wait.IsCompleted)
+            return !IsUnloaded(await wait.ConfigureAwait(false));
+
+        var last = status.Current;
+        using var timer = new Timer(_ => RestartIfStalled(), null, StallTimeout, StallTimeout);
+        return !IsUnloaded(await wait.ConfigureAwait(false));
+
+        bool IsUnloaded(CopyStatus.Progress now) => now.Cursor is null || now.Loads != seen.Loads;
+
+        void RestartIfStalled()
+        {
+            if (ReferenceEquals(last, status.Current))
+                watching?.Cancel();
+            last = status.Current;
+        }
+    }
+
+    private async ValueTask<bool> TryReachTailAsync(CancellationToken cancellationToken)
+    {
+        var seen = await status.LoadedAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var tail = await stored.ReadTailAsync(cancellationToken).ConfigureAwait(false);
+
+            // A tail that has gone back belongs to a restored store or was deleted, and only a new load ends this wait.
+            var hasGoneBack = tail < seen.Cursor!.TailRevision;
+            return await CatchUpAsync(seen, now => !hasGoneBack && now.Cursor!.Revision >= tail, cancellationToken).ConfigureAwait(false);
+        }
+        catch (LutraException failure) when (stored.IsTransient(failure))
+        {
+            status.LastOutage = failure;
+            return false;
+        }
+    }
+
+    private async Task LoadAsync(CancellationToken ending)
+    {
+        (loadedAt, var end) = await stored.ReadEndAsync(default, ending).ConfigureAwait(false);
+
+        // A copy that has seen the state never replaces it with a new one.
+        while (end is null && copy is null && await stored.IsEmptyAsync(loadedAt, ending).ConfigureAwait(false))
+        {
+            await snapshots.CreateAsync(options.Version, ending).ConfigureAwait(false);
+            (loadedAt, end) = await stored.ReadEndAsync(default, ending).ConfigureAwait(false);
+        }
+
+        if (end is null || await stored.ReadBatchesAsync(end, ending).ConfigureAwait(false) is not { } log
+            || await stored.ReadSnapshotAsync(end, ending).ConfigureAwait(false) is not { } content)
+            throw ForeignKeys();
+
+        var loaded = new MachineCopy(json, options.Version, end.Head, content);
+        for (var at = 0; at < log.Count; at++)
+            Apply(loaded, log[at], end.Head.Position + at + 1);
+        if (ownBatch is { SentAt: { } sentAt } pending && sentAt.HeadRevision != end.HeadRevision)
+            pending.Fail(new StateMachineException("This copy had to load a snapshot, which may contain it."));
+
+        await gate.WaitAsync(ending).ConfigureAwait(false);
+        (copy, foreignChange) = (loaded, null);
+        gate.Release();
+        snapshots.Forget();
+        Publish(end, status.Current.Loads + 1);
+    }
+
+    /// <returns>How the copy differs from a snapshot; null if it must be loaded or watched again for another reason.</returns>
+    private async Task<string?> FollowAsync(CancellationToken ending)
+    {
+        var at = status.Current.Cursor!;
+        if (await stored.ReadTailAsync(ending).ConfigureAwait(false) < at.TailRevision)
+        {
+            Unload();
+            return null;
+        }
+
+        // Not disposed, because another thread may still cancel it. It has no timer.
+        var stalled = watching = new CancellationTokenSource();
+        using var link = ending.UnsafeRegister(_ => stalled.Cancel(), null);
+        await foreach (var changes in stored.WatchLogAsync(at.Revision, stalled.Token).ConfigureAwait(false))
+        {
+            for (int start = 0, end; start < changes.Events.Length; start = end)
+            {
+                var revision = changes.Events[start].Current.ModRevision;
+                for (end = start + 1; end < changes.Events.Length && changes.Events[end].Current.ModRevision == revision;)
+                    end++;
+                if (stored.Advance(at, changes.Events.AsSpan()[start..end], out var batch) is not { } next)
+                {
+                    foreignChange = revision;
+                    Unload();
+                    return null;
+                }
+
+                at = next;
+                if (batch is not null)
+                    await ApplyAsync(batch, at, ending).ConfigureAwait(false);
+                else if (await snapshots.CompareAsync(at, ending).ConfigureAwait(false) is { } divergence)
+                    return divergence;
+                Publish(at, status.Current.Loads);
+            }
+
+            // A new watch continues from here, which is less likely to be compacted.
+            if (changes.Revision > at.Revision)
+                Publish(at = at with { Revision = changes.Revision }, status.Current.Loads);
+        }
+
+        return null;
+    }
+
+    private async ValueTask ApplyAsync(KeyValue batch, LogCursor at, CancellationToken ending)
+    {
+        await gate.WaitAsync(ending).ConfigureAwait(false);
+        try
+        {
+            var isOwn = Apply(copy!, batch, at.Position);
+            if (copy!.SnapshotPosition == at.Position)
+                snapshots.Take(copy, at, isOwn, ending);
+        }
+        finally
+        {
+            gate.Release();
+        }
+    }
+
+    /// <returns>Whether this process wrote the batch.</returns>
+    private bool Apply(MachineCopy target, KeyValue batch, long position)
+    {
+        var own = ownBatch is { } pending && pending.Is(batch) ? pending : null;
+        var outcomes = target.Apply(batch.Value, position);
+        own?.End(outcomes);
+        return own is not null;
+    }
+
+    private void Publish(LogCursor at, int loads)
+    {
+        var isSnapshotDue = copy!.LogBytes >= Math.Max(options.SnapshotAfterBytes, at.Head.StateBytes);
+        status.Publish(new CopyStatus.Progress(at, loads, copy.Version, copy.SnapshotPosition, isSnapshotDue));
+    }
+
+    private void Unload() => status.Publish(status.Current with { Cursor = null });
+
+    private bool TryRecover(string divergence)
+    {
+        var cause = new StateMachineException(
+            $"{divergence} between this copy and another's snapshot. Apply must depend only on the state and its arguments: "
+            + "look for clocks, random numbers, the order of a HashSet or Dictionary, and changed code without a new version.");
+        if (!status.HasHandler)
+        {
+            status.Fail(cause);
+            return false;
+        }
+
+        status.Warn("has diverged, and continues from the snapshot", cause);
+        Unload();
+        return true;
+    }
+
+    private StateMachineException ForeignKeys() => new(foreignChange is { } revision
+        ? $"Something else changed its keys at revision {revision}. "
+            + $"RevertStateMachineAsync with revision {revision.Value - 1} brings it back."
+        : "Its prefix has other keys, or something else has changed its own, such as a revert, an import or an unfinished "
+            + "RevertStateMachineAsync. Choose an empty prefix, or call RevertStateMachineAsync with a revision before that change.");
+
+    // A repair ends with a new head. Other causes, such as a missing permission, can pass without one.
+    private async Task WaitForRepairAsync(CancellationToken ending)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ending);
+        timeout.CancelAfter(FailureDelayMax);
+        try
+        {
+            await Task.Delay(RetryDelay, timeout.Token).ConfigureAwait(false);
+            await foreach (var changes in stored.WatchHeadAsync(loadedAt, timeout.Token).ConfigureAwait(false))
+            {
+                if (!changes.Events.IsEmpty)
+                    return;
+            }
+        }
+        catch (Exception failure) when (failure is LutraException or OperationCanceledException or ObjectDisposedException)
+        {
+            await Task.Delay(10 * RetryDelay, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}

@@ -1,0 +1,132 @@
+using System.Text.Json;
+using Lutra.StateMachines;
+
+namespace Lutra;
+
+/// <summary>
+/// This process's copy of a state machine. Commands and reads are linearizable across all processes, and a command that returns was applied
+/// exactly once. Thread-safe.
+/// </summary>
+public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, IDisposable
+    where TState : class, IStateMachine<TCommand, TResult>, new()
+{
+    private static readonly TimeSpan SavingTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly StateJson<TState, TCommand, TResult> json;
+    private readonly StateMachineOptions options;
+    private readonly LogFollower follower;
+    private readonly BatchWriter writer;
+    private readonly CancellationTokenSource ending = new();
+    private readonly Lazy<Task> stopping;
+
+    /// <summary>Begins to load. Calls wait for that.</summary>
+    internal Replicated(ILutraClient client, string prefix, JsonSerializerOptions json, StateMachineOptions options)
+    {
+        var stored = new StoredMachine(client, prefix);
+        (this.json, this.options) = (new(json), options.ValidCopy());
+        Status = new CopyStatus(stored.Prefix, options.OnProblem);
+        follower = new LogFollower(stored, this.json, this.options, Status);
+        writer = new BatchWriter(stored, follower, Status);
+        using (ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow())
+        {
+            var (following, writing) = (Task.Run(() => follower.RunAsync(ending.Token)), Task.Run(() => writer.RunAsync(ending.Token)));
+            stopping = new(() => StopAsync(following, writing));
+        }
+    }
+
+    /// <summary>The enabled version, as far as this copy has applied the log; 0 until it has loaded.</summary>
+    public int Version => Status.Current.Version;
+
+    internal CopyStatus Status { get; }
+
+    /// <summary>
+    /// Appends a command to the log, and returns its result once this copy has applied it. Failures of servers are retried until the
+    /// timeout, without applying the command twice. If <c>Apply</c> throws, the caller gets that exception.
+    /// </summary>
+    /// <exception cref="LutraException">
+    /// The store refuses the command, or was unavailable until the timeout. If <see cref="LutraException.CertainlyNotDone"/> is false, the
+    /// command may have been applied. The same holds after a cancellation.
+    /// </exception>
+    /// <exception cref="StateMachineException">JSON does not restore the command, or this copy cannot go on.</exception>
+    public async ValueTask<TResult> SubmitAsync(TCommand command, CancellationToken cancellationToken = default)
+    {
+        var record = new LogRecord(json.Encode(command), options.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        return (TResult)(await AppendAsync(record, cancellationToken).ConfigureAwait(false))!;
+    }
+
+    /// <summary>Runs a function on the state, which has every command that was acknowledged before this call, in any process.</summary>
+    /// <param name="read">
+    /// Must be quick, because commands wait for it. It must not change the state, and must copy any mutable part that it returns.
+    /// </param>
+    /// <exception cref="LutraException">The store denies the read, or was unavailable until the timeout.</exception>
+    /// <exception cref="StateMachineException">This copy cannot go on.</exception>
+    public async ValueTask<T> ReadAsync<T>(Func<TState, T> read, CancellationToken cancellationToken = default)
+    {
+        Synchronous.Require(read);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(options.Timeout);
+        try
+        {
+            return await follower.ReadAsync(state => read((TState)state), timeout.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw TimedOut(LutraError.Unavailable, "The read timed out.");
+        }
+    }
+
+    /// <summary>
+    /// Gives all later commands this <see cref="CommandContext.Version"/>. Call it once every process runs code that knows the version,
+    /// because the others stop. It returns after a snapshot, so no command of an earlier version is applied again. It can be repeated.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The version exceeds <see cref="StateMachineOptions.Version"/>.</exception>
+    /// <inheritdoc cref="SubmitAsync" path="/exception"/>
+    public async ValueTask EnableVersionAsync(int version, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(version, options.Version);
+        while (await ReadAsync(_ => Status.Current.Cursor?.Head.Version ?? 0, cancellationToken).ConfigureAwait(false) < version)
+        {
+            await AppendAsync(new LogRecord(Enable: version), cancellationToken).ConfigureAwait(false);
+            if (await follower.FinishSavingAsync().WaitAsync(cancellationToken).ConfigureAwait(false) >= version)
+                return;
+        }
+    }
+
+    /// <summary>Stops following the log, after finishing a snapshot that this process is storing. Waiting calls fail.</summary>
+    public ValueTask DisposeAsync() => new(stopping.Value);
+
+    /// <inheritdoc cref="DisposeAsync"/>
+    public void Dispose() => stopping.Value.GetAwaiter().GetResult();
+
+    private async ValueTask<object?> AppendAsync(LogRecord record, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var submission = new Submission(record);
+        writer.Add(submission);
+        Task ended = submission.Result.WaitAsync(options.Timeout, cancellationToken);
+        await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var isUnsent = submission.TryClaim();
+        submission.Abandon();
+        if (!submission.Result.IsCanceled)
+            return await submission.Result.ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        throw isUnsent
+            ? TimedOut(LutraError.Unavailable, "The command timed out before it was sent.")
+            : TimedOut(LutraError.OutcomeUnknown, "The command timed out, and may or may not have been applied.");
+    }
+
+    private LutraException TimedOut(LutraError error, string message) =>
+        Status.LastOutage is { } cause ? new(error, $"{message} An attempt failed: {cause.Message}", cause) : new(error, message);
+
+    private async Task StopAsync(Task following, Task writing)
+    {
+        // Otherwise the log of processes that submit one command and exit would never be trimmed.
+        await ((Task)follower.FinishSavingAsync().WaitAsync(SavingTimeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ending.CancelAsync().ConfigureAwait(false);
+        await following.ConfigureAwait(false);
+        Status.Fail(CopyStatus.Disposed());
+        writer.Complete();
+        await writing.ConfigureAwait(false);
+    }
+}

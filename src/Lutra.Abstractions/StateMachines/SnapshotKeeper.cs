@@ -1,0 +1,90 @@
+namespace Lutra.StateMachines;
+
+/// <summary>
+/// Every copy serializes its state where the log asks for a snapshot. The process that asked stores its image, and the others compare
+/// theirs with it. Only the follower's loop calls this class.
+/// </summary>
+internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyStatus status)
+{
+    /// <summary>Commands and reads wait while the state is serialized, which takes about a second at this size.</summary>
+    private const int StateBytesLimit = 100_000_000;
+
+    // The first request after a head usually becomes the next head. If its writer has died, the latest does.
+    private (long Position, byte[] Image)? first;
+    private (long Position, byte[] Image)? latest;
+
+    /// <summary>This process's latest attempt to store a snapshot: the snapshot's version, or 0 if it was not stored.</summary>
+    public Task<int> Saving { get; private set; } = Task.FromResult(0);
+
+    public Task CreateAsync(int version, CancellationToken cancellationToken)
+    {
+        var head = new SnapshotHead(Generation: 1, Position: 1, Revision: 0, version);
+        return SaveAsync(head, replaces: default, json.Save(json.NewState()), cancellationToken);
+    }
+
+    /// <param name="isOwn">Whether this process asked for the snapshot.</param>
+    public void Take(MachineCopy copy, LogCursor at, bool isOwn, CancellationToken ending)
+    {
+        try
+        {
+            var image = json.Save(copy.State);
+            latest = (at.Position, image);
+            first ??= latest;
+            var head = new SnapshotHead(at.Head.Generation + 1, at.Position, at.Revision.Value, copy.Version);
+            if (isOwn && Saving.IsCompleted)
+                Saving = Task.Run(() => TrySaveAsync(head, at.HeadRevision, image, ending), CancellationToken.None);
+        }
+        catch (StateMachineException failure)
+        {
+            WarnOfGrowth(failure);
+            if (isOwn)
+                Saving = Task.FromException<int>(failure);
+        }
+    }
+
+    /// <summary>Compares this copy with the snapshot that the head now describes.</summary>
+    /// <returns>Where they differ; null if they do not, or if this copy has no image of that position.</returns>
+    public async Task<string?> CompareAsync(LogCursor at, CancellationToken cancellationToken)
+    {
+        var own = (first?.Position == at.Head.Position ? first : latest?.Position == at.Head.Position ? latest : null)?.Image;
+        Forget();
+        if (own is null || JsonFingerprint.Of(own) == at.Head.Fingerprint)
+            return null;
+
+        // During a rollout, the writer's types may have other properties than these.
+        var content = await stored.ReadSnapshotAsync(at, cancellationToken).ConfigureAwait(false);
+        return content is null ? null : JsonFingerprint.Difference(json.Reload(own), json.Reload(content));
+    }
+
+    public void Forget() => (first, latest) = (null, null);
+
+    private async Task<int> TrySaveAsync(SnapshotHead head, Revision replaces, byte[] image, CancellationToken ending)
+    {
+        try
+        {
+            if (image.Length > StateBytesLimit)
+                status.Warn("is too large", new StateMachineException($"Its JSON has {image.Length} bytes; the limit is 100 MB."));
+            return await SaveAsync(head, replaces, image, ending).ConfigureAwait(false) ? head.Version : 0;
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or LutraException { IsOutage: true })
+        {
+            // The log will ask for another.
+            return 0;
+        }
+        catch (Exception failure)
+        {
+            WarnOfGrowth(failure);
+            throw;
+        }
+    }
+
+    // A snapshot replaces the log, so one that cannot be loaded would lose the state.
+    private Task<bool> SaveAsync(SnapshotHead head, Revision replaces, byte[] image, CancellationToken cancellationToken)
+    {
+        json.Verify(image);
+        head = head with { StateBytes = image.Length, Fingerprint = JsonFingerprint.Of(image) };
+        return stored.SaveAsync(head, replaces, image, cancellationToken);
+    }
+
+    private void WarnOfGrowth(Exception cause) => status.Warn("cannot store a snapshot, so its log keeps growing", cause);
+}

@@ -1,0 +1,117 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Lutra.StateMachines;
+
+/// <summary>A state machine's types, as the parts that replicate it need them.</summary>
+internal abstract class StateJson
+{
+    /// <summary>The deepest nesting that JSON writers allow.</summary>
+    public const int DepthMax = 1001;
+
+    public static JsonSerializerOptions Reflected
+    {
+        [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]
+        get => field ??= new JsonSerializerOptions(JsonSerializerOptions.Default)
+        {
+            IncludeFields = true,
+            NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
+        };
+    }
+
+    public abstract object NewState();
+
+    public abstract byte[] Save(object state);
+
+    public abstract object Load(ReadOnlySpan<byte> image);
+
+    /// <summary>Deserializes a command and applies it.</summary>
+    /// <exception cref="StateMachineException">This code cannot read it.</exception>
+    public abstract CommandOutcome Apply(object state, ReadOnlySpan<byte> command, CommandContext context);
+
+    /// <summary>What this code would save after loading an image.</summary>
+    public byte[] Reload(ReadOnlySpan<byte> image) => Save(Load(image));
+
+    /// <exception cref="StateMachineException">A copy that is loaded from the image would differ from the saved one.</exception>
+    public void Verify(byte[] image)
+    {
+        if (JsonFingerprint.Difference(Reload(image), image) is { } difference)
+            throw new StateMachineException($"JSON does not restore the state: {difference} after saving and loading it.");
+    }
+}
+
+internal sealed class StateJson<TState, TCommand, TResult>(JsonSerializerOptions options) : StateJson
+    where TState : class, IStateMachine<TCommand, TResult>, new()
+{
+    private readonly JsonTypeInfo<TState> stateType = ContractOf<TState>(options);
+    private readonly JsonTypeInfo<TCommand> commandType = ContractOf<TCommand>(options);
+
+    public override object NewState() => new TState();
+
+    public override byte[] Save(object state) => Write((TState)state, stateType);
+
+    public override object Load(ReadOnlySpan<byte> image) => Read(image, stateType, "Deploy code that can read the stored state.")!;
+
+    /// <summary>Serializes a command, and makes sure that it can be read, because one that cannot would stop all copies.</summary>
+    public byte[] Encode(TCommand command)
+    {
+        const string Remedy = "If commands have a base type, it must name each of them with [JsonDerivedType].";
+        ArgumentNullException.ThrowIfNull(command);
+        var encoded = Write(command, commandType);
+        var read = Read(encoded, commandType, Remedy)!.GetType();
+        return read == command.GetType() || commandType.ElementType is not null
+            ? encoded
+            : throw new StateMachineException($"JSON turns the command {command.GetType().Name} into {read.Name}. {Remedy}");
+    }
+
+    public override CommandOutcome Apply(object state, ReadOnlySpan<byte> command, CommandContext context)
+    {
+        var read = Read(command, commandType, "Other code has submitted it: deploy that code here too.");
+        try
+        {
+            return new CommandOutcome(((TState)state).Apply(read, context), null);
+        }
+        catch (Exception thrown) when (thrown is not (OutOfMemoryException or InsufficientExecutionStackException))
+        {
+            return new CommandOutcome(null, thrown);
+        }
+    }
+
+    private static JsonTypeInfo<T> ContractOf<T>(JsonSerializerOptions options)
+    {
+        options.MakeReadOnly();
+        if (!options.TryGetTypeInfo(typeof(T), out var contract))
+            throw new StateMachineException($"The JsonSerializerContext lacks [JsonSerializable(typeof({typeof(T).Name}))].");
+        StateShape.Check(contract);
+        return (JsonTypeInfo<T>)contract;
+    }
+
+    private static byte[] Write<T>(T value, JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return JsonSerializer.SerializeToUtf8Bytes(value, type);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            throw new StateMachineException($"A {typeof(T).Name} cannot be written as JSON: {failure.Message}", failure);
+        }
+    }
+
+    private static T Read<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> type, string remedy)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, type) ?? throw new JsonException("It is null.");
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            throw new StateMachineException($"A {typeof(T).Name} cannot be read from JSON: {failure.Message} {remedy}", failure);
+        }
+    }
+}
+
+/// <summary>What a command returned or threw.</summary>
+internal readonly record struct CommandOutcome(object? Result, Exception? Thrown);

@@ -1,0 +1,40 @@
+namespace Lutra;
+
+/// <summary>Options of a replicated state machine. Changes after it was opened have no effect.</summary>
+public sealed class StateMachineOptions
+{
+    /// <summary>
+    /// The highest version that this code can apply. A new state machine begins with it; an existing one keeps its version until
+    /// <see cref="Replicated{TState, TCommand, TResult}.EnableVersionAsync"/> raises it. Default: 1.
+    /// </summary>
+    public int Version { get; set; } = 1;
+
+    /// <summary>The limit for opening, and for a command or a read with all its retries. Default: 30 seconds.</summary>
+    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>A snapshot is taken once the log has grown by this much and by the size of the last snapshot. Default: 1 MiB.</summary>
+    public int SnapshotAfterBytes { get; set; } = 1024 * 1024;
+
+    /// <summary>The clock for <see cref="CommandContext.Time"/>. Timeouts always use the system's.</summary>
+    public TimeProvider Time { get; set; } = TimeProvider.System;
+
+    /// <summary>
+    /// Called when this copy differs from another's snapshot, cannot go on, or cannot store a snapshot. With a handler, a copy that differs
+    /// continues from that snapshot. Without one it stops, so that the difference does not go unnoticed.
+    /// </summary>
+    public Action<StateMachineException>? OnProblem { get; set; }
+
+    internal StateMachineOptions ValidCopy()
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(Version);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(SnapshotAfterBytes);
+        ArgumentNullException.ThrowIfNull(Time);
+        if (Timeout != System.Threading.Timeout.InfiniteTimeSpan)
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(Timeout, TimeSpan.Zero);
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(Timeout, TimeSpan.FromDays(30));
+        }
+
+        return (StateMachineOptions)MemberwiseClone();
+    }
+}

@@ -1,0 +1,65 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Lutra.StateMachines;
+
+/// <summary>
+/// Finds data that JSON drops silently, such as a private field or a property without a setter. All running copies would agree on it, and
+/// lose it at their next start.
+/// </summary>
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Members whose metadata was trimmed are merely not checked.")]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Members whose metadata was trimmed are merely not checked.")]
+internal static class StateShape
+{
+    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    /// <exception cref="StateMachineException">The type, or one that it contains, has such data.</exception>
+    public static void Check(JsonTypeInfo root) => Check(root.Type, root.Options, []);
+
+    private static void Check(Type type, JsonSerializerOptions options, HashSet<Type> seen)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        if (!seen.Add(type) || !options.TryGetTypeInfo(type, out var contract))
+            return;
+        for (var level = type; contract.Kind == JsonTypeInfoKind.Object && level is not null; level = level.BaseType)
+        {
+            if (Array.Find(level.GetFields(Declared), field => !IsIgnored(field) && !IsRestored(field, contract)) is { } lost)
+            {
+                throw new StateMachineException(
+                    $"{type.Name}.{NameOf(lost.Name)} would be lost, because JSON does not restore it. "
+                    + "Make it a public property with a setter, or mark it [JsonInclude]. If it need not be stored, mark it [JsonIgnore].");
+            }
+        }
+
+        var parts = contract.Properties.Where(property => property is { Get: not null, CustomConverter: null })
+            .Select(property => property.PropertyType)
+            .Concat(contract.PolymorphismOptions?.DerivedTypes.Select(derived => derived.DerivedType) ?? []).Append(contract.ElementType);
+        foreach (var part in parts.OfType<Type>())
+            Check(part, options, seen);
+    }
+
+    private static bool IsIgnored(FieldInfo field) =>
+        field.FieldType.IsAssignableTo(typeof(Delegate))
+        || field.DeclaringType!.GetProperties(Declared).Where(property => IsSame(field, property.Name)).Append<MemberInfo>(field)
+            .Any(member => member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always });
+
+    private static bool IsRestored(FieldInfo field, JsonTypeInfo contract) => contract.Properties.Any(property =>
+        property.Get is not null && IsSame(field, (property.AttributeProvider as MemberInfo)?.Name ?? property.Name)
+        && (property.Set is not null || property.AssociatedParameter is not null || contract.Type.IsAbstract
+            || (property.ObjectCreationHandling ?? contract.PreferredPropertyObjectCreationHandling
+                ?? contract.Options.PreferredObjectCreationHandling) == JsonObjectCreationHandling.Populate));
+
+    private static bool IsSame(FieldInfo field, string member) =>
+        NameOf(field.Name).Equals(NameOf(member), StringComparison.OrdinalIgnoreCase);
+
+    // The field of the property Seats may be <Seats>k__BackingField, seats, _seats or m_seats.
+    private static string NameOf(string field) => field switch
+    {
+        ['<', ..] => field[1..field.IndexOf('>', StringComparison.Ordinal)],
+        ['m', '_', ..] => field[2..],
+        _ => field.TrimStart('_'),
+    };
+}

@@ -1,0 +1,209 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Lutra.StateMachines;
+
+/// <summary>The keys of one state machine, and the transactions on them (docs/formats.md, docs/decisions/state-machines.md).</summary>
+internal sealed class StoredMachine
+{
+    private const int ChunkBytes = 256 * 1024;
+
+    private readonly ILutraClient client;
+    private readonly string headKey;
+    private readonly string tailKey;
+    private readonly string batches;
+    private readonly string snapshots;
+
+    public StoredMachine(ILutraClient client, string prefix)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(prefix);
+        (this.client, Prefix) = (client, prefix.EndsWith('/') ? prefix : prefix + '/');
+        (headKey, tailKey, batches, snapshots) = ($"{Prefix}log/head", $"{Prefix}log/tail", $"{Prefix}log/batches/", $"{Prefix}snapshots/");
+    }
+
+    public string Prefix { get; }
+
+    /// <summary>Whether another attempt may succeed.</summary>
+    public bool IsTransient(Exception failure) =>
+        failure is LutraException { IsClientDisposed: false } refused
+        && client is not IEmbeddedStore { Ending.IsCancellationRequested: true }
+        && (refused.IsOutage || refused.Error is LutraError.Compacted or LutraError.FutureRevision);
+
+    /// <summary>The revision of the newest batch; none if the state machine is gone.</summary>
+    public async ValueTask<Revision> ReadTailAsync(CancellationToken cancellationToken) =>
+        (await client.GetAsync(tailKey, default(ReadOptions), cancellationToken).ConfigureAwait(false))?.ModRevision ?? default;
+
+    public IAsyncEnumerable<WatchBatch> WatchLogAsync(Revision after, CancellationToken cancellationToken) =>
+        client.WatchAsync(new WatchOperation(Do.GetPrefix($"{Prefix}log/").Range, after.Next) { ContinuesRead = true }, cancellationToken);
+
+    public IAsyncEnumerable<WatchBatch> WatchHeadAsync(Revision after, CancellationToken cancellationToken) =>
+        client.WatchAsync(new WatchOperation(Do.Get(headKey).Range, after.Next), cancellationToken);
+
+    /// <summary>
+    /// Appends a batch unless it is there. It fails once the head has moved, because the batch may have been stored and trimmed since.
+    /// </summary>
+    /// <returns>Whether this call stored it.</returns>
+    public async ValueTask<bool> AppendAsync(LogCursor at, string name, ReadOnlyMemory<byte> records, CancellationToken cancellationToken)
+    {
+        var key = BatchesOf(at.Head.Generation) + name;
+        var append = new TransactionOperation(
+            [When.Missing(key), When.Unchanged(headKey, at.HeadRevision)], [Do.Put(key, records), Do.Put(tailKey, name)], []);
+        return (await client.TransactAsync(append, default, cancellationToken).ConfigureAwait(false)).Succeeded;
+    }
+
+    /// <summary>Interprets the events of one revision, which must be an append or a new snapshot.</summary>
+    /// <param name="batch">What was appended; null for a snapshot.</param>
+    /// <returns>Null if something else has changed the keys.</returns>
+    public LogCursor? Advance(LogCursor at, ReadOnlySpan<WatchEvent> events, out KeyValue? batch)
+    {
+        var (revision, tail, head, deletes) = (events[0].Current.ModRevision, (KeyValue?)null, (KeyValue?)null, 0);
+        batch = null;
+        foreach (var (isDelete, key, _) in events)
+        {
+            var name = key.KeyText();
+            var isBatch = name.StartsWith(batches, StringComparison.Ordinal);
+            if (isDelete)
+                deletes += isBatch ? 1 : 0;
+            else if (isBatch)
+                batch = key;
+            else if (name == tailKey)
+                tail = key;
+            else if (name == headKey)
+                head = key;
+        }
+
+        if (events.Length == 2 && batch?.Version == 1 && tail?.Version == at.Position + 1)
+            return at with { Revision = revision, TailRevision = revision, Position = tail.Version };
+        return events.Length == deletes + 1 && SnapshotHead.Decode(head) is { } next && next.Generation == at.Head.Generation + 1
+            ? at with { Revision = revision, Head = next, HeadRevision = revision }
+            : null;
+    }
+
+    /// <summary>Reads the head and the tail.</summary>
+    /// <param name="revision">None: the newest.</param>
+    /// <returns>The revision that was read, and the end of the log there; null if the keys are missing or were changed.</returns>
+    public async Task<(Revision Revision, LogCursor? End)> ReadEndAsync(Revision revision, CancellationToken cancellationToken)
+    {
+        var both = client.Transaction().Then(Do.Get(headKey) with { Revision = revision }, Do.Get(tailKey) with { Revision = revision });
+        var read = await both.RunAsync(cancellationToken).ConfigureAwait(false);
+        revision = revision == default ? read.Revision : revision;
+        return read.ReadKey(0) is { } key && SnapshotHead.Decode(key) is { } head && read.ReadKey(1) is { } tail
+            ? (revision, new LogCursor(revision, head, key.ModRevision, tail.Version, tail.ModRevision))
+            : (revision, null);
+    }
+
+    /// <summary>The batches after the snapshot, in order; null if they are not those that were appended.</summary>
+    public async Task<List<KeyValue>?> ReadBatchesAsync(LogCursor end, CancellationToken cancellationToken)
+    {
+        var listed = await ListAsync(batches, end.Revision, cancellationToken).ConfigureAwait(false);
+        List<KeyValue> log = [.. listed.Where(batch => batch.ModRevision.Value > end.Head.Revision).OrderBy(batch => batch.ModRevision)];
+        var isIntact = end.Head.Position + log.Count == end.Position && log.TrueForAll(batch => batch.Version == 1)
+            && log.DistinctBy(batch => batch.ModRevision).Count() == log.Count
+            && (log.Count == 0 || log[^1].ModRevision == end.TailRevision);
+        return isIntact ? log : null;
+    }
+
+    /// <summary>The content of the head's chunks; null if it is not what was stored.</summary>
+    public async Task<byte[]?> ReadSnapshotAsync(LogCursor at, CancellationToken cancellationToken)
+    {
+        var chunks = await ListAsync($"{snapshots}{at.Head.Id}/", at.Revision, cancellationToken).ConfigureAwait(false);
+        var content = Join(chunks.Select(chunk => chunk.Value));
+        return ChecksumOf(content) == at.Head.Sha256 && (uint)at.Head.StateBytes <= content.Length ? content : null;
+    }
+
+    /// <summary>Whether the prefix has no keys, except for the chunks of an unfinished creation.</summary>
+    public async Task<bool> IsEmptyAsync(Revision revision, CancellationToken cancellationToken)
+    {
+        var counts = client.Transaction().Then(CountOf(Prefix), CountOf($"{snapshots}1-"));
+        var results = (await counts.RunAsync(cancellationToken).ConfigureAwait(false)).Results;
+        return ((RangeResult)results[0]).Count == ((RangeResult)results[1]).Count;
+
+        RangeOperation CountOf(string prefix) => Do.GetPrefix(prefix) with { CountOnly = true, Revision = revision };
+    }
+
+    /// <summary>Stores a snapshot, moves the head to it, and deletes what that makes useless.</summary>
+    /// <param name="replaces">The revision of the current head; none if there is none.</param>
+    /// <returns>False if another snapshot has replaced that head first. Its writer deletes the chunks of this one.</returns>
+    public async Task<bool> SaveAsync(SnapshotHead head, Revision replaces, byte[] content, CancellationToken cancellationToken)
+    {
+        head = head with { Id = $"{head.Generation}-{Guid.NewGuid():N}", Sha256 = ChecksumOf(content) };
+        var guarded = client.Transaction().If(When.Unchanged(headKey, replaces));
+        var folder = $"{snapshots}{head.Id}/";
+        try
+        {
+            for (var start = 0; start < content.Length; start += ChunkBytes)
+            {
+                var length = Math.Min(ChunkBytes, content.Length - start);
+                var chunk = Do.Put($"{folder}{start / ChunkBytes:D5}", content.AsMemory(start, length));
+                if (!(await guarded.Then(chunk).RunAsync(cancellationToken).ConfigureAwait(false)).Succeeded)
+                    return false;
+            }
+        }
+        catch (LutraException refused) when (!refused.IsOutage)
+        {
+            // In a full store, the chunks would take the space that the log needs.
+            await client.DeletePrefixAsync(folder, cancellationToken).ConfigureAwait(false);
+            throw;
+        }
+
+        // The batches of the previous generation stay, because some of them are newer than the snapshot.
+        var (all, own) = (Do.GetPrefix(snapshots).Range, Do.GetPrefix(folder).Range);
+        Operation[] trim = head.Revision == 0
+            ? [Do.DeletePrefix(batches), Do.Put(tailKey, "")]
+            : [new DeleteOperation(Do.GetPrefix(batches).Range with { End = Encoding.UTF8.GetBytes(BatchesOf(head.Generation - 1)) })];
+        var move = guarded.Then(trim).Then(Do.Put(headKey, head.Encode()))
+            .Then(new DeleteOperation(all with { End = own.From }), new DeleteOperation(all with { From = own.End!.Value }));
+        return (await move.RunAsync(cancellationToken).ConfigureAwait(false)).Succeeded;
+    }
+
+    /// <summary>Makes the snapshot and the log of an earlier revision the newest snapshot, without the application's types.</summary>
+    public async Task RevertAsync(Revision revision, CancellationToken cancellationToken)
+    {
+        if ((await ReadEndAsync(revision, cancellationToken).ConfigureAwait(false)).End is not { } end
+            || await ReadBatchesAsync(end, cancellationToken).ConfigureAwait(false) is not { } log
+            || await ReadSnapshotAsync(end, cancellationToken).ConfigureAwait(false) is not { } snapshot)
+            throw new StateMachineException($"There was no intact state machine under '{Prefix}' at revision {revision}.");
+        var content = Join(log.Select(batch => batch.Value).Prepend(snapshot));
+
+        // An invalid head stops all appends, so the tail keeps its version.
+        var stop = client.Transaction().Then(Do.Put(headKey, "reverting"), Do.Get(headKey), Do.Get(tailKey));
+        var stopped = await stop.RunAsync(cancellationToken).ConfigureAwait(false);
+        var (headVersion, tailVersion) = (stopped.ReadKey(1)!.Version, stopped.ReadKey(2)?.Version ?? 0);
+        var head = end.Head with { Generation = headVersion + 1, Position = tailVersion + 1, Revision = 0 };
+        if (!await SaveAsync(head, stopped.Revision, content, cancellationToken).ConfigureAwait(false))
+            throw new StateMachineException($"Something else changed '{headKey}' during the revert. Repeat it.");
+    }
+
+    private static string ChecksumOf(byte[] content) => Convert.ToHexStringLower(SHA256.HashData(content));
+
+    private static byte[] Join(IEnumerable<ReadOnlyMemory<byte>> parts)
+    {
+        var (joined, length) = (new byte[parts.Sum(part => part.Length)], 0);
+        foreach (var part in parts)
+        {
+            part.CopyTo(joined.AsMemory(length));
+            length += part.Length;
+        }
+
+        return joined;
+    }
+
+    private string BatchesOf(long generation) => string.Create(CultureInfo.InvariantCulture, $"{batches}{generation:D10}/");
+
+    private async Task<List<KeyValue>> ListAsync(string prefix, Revision revision, CancellationToken cancellationToken)
+    {
+        List<KeyValue> keys = [];
+        var pager = new RangePager(client) { FirstPageKeys = 8 };
+        var range = Do.GetPrefix(prefix) with { Revision = revision };
+        await foreach (var key in pager.KeysAsync(range, cancellationToken).ConfigureAwait(false))
+            keys.Add(key);
+        return keys;
+    }
+}
+
+/// <summary>A place in a state machine's log.</summary>
+/// <param name="Revision">The store's revision there.</param>
+/// <param name="Position">The version of the tail, which counts the batches.</param>
+/// <param name="TailRevision">The revision of the last batch.</param>
+internal sealed record LogCursor(Revision Revision, SnapshotHead Head, Revision HeadRevision, long Position, Revision TailRevision);

@@ -1,0 +1,207 @@
+using System.Collections.Concurrent;
+using Lutra.Extensions.Tests.Support;
+using Lutra.StateMachines;
+
+namespace Lutra.Extensions.Tests.StateMachines;
+
+/// <summary>New code, copies that diverge, and changes to the keys by something else.</summary>
+public sealed class ChangeTests(RunningStore running) : JournalTest(running)
+{
+    private readonly ConcurrentQueue<string> problems = [];
+
+    [Fact]
+    public async Task A_new_version_is_deployed_without_an_alarm_and_takes_effect_once_it_is_enabled()
+    {
+        var earlier = await OpenAsync<Journal>(Reporting());
+        var later = await OpenAsync<LaterJournal>(Reporting(version: 2));
+        await SnapshotAsync(earlier);
+        await SnapshotAsync(later);
+        Assert.Equal(await EntriesAsync(earlier), await EntriesAsync(later));
+        Assert.Equal((1, 0), (later.Version, await later.ReadAsync(state => state.Letters)));
+        Assert.Empty(problems);
+
+        await later.EnableVersionAsync(2);
+        Assert.Equal(2, SnapshotHead.Decode(await Store.Node.GetAsync(Prefix + "log/head"))!.Version);
+        await later.EnableVersionAsync(2);
+        await later.SubmitAsync("otter");
+        Assert.Equal(5, await (await OpenAsync<LaterJournal>(Reporting(version: 2))).ReadAsync(state => state.Letters));
+        Assert.Contains("Version 2 is enabled", await FailureAsync(() => EntriesAsync(earlier)));
+        Assert.Contains("Version 2 is enabled", await FailureAsync(() => OpenAsync()));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await later.EnableVersionAsync(3));
+    }
+
+    [Fact]
+    public async Task A_changed_initial_state_does_not_affect_an_existing_state_machine()
+    {
+        await (await OpenAsync()).SubmitAsync("a");
+        Assert.Equal("a", await EntriesAsync(await OpenAsync<Prefilled>(new())));
+    }
+
+    [Fact]
+    public async Task A_copy_that_diverges_stops_or_with_a_handler_continues_from_the_snapshot()
+    {
+        var writer = await OpenAsync(snapshotAfterBytes: Often);
+        var (silent, handled) = (await OpenAsync(), await OpenAsync<Journal>(Reporting()));
+        await writer.SubmitAsync("random");
+        await SnapshotAsync(writer);
+        await writer.SubmitAsync("later");
+
+        Assert.Contains("$.Entries differs", await FailureAsync(() => EntriesAsync(silent)));
+        Assert.Equal(await EntriesAsync(writer), await EntriesAsync(handled));
+        Assert.Contains("has diverged", Assert.Single(problems));
+    }
+
+    [Fact]
+    public async Task The_order_of_sets_and_dictionaries_raises_no_alarm()
+    {
+        var veteran = await OpenAsync<Toggles>(Reporting());
+        foreach (var name in "x y z x y".Split(' '))
+            await veteran.SubmitAsync(name);
+        await SnapshotAsync(veteran);
+        var newcomer = await OpenAsync<Toggles>(Reporting());
+        await veteran.SubmitAsync("d");
+        await SnapshotAsync(veteran);
+        await veteran.SubmitAsync(".");
+
+        Assert.NotEqual(await veteran.ReadAsync(OrderOf), await newcomer.ReadAsync(OrderOf));
+        Assert.Empty(problems);
+
+        static string OrderOf(Toggles state) => string.Concat(state.Set);
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_would_not_load_equal_is_not_stored()
+    {
+        var copy = await OpenAsync<Stacked>(Reporting());
+        await Poll.UntilAsync(async () => await copy.SubmitAsync("a") > 0 && !problems.IsEmpty);
+        Assert.Contains("cannot store a snapshot", problems.First());
+        Assert.Equal(1, (await Store.Node.GetAsync(Prefix + "log/head"))!.Version);
+    }
+
+    [Fact]
+    public async Task A_copy_that_cannot_read_a_command_stops_instead_of_skipping_it()
+    {
+        var copy = await OpenAsync();
+        await Keep(await Store.Node.ReplicateAsync<Numbers, int, int>(Prefix)).SubmitAsync(7);
+        Assert.Contains("cannot be read from JSON", await FailureAsync(() => EntriesAsync(copy)));
+    }
+
+    [Theory]
+    [InlineData("revert", Never)]
+    [InlineData("revert", Often)]
+    [InlineData("delete all", Never)]
+    [InlineData("delete a batch", Never)]
+    [InlineData("edit a batch", Never)]
+    [InlineData("write the head", Often)]
+    [InlineData("delete and undo", Never)]
+    public async Task A_foreign_change_is_an_error_until_the_state_machine_is_reverted(string change, int snapshotAfterBytes)
+    {
+        var node = Keep(await LutraNode.StartInMemoryAsync());
+        var copy = await OpenAsync(node, snapshotAfterBytes);
+        await copy.SubmitAsync("a");
+        var early = (await node.GetAsync(Prefix + "log/tail"))!.ModRevision;
+        await copy.SubmitAsync("b");
+        if (snapshotAfterBytes == Often)
+            await SnapshotAsync(copy, node);
+        await copy.DisposeAsync();
+        copy = await OpenAsync(node);
+        var (entries, good) = (await EntriesAsync(copy), node.Revision);
+        var batch = await node.ListAsync(Prefix + "log/batches/").LastAsync();
+        await (change switch
+        {
+            "revert" => node.History.RevertAsync(new RevertRequest(Do.GetPrefix(Prefix).Range, early)).CountAsync().AsTask(),
+            "delete a batch" => node.DeleteAsync(batch.KeyText()).AsTask(),
+            "edit a batch" => node.PutAsync(batch.KeyText(), batch.Text().Replace("\"b\"", "\"c\"")).AsTask(),
+            "write the head" => node.PutAsync(Prefix + "log/head", (await node.GetAsync(Prefix + "log/head"))!.Value).AsTask(),
+            _ => (Task)node.DeletePrefixAsync(Prefix).AsTask(),
+        });
+        if (change == "delete and undo")
+            await node.History.UndoAsync(new UndoRequest(good.Next)).CountAsync();
+
+        await Poll.UntilAsync(() => copy.Status.Current.Failure is not null);
+        Assert.Contains($"with revision {good} ", await FailureAsync(async () => await copy.SubmitAsync("c")));
+        if (change != "delete all")
+            Assert.Contains("RevertStateMachineAsync", await FailureAsync(() => OpenAsync(node)));
+
+        await node.RevertStateMachineAsync(Prefix, good);
+        await Poll.UntilAsync(() => copy.Status.Current.Failure is null);
+        await copy.SubmitAsync("c");
+        Assert.Equal($"{entries} c", await EntriesAsync(await OpenAsync(node)));
+    }
+
+    [Fact]
+    public async Task Running_copies_follow_a_revert_of_the_state_machine_and_take_snapshots_after_it()
+    {
+        var copy = await OpenAsync(snapshotAfterBytes: Often);
+        await copy.SubmitAsync("a");
+        var early = Store.Node.Revision;
+        await copy.SubmitAsync("b");
+        await SnapshotAsync(copy);
+        await Store.Node.RevertStateMachineAsync(Prefix, early);
+        await Poll.UntilAsync(() => copy.Status.Current is { Loads: > 1, Failure: null });
+
+        await SnapshotAsync(copy);
+        Assert.Equal("a", (await EntriesAsync(await OpenAsync())).TrimEnd('.', ' '));
+        Assert.Contains("no intact", await FailureAsync(async () => await Store.Node.RevertStateMachineAsync(Prefix, new Revision(1))));
+    }
+
+    [Theory]
+    [InlineData("snapshots/holiday.jpg")]
+    [InlineData("log/head")]
+    public async Task A_prefix_with_other_keys_is_refused_and_left_alone(string key)
+    {
+        await Store.Node.PutAsync(Prefix + key, "mine");
+        Assert.Contains("Choose an empty prefix", await FailureAsync(() => OpenAsync()));
+        Assert.Equal("mine", (await Store.Node.ListAsync(Prefix).SingleAsync()).Text());
+    }
+
+    [Fact]
+    public async Task A_damaged_snapshot_is_not_loaded()
+    {
+        await OpenAsync();
+        var chunk = await Store.Node.ListAsync(Prefix + "snapshots/").SingleAsync();
+        await Store.Node.PutAsync(chunk.KeyText(), """{"Entries":["forged"]}""");
+        Assert.Contains("something else has changed", await FailureAsync(() => OpenAsync()));
+    }
+
+    private StateMachineOptions Reporting(int version = 1) =>
+        new() { Version = version, SnapshotAfterBytes = Often, OnProblem = problem => problems.Enqueue(problem.Message) };
+
+    private sealed class Prefilled : Journal
+    {
+        public Prefilled() => Entries.Add("initial");
+    }
+
+    private sealed class Numbers : IStateMachine<int, int>
+    {
+        public int Apply(int command, CommandContext context) => command;
+    }
+
+    private sealed class Toggles : IStateMachine<string, int>
+    {
+        public HashSet<string> Set { get; set; } = [];
+
+        public Dictionary<string, int> Map { get; set; } = [];
+
+        public int Apply(string command, CommandContext context)
+        {
+            if (command != "." && !(Set.Add(command) & Map.TryAdd(command, 1)))
+                _ = Set.Remove(command) & Map.Remove(command);
+            return 1;
+        }
+    }
+
+    // Its setter applies a change that the getter does not take back.
+    private sealed class Stacked : IStateMachine<string, int>
+    {
+        private int count;
+
+        public int Count
+        {
+            get => count;
+            set => count = 2 * value;
+        }
+
+        public int Apply(string command, CommandContext context) => ++count;
+    }
+}
