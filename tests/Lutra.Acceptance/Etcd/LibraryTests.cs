@@ -89,6 +89,42 @@ public abstract class LibraryTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Updates_of_several_keys_are_atomic()
+    {
+        string[] keys = ["updates/from", "updates/to"];
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => client.UpdateAsync(keys, update =>
+        {
+            update.PutJson(keys[0], update.GetJson<int>(keys[0]) - 1);
+            update.PutJson(keys[1], update.GetJson<int>(keys[1]) + 1);
+        }).AsTask()));
+        Assert.Equal("updates/from\n-100\nupdates/to\n100", await etcdctl.PrintAsync("get", "--prefix", "updates/"));
+    }
+
+    [Fact]
+    public async Task A_state_machine_takes_snapshots_enables_a_version_and_is_reverted()
+    {
+        var options = new StateMachineOptions { SnapshotAfterBytes = 1, Timeout = TimeSpan.FromMinutes(2) };
+        Revision earlier;
+        await using (var first = await client.ReplicateAsync<Sum, int, int>("sum/", options))
+        {
+            Assert.Equal(5, await first.SubmitAsync(5));
+            earlier = (await client.GetAsync("sum/log/tail"))!.ModRevision;
+        }
+
+        options.Version = 2;
+        await using (var second = await client.ReplicateAsync<Sum, int, int>("sum/", options))
+        {
+            await second.EnableVersionAsync(2);
+            for (var command = 1; command <= 10; command++)
+                Assert.Equal(5 + (2 * command), await second.SubmitAsync(1));
+        }
+
+        await client.RevertStateMachineAsync("sum/", earlier);
+        await using var third = await client.ReplicateAsync<Sum, int, int>("sum/", options);
+        Assert.Equal((6, 1), (await third.SubmitAsync(1), third.Version));
+    }
+
+    [Fact]
     public async Task The_command_line_reads_writes_and_shows_the_cluster()
     {
         Assert.Equal((0, "OK"), await RunAsync("put", "cli/a", "one"));
@@ -107,6 +143,13 @@ public abstract class LibraryTests : IAsyncDisposable
         LutraProcess.RunAsync([.. arguments, "--endpoints", string.Join(',', target.Endpoints)]);
 
     private protected static async Task<LutraError> ErrorOfAsync(Task call) => (await Assert.ThrowsAsync<LutraException>(() => call)).Error;
+
+    private sealed class Sum : IStateMachine<int, int>
+    {
+        public int Total { get; set; }
+
+        public int Apply(int command, CommandContext context) => Total += command * context.Version;
+    }
 }
 
 [Collection(OnLutra.Name)]

@@ -43,6 +43,7 @@ public sealed class Net8Tests
             await Task.Delay(20, patience.Token);
         foreach (var (path, expected) in new[] { ("runtime", "8"), ("visit", "x"), ("protect", "secret"), ("cache", "otter"), ("watch", "300000"), ("health", "Healthy") })
             Assert.Equal(expected, await http.GetStringAsync(path));
+        Assert.Equal(("false", "7"), (await http.GetStringAsync("update"), await http.GetStringAsync("sum")));
         web.Terminate();
         await web.ExitedAsync(TimeSpan.FromMinutes(3));
         Assert.True(web.ExitCode == 0, web.Output);

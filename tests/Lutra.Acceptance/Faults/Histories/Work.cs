@@ -5,13 +5,14 @@ using Lutra.Simulation.Workloads;
 namespace Lutra.Acceptance.Faults.Histories;
 
 /// <summary>
-/// What clients do to a real cluster during faults: registers, lists, accounts, locks, retried writes, watches. As in the simulator, it
-/// ends with reading every node and checking every history.
+/// What clients do to a real cluster during faults: registers, lists, accounts, locks, a state machine, retried writes, watches. As in the
+/// simulator, it ends with reading every node and checking every history.
 /// </summary>
 internal sealed class Work : IAsyncDisposable
 {
     private readonly LinkedCluster cluster;
     private readonly RegisterBook registers = new(registers: 4);
+    private readonly RegisterBook machineRegisters = new(registers: 2);
     private readonly ListBook lists = new();
     private readonly LockHistory locks = new(0);
     private readonly WatchBook watched = new();
@@ -19,6 +20,7 @@ internal sealed class Work : IAsyncDisposable
     private readonly BankCaller[] bankCallers;
     private readonly ListCaller[] listCallers;
     private readonly LockCaller[] lockCallers;
+    private readonly MachineCaller[] machineCallers;
     private readonly CompactCaller[] compactCallers;
     private readonly OnceWriter[] writers;
     private readonly WatchFollower[] watchers;
@@ -39,9 +41,11 @@ internal sealed class Work : IAsyncDisposable
         watchers = Many(2, at => new WatchFollower(cluster.Client, at, watched));
         compactCallers = Many(1, at => new CompactCaller(cluster.Clients, at, seed, () => watchers.Min(watcher => watcher.UpTo)));
         writers = Many(3, at => new OnceWriter(at, [.. Enumerable.Range(0, cluster.Nodes).Select(node => cluster.Url((node + at) % cluster.Nodes))]));
+        machineCallers = Many(3, at => new MachineCaller(cluster.Clients, at, seed, machineRegisters));
     }
 
-    private IEnumerable<Caller> Callers => [.. registerCallers, .. bankCallers, .. listCallers, .. lockCallers, .. compactCallers];
+    private IEnumerable<Caller> Callers =>
+        [.. registerCallers, .. bankCallers, .. listCallers, .. lockCallers, .. machineCallers, .. compactCallers];
 
     /// <summary>The number of responses so far.</summary>
     public long Acknowledged => writers.Sum(writer => writer.Acknowledged) + Callers.Sum(caller => caller.Done);
@@ -77,6 +81,12 @@ internal sealed class Work : IAsyncDisposable
         await stopCalling.CancelAsync();
         await Task.WhenAll(calling);
         await cluster.ReadyAsync();
+        foreach (var (at, caller) in machineCallers.Index())
+        {
+            await caller.DisposeAsync();
+            await caller.CheckAsync(cluster.Clients[at % cluster.Nodes]);
+        }
+
         var newest = 0L;
         for (var node = 0; node < cluster.Nodes; node++)
         {
@@ -98,6 +108,7 @@ internal sealed class Work : IAsyncDisposable
         await stopWatching.CancelAsync();
         await Task.WhenAll(watching);
         registers.Judge();
+        machineRegisters.Judge();
         lists.Judge();
         Assert.Null(locks.Verify());
         foreach (var watcher in watchers)
@@ -115,6 +126,8 @@ internal sealed class Work : IAsyncDisposable
         await Task.WhenAny(Task.WhenAll([.. calling, .. watching]), Task.Delay(TimeSpan.FromSeconds(30)));
         foreach (var writer in writers)
             await writer.DisposeAsync();
+        foreach (var caller in machineCallers)
+            await caller.DisposeAsync();
         stopCalling.Dispose();
         stopWatching.Dispose();
     }

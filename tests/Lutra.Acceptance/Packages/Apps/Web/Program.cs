@@ -11,6 +11,7 @@ builder.Services.AddLutraCache();
 builder.Services.AddLutraDistributedLocks();
 builder.Services.AddDataProtection().PersistKeysToLutra();
 builder.Services.AddLeaderService<Announcer>("announcer");
+builder.Services.AddStateMachine<Sum, int, int>("sum/");
 
 var app = builder.Build();
 var store = app.Services.GetRequiredService<ILutraClient>();
@@ -20,6 +21,8 @@ app.MapHealthChecks("/health");
 app.MapGet("/runtime", () => Environment.Version.Major);
 app.MapGet("/setting", () => app.Configuration["Leader"] ?? "");
 app.MapGet("/visit", () => store.UpdateAsync("visits", old => old + "x"));
+app.MapGet("/update", () => store.UpdateAsync(["a", "b"], keys => keys.Exists("a")));
+app.MapGet("/sum", (Replicated<Sum, int, int> sum) => sum.SubmitAsync(7));
 app.MapGet("/protect", (IDataProtectionProvider keys) => keys.CreateProtector("test").Unprotect(keys.CreateProtector("test").Protect("secret")));
 app.MapGet("/cache", async (IDistributedCache cache, IDistributedLockProvider locks) =>
 {
@@ -47,4 +50,11 @@ internal sealed class Announcer(ILutraClient store) : ILeaderService
         await store.PutAsync("settings/Leader", "elected", cancellationToken: cancellationToken);
         await Task.Delay(Timeout.Infinite, cancellationToken);
     }
+}
+
+internal sealed class Sum : IStateMachine<int, int>
+{
+    public int Total { get; set; }
+
+    public int Apply(int command, CommandContext context) => Total += command;
 }
