@@ -80,15 +80,7 @@ public sealed class ShopTests : IDisposable
     [FullTier]
     public async Task The_app_is_published_with_NativeAOT_without_a_warning_and_works()
     {
-        Tools.Require("gcc");
-        var root = Repository.Root();
-        string[] publish = ["publish", $"{root}/samples/Shop", "-p:NativeShop=true", "--disable-build-servers", $"--output={folder}/out"];
-        using var build = Process.Start(new ProcessStartInfo("dotnet", publish) { RedirectStandardOutput = true })!;
-        var output = await build.StandardOutput.ReadToEndAsync();
-        await build.WaitForExitAsync();
-        Assert.True(build.ExitCode == 0 && !output.Contains("warning", StringComparison.Ordinal), output);
-
-        native = $"{folder}/out/Shop";
+        native = await NativeSample.PublishAsync("Shop", folder);
         await Replicas_go_on_when_one_is_killed();
     }
 
