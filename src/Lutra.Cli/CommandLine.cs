@@ -99,6 +99,8 @@ internal static class CommandLine
         DoctorCommand.Create(),
         AlarmCommand.Create(),
         TopCommand.Create(),
+        DuCommand.Create(),
+        ClientsCommand.Create(),
         MemberCommand.Create(),
         LeaderCommand.Create(),
         FollowCommands.Create(),

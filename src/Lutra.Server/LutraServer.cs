@@ -109,7 +109,7 @@ public sealed class LutraServer : IAsyncDisposable
             application.Lifetime.ApplicationStopped.Register(authenticator.Dispose);
             var drain = application.Services.GetRequiredService<ServerDrain>();
             AccessRecords.Attach(own, application.Services.GetRequiredService<ILoggerFactory>(), application.Lifetime.ApplicationStopped);
-            var slowRequests = new SlowRequestLog(logger, options.Etcd.Time);
+            var slowRequests = new SlowRequestLog(logger, options.Etcd.Time, own);
             var hasTls = addresses.Clients is [{ AcceptsTls: true }, ..];
             var etcd = new EtcdApi(own, authenticator, options.Etcd, hasTls, drain.EndingStreams)
             {

@@ -55,6 +55,20 @@ public sealed class ServedCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Du_and_clients_name_folders_and_their_writer()
+    {
+        for (var key = 0; key < 3; key++)
+            await RunAsync(0, "put", $"shop:orders:{key}", "value");
+        await RunAsync(0, "put", "a\u001b/1", "value");
+        Assert.Matches(@"^\d+\t\d+\t3\texact\tshop:\n\d+\t\d+\t1\texact\ta\\x1b/\nLargest: shop:orders: \d+ %", await RunAsync(0, "du"));
+        Assert.Matches(
+            @"(?s)shop:orders:\d.* 2 +\(others.* 3 +\(total", await RunAsync(0, "du", "shop:orders:", "--limit=1", "-o", "table"));
+        Assert.Contains("--limit", await RunAsync(2, "du", "--limit=0"), StringComparison.Ordinal);
+        Assert.Matches(@"^-\t127.0.0.1\t.*\t0\t0\t\S+.*\t", await RunAsync(0, "clients", "--sort=requests"));
+        Assert.Contains("\"prefix\":\"shop:orders:\"", await RunAsync(0, "clients", "-o", "json"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_missing_user_is_called_that()
     {
         await RunAsync(0, "user", "add", "root:secret");

@@ -163,6 +163,16 @@ internal static class HelpTopics
             ["lutra top", "lutra top --endpoints localhost:2379,localhost:2381 --interval 5", "lutra top --interval 60 > cluster.log", "lutra top -o json"],
             "0 ended by q or Ctrl+C; 2 invalid command line; 5 no server available; 6 denied.",
             "Switches to another member if the connected node fails. Without a terminal, prints plain text."),
+        ["du"] = new(
+            ["lutra du", "lutra du /registry/", "lutra du session: --limit 100 -o json"],
+            "0 done; 5 no server available; 6 denied.",
+            "A folder ends with / or :. Live bytes are the current versions as stored, and history is what a compaction would free. "
+            + "Figures with ~ are estimates. They cover only the keys that you may read."),
+        ["clients"] = new(
+            ["lutra clients", "lutra clients --sort leases", "lutra clients --limit 0 -o json"],
+            "0 done, even if some members did not report; 5 no server available; 6 denied.",
+            "A client is a user on a host. Requests, time and bytes are those of the last 30 to 60 seconds; watches and leases are "
+            + "those that it has now. Only the role root sees the clients of other users."),
         ["leader"] = new(["lutra leader", "lutra leader transfer 2"], "0; 5 there is no leader, or no server available."),
         ["leader transfer"] = new(["lutra leader transfer            to the most up-to-date voter", "lutra leader transfer 2"], "0; 1 refused; 3 no such member; 5 there is no leader."),
         ["member"] = new(["lutra member list", "lutra member add localhost:8004 --id 4"]),

@@ -21,7 +21,7 @@ internal static class RootPage
         ("Keys:", ["put", "get", "del", "keys", "edit", "apply", "secret", "txn", "compact", "lease", "shell"]),
         ("Programs:", ["lock", "run", "rollout", "watch"]),
         ("History:", ["history", "diff", "undo", "revert"]),
-        ("Cluster:", ["status", "doctor", "alarm", "top", "leader", "member", "follow"]),
+        ("Cluster:", ["status", "doctor", "alarm", "top", "du", "clients", "leader", "member", "follow"]),
         ("Users:", ["auth", "user", "role"]),
         ("Files:", ["export", "import", "backup", "snapshot", "recover", "data"]),
     ];

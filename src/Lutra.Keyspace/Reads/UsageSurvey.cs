@@ -15,8 +15,8 @@ internal sealed record PrefixUsage(KeyUsage Total, IReadOnlyList<NamedUsage> Ent
 /// <param name="readable">Returns the parts of a range that may be included, in order.</param>
 internal sealed class UsageSurvey(ReadOnlyMemory<byte> prefix, int entriesMax, Func<KeyRange, IReadOnlyList<KeyRange>> readable)
 {
-    /// <summary>About the most memory that a step needs.</summary>
-    public const int MemoryBytes = 16 * 1024 * 1024;
+    /// <summary>About the memory that it holds between steps.</summary>
+    public const int MemoryBytes = 2 * 1024 * 1024;
 
     private PrefixSizes? sample;
     private List<NamedUsage> entries = [];

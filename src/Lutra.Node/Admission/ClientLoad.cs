@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Keyspace;
 
 namespace Lutra.Node.Admission;
 
@@ -6,26 +7,46 @@ namespace Lutra.Node.Admission;
 /// <param name="Request">The gRPC method or the REST route.</param>
 internal readonly record struct LoadKind(string Host, string? User, string Request, string Prefix)
 {
-    private const int PrefixBytesMax = 48;
+    private const int PrefixBytesMax = 64;
+    private const int FoldersMax = 2;
 
-    public static ReadOnlyMemory<byte> FirstKeyOf(Operation? operation) => operation switch
+    // A name with this many digits is taken for an id, such as a number or a UUID.
+    private const int IdDigits = 3;
+
+    public static KeyRange FirstRangeOf(Operation? operation) => operation switch
     {
-        RangeOperation range => range.Range.From,
-        PutOperation put => put.Key,
-        DeleteOperation delete => delete.Range.From,
-        TransactionOperation { Compares: [var compare, ..] } => compare.Range.From,
-        TransactionOperation { Then: [var first, ..] } => FirstKeyOf(first),
+        RangeOperation range => range.Range,
+        PutOperation put => KeyRange.Single(put.Key),
+        DeleteOperation delete => delete.Range,
+        TransactionOperation { Compares: [var compare, ..] } => compare.Range,
+        TransactionOperation { Then: [var first, ..] } => FirstRangeOf(first),
         _ => default,
     };
 
-    /// <summary>The first two levels of a key, up to its first digit or unprintable byte, which leaves out what makes it unique.</summary>
+    /// <summary>
+    /// The first two <see cref="KeyFolders"/> of a key, or a key that is in none. It ends before an id, which would make each request a
+    /// kind of its own.
+    /// </summary>
     /// <param name="likely">Returned if it is right, to save an allocation.</param>
     public static string PrefixOf(ReadOnlySpan<byte> key, string likely)
     {
-        var (length, levels) = (0, 0);
-        for (; length < Math.Min(key.Length, PrefixBytesMax) && levels < 2 && key[length] is >= (byte)' ' and <= (byte)'~' and not (>= (byte)'0' and <= (byte)'9'); length++)
-            levels += length > 0 && key[length] == '/' ? 1 : 0;
-        return Ascii.Equals(key[..length], likely) ? likely : Encoding.ASCII.GetString(key[..length]);
+        var length = 0;
+        for (var folders = 0; folders < FoldersMax && key is not [0]; folders++)
+        {
+            var next = KeyFolders.NextLength(key, length) is > 0 and var folder ? folder : folders == 0 ? key.Length : length;
+            if (next > PrefixBytesMax || IsId(key[length..next]))
+                break;
+            length = next;
+        }
+        return Ascii.Equals(key[..length], likely) ? likely : PrintableText.Of(key[..length]);
+    }
+
+    private static bool IsId(ReadOnlySpan<byte> name)
+    {
+        var digits = 0;
+        foreach (var letter in name)
+            digits += char.IsAsciiDigit((char)letter) ? 1 : 0;
+        return digits >= IdDigits || (digits > 0 && digits == name.Trim("/:"u8).Length);
     }
 }
 
@@ -36,6 +57,9 @@ internal enum LoadCount
     Slices,
     Throttled,
     Dropped,
+    Ticks,
+    SentBytes,
+    Events,
 }
 
 /// <summary>Counts one kind of requests in the current and the previous interval. Thread-safe.</summary>
@@ -45,13 +69,19 @@ internal sealed class ClientLoad(LoadKind kind, string address)
 
     private long[] current = new long[Counts];
     private long[] previous = new long[Counts];
+    private long watches;
 
     public LoadKind Kind => kind;
 
     /// <summary>That of its connection, or only the host if there were several.</summary>
     public string Address { get; set; } = address;
 
-    public bool IsIdle => !current.AsSpan().ContainsAnyExcept(0);
+    /// <summary>Its open watches.</summary>
+    public long Watches => Volatile.Read(ref watches);
+
+    public GrantedLeases Leases { get; } = new();
+
+    public bool IsIdle => !current.AsSpan().ContainsAnyExcept(0) && Watches == 0 && Leases.Count == 0;
 
     /// <summary>Set when it leaves the table.</summary>
     public bool IsRetired { get; set; }
@@ -59,6 +89,8 @@ internal sealed class ClientLoad(LoadKind kind, string address)
     public long this[LoadCount count] => current[(int)count] + previous[(int)count];
 
     public void Add(LoadCount count, long amount = 1) => Interlocked.Add(ref current[(int)count], amount);
+
+    public void AddWatches(int more) => Interlocked.Add(ref watches, more);
 
     public void NextInterval() => (previous, current) = (current, new long[Counts]);
 }

@@ -15,6 +15,8 @@ internal sealed class ClientLoads(TimeProvider time)
     private long intervalBegan = time.GetTimestamp();
     private int count;
 
+    public ICollection<ClientLoad> All => loads.Values;
+
     public ClientLoad Of(LoadKind kind, string address)
     {
         if (count >= KindsMax && !loads.ContainsKey(kind))
@@ -60,7 +62,8 @@ internal sealed class ClientLoads(TimeProvider time)
 /// <param name="Connections">The open connections whose latest request is of this kind.</param>
 internal sealed record ClientReport(ClientLoad Load, long HeldBytes, int Connections)
 {
-    /// <summary>Its cost in small requests, roughly.</summary>
-    public long Weight { get; } = Load[LoadCount.Requests] + Load[LoadCount.Throttled] + (Load[LoadCount.ReservedBytes] / 16_384) + (HeldBytes / 4096)
-        + (50 * (Load[LoadCount.Slices] + Load[LoadCount.Dropped]));
+    /// <summary>Its cost in small requests, roughly. Durations are left out, because they rise for the victims of an overload.</summary>
+    public long Weight { get; } = Load[LoadCount.Requests] + Load[LoadCount.Throttled] + (Load[LoadCount.Events] / 2)
+        + (Load[LoadCount.ReservedBytes] / 16_384) + ((Load[LoadCount.SentBytes] + HeldBytes) / 4096)
+        + (50 * (Load[LoadCount.Slices] + Load[LoadCount.Dropped])) + Load.Watches + (10 * Load.Leases.Count);
 }

@@ -278,6 +278,13 @@ public sealed class CallerNode : ILutraClient
         return path.Node.Host.Watches.Open(watch, Client, access, signal);
     }
 
+    /// <inheritdoc cref="UsageRequest.RunAsync"/>
+    internal ValueTask<PrefixUsage> UsageAsync(ReadOnlyMemory<byte> prefix, int entriesMax, CancellationToken cancellationToken) =>
+        PathFor("usage", KeyRange.Prefix(prefix)).RunAsync(
+            new RequestKind(StartupStage.Member, Access.User),
+            (host, caller) => UsageRequest.RunAsync(host, path.Node.Auth, caller, Client, prefix, entriesMax, cancellationToken),
+            cancellationToken);
+
     /// <summary>Like <see cref="HashOfRevisions"/>, in slices that take turns with other clients.</summary>
     internal async Task<RevisionHashResult> HashOfRevisionsAsync(Revision revision, CancellationToken cancellationToken)
     {

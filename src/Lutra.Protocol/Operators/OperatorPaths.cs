@@ -5,6 +5,8 @@ internal static class OperatorPaths
 {
     public const string Doctor = "/doctor";
     public const string DoctorCluster = "/doctor/cluster";
+    public const string Usage = "/usage";
+    public const string Clients = "/clients";
     public const string BackupAcknowledge = "/backup/acknowledge";
     public const string Follow = "/follow";
     public const string FollowCompare = "/follow/compare";

@@ -43,6 +43,8 @@ internal sealed class ClusterReports : IAsyncDisposable
         [
             RestRoute.Get(OperatorPaths.Doctor, RequiredAccess.User, SendFindingsAsync) with { IsNodeStatus = true },
             RestRoute.Get(OperatorPaths.DoctorCluster, RequiredAccess.User, SendClusterAsync) with { IsNodeStatus = true },
+            RestRoute.Get(OperatorPaths.Clients, RequiredAccess.User, SendClientsAsync) with { IsNodeStatus = true },
+            RestRoute.Get(OperatorPaths.Usage, RequiredAccess.Keys, UsageRoute.SendAsync),
             RestRoute.Get(PeerReports.Path, RequiredAccess.User, SendNodeAsync) with
             {
                 IsNodeStatus = true,
@@ -71,9 +73,13 @@ internal sealed class ClusterReports : IAsyncDisposable
     {
         call.RequireNoQuery();
         var status = await call.Node.StatusAsync(call.Aborted);
-        var (asked, cluster) = await CollectAsync(call, status);
+        var (asked, cluster) = await CollectAsync(call, status, IsRoot(call), own.Timeout);
         var findings = ClusterCheck.Run(cluster);
         var summary = ClusterSummary.Of(cluster, cluster.Prefixes).WithProblem(findings);
+
+        // The summary names the costliest. All of them would be most of the response.
+        foreach (var report in cluster.Reports.Append(cluster.Own))
+            report.ClientUses = null;
         var reply = new ClusterReply
         {
             Asked = asked.Id,
@@ -92,10 +98,22 @@ internal sealed class ClusterReports : IAsyncDisposable
     private async Task SendFindingsAsync(RestCall call)
     {
         call.RequireNoQuery();
-        var (_, cluster) = await CollectAsync(call, await call.Node.StatusAsync(call.Aborted));
+        var (_, cluster) = await CollectAsync(call, await call.Node.StatusAsync(call.Aborted), IsRoot(call), own.Timeout);
         var reachable = cluster.Members.Count(member => !member.IsSilent && member.Member.HasStarted);
         var reply = new DoctorReply(cluster.Members.Count, reachable, [.. ClusterCheck.Run(cluster)]);
         call.Reply(reply, OperatorJson.Default.DoctorReply);
+    }
+
+    /// <summary>
+    /// Only reports for root have the clients, so this node asks for those and leaves out what the caller may not see. It waits longer than
+    /// a check does, because the clients of an overloaded member matter most.
+    /// </summary>
+    private async Task SendClientsAsync(RestCall call)
+    {
+        call.RequireNoQuery();
+        var (_, cluster) = await CollectAsync(call, await call.Node.StatusAsync(call.Aborted), isForRoot: true, OwnReports.TimeoutMax);
+        var onlyUser = IsRoot(call) ? null : (call.Node as CallerNode)?.Caller.Name ?? "";
+        call.Reply(ClusterClients.ReplyOf(cluster, onlyUser), DoctorJson.Format.ClientsReply);
     }
 
     private async Task SendNodeAsync(RestCall call)
@@ -104,14 +122,15 @@ internal sealed class ClusterReports : IAsyncDisposable
         Send(call, MemberReportJson.Write(await own.CreateAsync(await call.Node.StatusAsync(call.Aborted), IsRoot(call), call.Aborted)));
     }
 
-    private async Task<(ClusterMember Asked, ClusterView Cluster)> CollectAsync(RestCall call, NodeStatus status)
+    private async Task<(ClusterMember Asked, ClusterView Cluster)> CollectAsync(
+        RestCall call, NodeStatus status, bool isForRoot, TimeSpan timeout)
     {
         var list = status.Cluster is null ? [] : (await call.Node.MembersAsync(call.Aborted)).Members;
-        var caller = new ReportCaller(IsRoot(call), call.Http.Request.Headers.Authorization.ToString());
+        var caller = new ReportCaller(isForRoot, call.Http.Request.Headers.Authorization.ToString());
         var report = await own.CreateAsync(status, caller.IsRoot, call.Aborted);
         var asked = ReportedMember.Own(node()?.Standing, list, report);
         var all = await Task.WhenAll(list.Select(member =>
-            member.Id == asked.Member.Id ? Task.FromResult(asked) : members.AskAsync(member, report, caller, own.Timeout, call.Aborted)));
+            member.Id == asked.Member.Id ? Task.FromResult(asked) : members.AskAsync(member, report, caller, timeout, call.Aborted)));
         var largest = status.Cluster is null ? [] : await prefixes.ReadableByAsync(call);
         var names = node()?.Options.Names ?? OptionNames.Embedded;
         return (asked.Member, new ClusterView(report, all, names) { Prefixes = largest, Quotas = QuotasReadableBy(call) });

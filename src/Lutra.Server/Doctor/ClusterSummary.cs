@@ -57,8 +57,7 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
 
         yield return new ClusterFact("Store", Store(cluster.Leader ?? cluster.Own));
         if (prefixes.Count > 0)
-            yield return new ClusterFact(
-                "Largest", $"{string.Join(", ", prefixes.Select(prefix => $"{prefix.Shown} {prefix.Percent} %"))}.");
+            yield return new ClusterFact("Largest", $"{string.Join(", ", prefixes)}.");
         yield return new ClusterFact("Certificates", Certificates(reports));
         yield return new ClusterFact("Backup", BackupCheck.Summary(cluster) ?? Snapshots(cluster.Own, reports));
     }
@@ -80,12 +79,15 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
                 .OrderByDescending(one => one.millis)];
     }
 
+    // Releases before 0.6.0 report only texts.
     private static IEnumerable<ClusterFact> TopClients(IReadOnlyList<MemberReport> reports) => reports
-        .SelectMany(node => node.Clients, (node, client) => (node.Name, Client: client))
-        .Where(one => one.Client.Weight >= HeaviestClients.WeightMin)
-        .OrderByDescending(one => one.Client.Weight)
+        .Where(node => node.ClientUses is null)
+        .SelectMany(node => node.Clients, (node, client) => (Cost: client.Weight, Text: $"{client.Text}, on node {node.Name}"))
+        .Concat(ClusterClients.Of(reports).Take(HeaviestClients.ShownMax).Select(one => (one.Cost, Text: ClusterClients.Describe(one))))
+        .Where(one => one.Cost >= HeaviestClients.WeightMin)
+        .OrderByDescending(one => one.Cost)
         .Take(HeaviestClients.ShownMax)
-        .Select((one, rank) => new ClusterFact($"Top client {rank + 1}", $"{one.Client.Text}, on node {one.Name}."));
+        .Select((one, rank) => new ClusterFact($"Top client {rank + 1}", $"{one.Text}."));
 
     private static string Store(MemberReport node)
     {

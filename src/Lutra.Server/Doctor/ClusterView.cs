@@ -13,7 +13,7 @@ internal sealed record ClusterView(MemberReport Own, IReadOnlyList<ReportedMembe
 
     public IReadOnlyList<ReportedMember> Voters { get; } = [.. Members.Where(member => !member.Member.IsLearner)];
 
-    /// <summary>The largest prefixes on the node that was asked, if the caller may read them.</summary>
+    /// <summary>The largest prefixes of what the caller may read, on the node that was asked.</summary>
     public IReadOnlyList<PrefixShare> Prefixes { get; init; } = [];
 
     /// <summary>The quotas of the prefixes that the caller may read, as the node that was asked estimates their use.</summary>

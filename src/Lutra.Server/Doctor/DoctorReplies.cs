@@ -56,6 +56,8 @@ internal sealed record MemberReply(
 
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(ClusterReply))]
+[JsonSerializable(typeof(ClientsReply))]
+[JsonSerializable(typeof(UsageReply))]
 internal sealed partial class DoctorJson : JsonSerializerContext
 {
     public static readonly DoctorJson Format = new(MemberReportJson.CreateOptions());

@@ -1,60 +1,93 @@
 using Lutra.Keyspace;
+using Lutra.Keyspace.Auth;
+using Lutra.Node.Api;
 using Lutra.Server.Rest;
 
 namespace Lutra.Server.Doctor;
 
-/// <summary>The prefixes that take the most space. They are estimated every ten seconds at most, on a thread that may wait for a slow disk.</summary>
+/// <summary>
+/// The folders and keys that take the most space of what a user may read. They are estimated every ten seconds at most, on a thread that
+/// may wait for a slow disk.
+/// </summary>
 internal sealed class LargestPrefixes(Func<LutraNode?> node, TimeProvider time)
 {
-    private const int CountMax = 5;
+    // Further users get no estimate until those of others have aged.
+    private const int UsersMax = 16;
 
     private static readonly TimeSpan Age = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();
-    private Task<IReadOnlyList<PrefixSize>> reading = Task.FromResult<IReadOnlyList<PrefixSize>>([]);
-    private IReadOnlyList<PrefixSize> known = [];
-    private long? begun;
 
-    /// <returns>Only prefixes that the caller may read.</returns>
-    public async ValueTask<IReadOnlyList<PrefixShare>> ReadableByAsync(RestCall call)
+    // By the restricted caller, so that nobody gets an estimate of other permissions.
+    private readonly Dictionary<(Caller? Caller, ulong AuthRevision, bool WithKeys), Estimate> estimates = [];
+
+    public async ValueTask<IReadOnlyList<PrefixShare>> ReadableByAsync(RestCall call) =>
+        call.Node is CallerNode caller ? await ReadAsync(caller.Caller, withKeys: true) : [];
+
+    /// <summary>Only folders, because the name of a key may be a secret.</summary>
+    public ValueTask<IReadOnlyList<PrefixShare>> ForLogAsync() => ReadAsync(Caller.Inside, withKeys: false);
+
+    private async ValueTask<IReadOnlyList<PrefixShare>> ReadAsync(Caller caller, bool withKeys)
     {
-        if (call.Node is not CallerNode caller || node() is not { } local)
+        if (node() is not { Auth: var auth } local || auth.CheckUser(caller) is not null)
             return [];
-        var found = await ReadAsync();
-        return [.. found.Where(prefix => local.Auth.CheckRead(caller.Caller, KeyRange.Prefix(prefix.Prefix)) is null).Select(prefix => new PrefixShare(prefix))];
-    }
-
-    public async ValueTask<IReadOnlyList<PrefixSize>> ReadAsync()
-    {
-        Task<IReadOnlyList<PrefixSize>> current;
+        var key = (auth.MayAll(caller) ? (Caller?)null : caller, auth.Revision, withKeys);
+        Estimate? current;
         lock (gate)
         {
-            if (reading.IsCompleted && (begun is not { } last || time.GetElapsedTime(last) > Age))
-                (reading, begun) = (Task.Run(Estimate), time.GetTimestamp());
-            current = reading;
+            if (!estimates.TryGetValue(key, out current) || IsStale(current))
+            {
+                foreach (var stale in estimates.Where(one => IsStale(one.Value)).ToArray())
+                    estimates.Remove(stale.Key);
+                if (estimates.Count >= UsersMax && key.Item1 is not null)
+                    return [];
+                var reading = Task.Run(() => Read(local, auth.ReadableWithin(caller, KeyRange.All), withKeys));
+                var previous = current is { Reading.IsCompletedSuccessfully: true } ? current.Reading.Result : [];
+                estimates[key] = current = new Estimate(reading, time.GetTimestamp(), previous);
+            }
         }
 
         try
         {
-            known = await current.WaitAsync(Timeout);
+            // Only the first callers wait, so that a stuck disk does not delay every report.
+            return await current.Reading.WaitAsync(time.GetElapsedTime(current.Begun) < Timeout ? Timeout : TimeSpan.Zero);
         }
-        catch (Exception late) when (late is TimeoutException or LutraException)
+        catch (TimeoutException)
         {
-            // The older estimate is still good.
+            return current.Previous;
         }
-
-        return known;
     }
 
-    private IReadOnlyList<PrefixSize> Estimate() => node()?.LargestPrefixes(CountMax) ?? [];
+    private bool IsStale(Estimate estimate) => estimate.Reading.IsCompleted && time.GetElapsedTime(estimate.Begun) > Age;
+
+    private static PrefixShare[] Read(LutraNode local, IReadOnlyList<KeyRange> ranges, bool withKeys)
+    {
+        try
+        {
+            var sizes = UsageRequest.SizesOf(local.Host, ranges);
+            return [.. sizes.Largest(withKeys).Select(entry => PrefixShare.Of(entry.Name.Span, entry.Usage, sizes.Total.Bytes))];
+        }
+        catch (LutraException)
+        {
+            // The node has stopped or is damaged, which the findings say.
+            return [];
+        }
+    }
+
+    private sealed record Estimate(Task<PrefixShare[]> Reading, long Begun, PrefixShare[] Previous);
 }
 
-/// <summary>A prefix with its part of the store, as people read it.</summary>
-internal sealed record PrefixShare(string Shown, int Percent)
+/// <summary>A folder or key with its part of the store, as people read it.</summary>
+internal sealed record PrefixShare(string Shown, long Bytes, int Percent, bool IsMostlyHistory)
 {
-    public PrefixShare(PrefixSize size)
-        : this(PrintableText.Shorten(PrintableText.Of(size.Prefix.Span)), (int)Math.Round(size.Share * 100))
-    {
-    }
+    // With less, the remark would appear for every store that has just been tried out.
+    private const int HistoryBytesMin = 1024 * 1024;
+
+    public static PrefixShare Of(ReadOnlySpan<byte> name, KeyUsage usage, double totalBytes) => new(
+        PrintableText.Shorten(PrintableText.Of(name), 120), (long)usage.Bytes,
+        (int)Math.Min(100, Math.Round(100 * usage.Bytes / totalBytes)),
+        usage.HistoryBytes > Math.Max(2 * usage.LiveBytes, HistoryBytesMin));
+
+    public override string ToString() => $"{Shown} {Percent} %{(IsMostlyHistory ? " (mostly history)" : "")}";
 }

@@ -14,7 +14,7 @@ internal sealed class OwnReports(Func<LutraNode?> node, LutraServerOptions optio
     private static readonly TimeSpan TimeoutMin = TimeSpan.FromSeconds(1.5);
 
     // Shorter than the silence after which a peer's connection is closed, and than the difference between clocks that is reported.
-    private static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(4);
+    public static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(4);
 
     private readonly long startedAt = options.Rest.Time.GetTimestamp();
     private readonly int connectionsMax = options.EffectiveConnectionsMax;
@@ -56,7 +56,7 @@ internal sealed class OwnReports(Func<LutraNode?> node, LutraServerOptions optio
         report.AddLimit(CapacityWarning.OfLimit(
             "client connections", clients.Connections, connectionsMax, "Spread the clients over more nodes. Check the open file limit."));
         if (isForRoot)
-            report.Clients = HeaviestClients.Among(clients.Report());
+            HeaviestClients.AddTo(report, clients.Report());
     }
 
     private static string DescribeTokens(LutraServerOptions options)

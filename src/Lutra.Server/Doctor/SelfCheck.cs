@@ -78,7 +78,7 @@ internal sealed class SelfCheck : IAsyncDisposable
             if (status.LeaderLabel is null || (summarized is { } last && time.GetElapsedTime(last) < SummaryInterval))
                 return;
             summarized = time.GetTimestamp();
-            var summary = ClusterSummary.Of(cluster, [.. (await prefixes.ReadAsync()).Select(size => new PrefixShare(size))]);
+            var summary = ClusterSummary.Of(cluster, await prefixes.ForLogAsync());
             logger.Summary($"{summary.Headline}. {summary.Detail} {string.Join(' ', summary.Facts.Select(fact => $"{fact.Name}: {fact.Text}"))}");
         }
         catch (LutraException)

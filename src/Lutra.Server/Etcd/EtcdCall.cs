@@ -7,6 +7,7 @@ using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Wire;
+using Lutra.Server.Logging;
 using Lutra.Server.Transport.Tls;
 
 namespace Lutra.Server.Etcd;
@@ -41,6 +42,9 @@ internal sealed class EtcdCall(
 
     /// <summary>Where the call was counted; null before that.</summary>
     public ClientLoad? Load { get; private set; }
+
+    /// <summary>The range under which it was counted.</summary>
+    public RequestedKeys Keys { get; private set; }
 
     /// <summary>Holds the message of a method that takes only one.</summary>
     public MessageReader? Request { get; init; }
@@ -137,7 +141,11 @@ internal sealed class EtcdCall(
     }
 
     /// <inheritdoc cref="ClientAccount.Count"/>
-    public void Count(ReadOnlySpan<byte> key, CallerNode? caller = null) => Load = client.Count(MethodPath, (caller ?? Node).Caller.Name, key);
+    public ClientLoad Count(KeyRange range = default, CallerNode? caller = null)
+    {
+        Keys = new RequestedKeys(range);
+        return Load = client.Count(MethodPath, (caller ?? Node).Caller.Name, range.From.Span);
+    }
 
     /// <summary>Frees the memory of a request that has been executed, because its response may wait for the client.</summary>
     public void ReleaseRequest() => Request?.Release();

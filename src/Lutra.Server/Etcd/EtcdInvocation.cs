@@ -28,6 +28,7 @@ internal sealed class EtcdInvocation(
             ? CancellationTokenSource.CreateLinkedTokenSource(aborted, deadline?.Token ?? default, leaderless.Token)
             : deadline is null ? null : CancellationTokenSource.CreateLinkedTokenSource(aborted, deadline.Token);
         EtcdCall? call = null;
+        var requestBytes = method is SingleRequestMethod ? requests.Message.Length : 0;
         var began = api.SlowRequests?.Begin() ?? 0;
         try
         {
@@ -45,7 +46,7 @@ internal sealed class EtcdInvocation(
             await call.CheckNodeAsync(method);
             await call.AuthorizeAsync(method);
             if (!method.HasKey)
-                call.Count([]);
+                call.Count();
             switch (method)
             {
                 case SingleRequestMethod single:
@@ -79,7 +80,9 @@ internal sealed class EtcdInvocation(
         finally
         {
             if (method.IsShort && call?.Load is { } load)
-                api.SlowRequests?.End(began, client, load);
+                api.SlowRequests?.End(began, client, load, call.Keys, requestBytes, reply.SentBytes);
+            else if (method is SingleRequestMethod)
+                call?.Load?.Add(LoadCount.SentBytes, reply.SentBytes);
         }
     }
 

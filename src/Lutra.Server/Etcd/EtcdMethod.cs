@@ -35,7 +35,7 @@ internal abstract record EtcdMethod(string Path)
     /// </summary>
     public bool BeginsAtOnce { get; init; }
 
-    /// <summary>Whether its handler calls <see cref="EtcdCall.Count"/> with a key.</summary>
+    /// <summary>Whether its handler calls <see cref="EtcdCall.Count"/>, with a key or for each request of a stream.</summary>
     public bool HasKey { get; init; }
 
     /// <summary>Whether it never waits longer than the request timeout for other nodes.</summary>

@@ -20,8 +20,11 @@ internal static partial class Log
     [LoggerMessage(111, LogLevel.Information, "The peer stream from {Remote} failed: {Reason}")]
     public static partial void PeerStreamBroke(this ILogger logger, string remote, string reason);
 
-    [LoggerMessage(112, LogLevel.Warning, "Slow request: {Request} took {Duration}. It was the slowest of the last 10 s; {Suppressed} more took over 1 s.")]
-    public static partial void SlowRequest(this ILogger logger, string request, string duration, long suppressed);
+    [LoggerMessage(112, LogLevel.Warning,
+        "Slow request: {Request} took {Duration}. It was the slowest of the last 10 s; {Suppressed} more took over {Threshold}. "
+        + "Its request had {RequestSize}, and its response {ResponseSize}.")]
+    public static partial void SlowRequest(
+        this ILogger logger, string request, string duration, long suppressed, string threshold, string requestSize, string responseSize);
 
     [LoggerMessage(120, LogLevel.Debug, "Closed the connection from {Remote}: it sent nothing for {Seconds} seconds")]
     public static partial void ProtocolNotDetected(this ILogger logger, string? remote, double seconds);

@@ -1,31 +1,50 @@
+using Lutra.Node;
 using Lutra.Node.Admission;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Server.Logging;
 
-/// <summary>A request that takes longer than a second begins an interval of ten seconds, whose slowest request is logged. Thread-safe.</summary>
-internal sealed class SlowRequestLog(ILogger logger, TimeProvider time)
+/// <summary>A request that exceeds the threshold begins an interval of ten seconds, whose slowest request is logged. Thread-safe.</summary>
+/// <param name="node">Returns the node of this process, which has the threshold, or null.</param>
+internal sealed class SlowRequestLog(ILogger logger, TimeProvider time, Func<LutraNode?> node)
 {
-    private static readonly TimeSpan Threshold = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     private readonly Lock gate = new();
-    private (TimeSpan Took, string Request) slowest;
+    private (TimeSpan Took, string Request, long RequestBytes, long ResponseBytes) slowest;
+    private LutraNodeOptions? options;
+    private TimeSpan threshold = OptionTable.SlowRequestThreshold.Default;
     private long count;
     private ITimer? timer;
     private bool isStopped;
 
+    private TimeSpan Threshold
+    {
+        get
+        {
+            if (options is null && node() is { } local)
+                (threshold, options) = (local.Options.Get(OptionTable.SlowRequestThreshold), local.Options);
+            return threshold;
+        }
+    }
+
     public long Begin() => time.GetTimestamp();
 
-    public void End(long began, ClientAccount client, ClientLoad load)
+    /// <summary>Counts the duration and the response of a request for its client, and considers it for the log.</summary>
+    public void End(long began, ClientAccount client, ClientLoad load, in RequestedKeys keys, long requestBytes, long responseBytes)
     {
         var took = time.GetElapsedTime(began);
+        load.Add(LoadCount.Ticks, took.Ticks);
+        load.Add(LoadCount.SentBytes, responseBytes);
         if (took < Threshold)
             return;
         lock (gate)
         {
             if (took > slowest.Took)
-                slowest = (took, ClientText.Describe(client.Address, load.Kind));
+            {
+                var request = ClientText.DescribeKeys(client.Address, load.Kind.User, load.Kind.Request, keys.ToString());
+                slowest = (took, request, requestBytes, responseBytes);
+            }
             count++;
             if (!isStopped)
                 timer ??= time.CreateTimer(static log => ((SlowRequestLog)log!).Flush(), this, Interval, Timeout.InfiniteTimeSpan);
@@ -46,7 +65,11 @@ internal sealed class SlowRequestLog(ILogger logger, TimeProvider time)
         {
             timer?.Dispose();
             if (count > 0)
-                logger.SlowRequest(slowest.Request, Figures.Millis(slowest.Took.TotalMilliseconds), count - 1);
+            {
+                logger.SlowRequest(
+                    slowest.Request, Figures.Millis(slowest.Took.TotalMilliseconds), count - 1, Figures.Millis(threshold.TotalMilliseconds),
+                    Figures.Size(slowest.RequestBytes), Figures.Size(slowest.ResponseBytes));
+            }
             (timer, slowest, count) = (null, default, 0);
         }
     }

@@ -38,7 +38,7 @@ internal sealed class RestApi
         Logger = logger;
         Stopping = stopping;
         Accounts = new ConnectionAccounts(localNode);
-        SlowRequests = new SlowRequestLog(logger, options.Time);
+        SlowRequests = new SlowRequestLog(logger, options.Time, localNode);
         stopping.Register(() => SlowRequests.Stop());
         Peers = new PeerStreamHandler(options.PeerDoor, logger, stopping);
         Health = new HealthChecks(node, localNode, options, draining ?? stopping);

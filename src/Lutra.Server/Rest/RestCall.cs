@@ -5,6 +5,7 @@ using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Calls.Results;
+using Lutra.Server.Logging;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
 using Lutra.Server.Transport.Port;
@@ -21,6 +22,7 @@ internal sealed class RestCall(
     AccessRecord? record = null)
 {
     private ClientLoad? load;
+    private RequestedKeys keys;
 
     public HttpContext Http { get; } = http;
 
@@ -45,7 +47,7 @@ internal sealed class RestCall(
     {
         Client.LatestRequest = route.Name;
         if (route.Access != RequiredAccess.Keys)
-            Count([]);
+            Count();
         var began = Api.SlowRequests.Begin();
         try
         {
@@ -53,13 +55,22 @@ internal sealed class RestCall(
         }
         finally
         {
-            if (!route.IsLongRunning)
-                Api.SlowRequests.End(began, Client, Count([]));
+            var sentBytes = Http.Response.ContentLength ?? Http.Features.Get<RestOutput>()?.SentBytes ?? 0;
+            if (route.IsLongRunning)
+                Count().Add(LoadCount.SentBytes, sentBytes);
+            else
+                Api.SlowRequests.End(began, Client, Count(), keys, Http.Request.ContentLength ?? 0, sentBytes);
         }
     }
 
-    /// <summary>Counts the request once, under the first key that its handler finds.</summary>
-    public ClientLoad Count(ReadOnlySpan<byte> key) => load ??= Client.Count(route.Name, (Node as CallerNode)?.Caller.Name, key);
+    /// <summary>Counts the request once, under the first range that its handler finds.</summary>
+    public ClientLoad Count(KeyRange range = default)
+    {
+        if (load is not null)
+            return load;
+        keys = new RequestedKeys(range);
+        return load = Client.Count(route.Name, (Node as CallerNode)?.Caller.Name, range.From.Span);
+    }
 
     /// <inheritdoc cref="QueryParameters.Parse"/>
     public QueryParameters ParseQuery(ReadOnlySpan<string> known, string? repeatable = null, bool ignoresUnknown = false) =>
@@ -115,7 +126,7 @@ internal sealed class RestCall(
         if (prefix is not [_, ..] || !System.Text.Unicode.Utf8.IsValid(prefix))
             throw new RefusedException(Problem.Malformed($"{what} must be in the path, as percent-encoded UTF-8."));
         CheckKeySize(prefix.Length);
-        Count(prefix);
+        Count(KeyRange.Prefix(prefix));
         return System.Text.Encoding.UTF8.GetString(prefix);
     }
 
@@ -140,7 +151,7 @@ internal sealed class RestCall(
         if (key.Length == 0)
             throw new RefusedException(Problem.KeyRequired);
         CheckKeySize(key.Length);
-        Count(key);
+        Count(KeyRange.Single(key));
         return key;
     }
 
@@ -153,7 +164,7 @@ internal sealed class RestCall(
     /// <summary>Executes a range or a transaction and sets the revision of the response. Dispose the result.</summary>
     public async ValueTask<ResultSender> RunAsync(Operation operation, ResultFormat format, ReadOptions read = default, WriteOptions write = default)
     {
-        Count(LoadKind.FirstKeyOf(operation).Span);
+        Count(LoadKind.FirstRangeOf(operation));
 
         // A store in another process returns its keys as a whole.
         var reader = Node is CallerNode local ? await local.RunAsync(operation, read, write, Aborted) : null;

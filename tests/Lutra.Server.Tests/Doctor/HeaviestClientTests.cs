@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Node;
 using Lutra.Node.Admission;
 using Lutra.Server.Logging;
 using Lutra.Server.Tests.Etcd;
@@ -65,19 +66,36 @@ public sealed class HeaviestClientTests(EtcdNode node) : IClassFixture<EtcdNode>
     [Fact]
     public void The_slowest_request_of_ten_seconds_is_logged()
     {
-        var (slow, client) = (new SlowRequestLog(this, time), new ClientAccounts(new(), time).Open("app:7"));
+        var (slow, client) = (new SlowRequestLog(this, time, () => null), new ClientAccounts(new(), time).Open("app:7"));
+        var keys = new RequestedKeys(KeyRange.Prefix("jobs/17"u8.ToArray()));
         foreach (var seconds in (double[])[0.5, 2, 5, 3, 4])
         {
             var began = slow.Begin();
             time.Advance(TimeSpan.FromSeconds(seconds));
-            slow.End(began, client, client.Count("GET /keys", "a\nb", "jobs/17"u8));
+            slow.End(began, client, client.Count("GET /keys", "a\nb", "jobs/17"u8), keys, requestBytes: 10, responseBytes: 2048);
         }
 
         Assert.Single(log);
         slow.Stop();
-        const string Request = "Slow request: GET /keys of prefix 'jobs/' from app:7 (user a\\x0ab) took";
+        const string Request = "Slow request: GET /keys of prefix 'jobs/17' from app:7 (user a\\x0ab) took";
+        const string End = "more took over 1 s. Its request had 10 B, and its response 2 KiB.";
         Assert.Equal(
-            [$"{Request} 5 s. It was the slowest of the last 10 s; 2 more took over 1 s.", $"{Request} 4 s. It was the slowest of the last 10 s; 0 more took over 1 s."], log);
+            [$"{Request} 5 s. It was the slowest of the last 10 s; 2 {End}",
+                $"{Request} 4 s. It was the slowest of the last 10 s; 0 {End}"],
+            log);
+    }
+
+    [Fact]
+    public async Task The_threshold_of_the_slow_log_is_an_option()
+    {
+        var values = OptionValues.Empty.With(OptionTable.SlowRequestThreshold, TimeSpan.FromMilliseconds(20));
+        await using var impatient = LutraNode.Create(new LutraNodeOptions { Values = values, InMemory = true });
+        var (slow, client) = (new SlowRequestLog(this, time, () => impatient), impatient.Clients.Open("app:7"));
+        var began = slow.Begin();
+        time.Advance(TimeSpan.FromMilliseconds(30));
+        slow.End(began, client, client.Count("Range", null, []), new(new KeyRange("a"u8.ToArray(), "f"u8.ToArray())), 0, 0);
+        slow.Stop();
+        Assert.Matches("Range of the keys from 'a' to 'f' from app:7 took 30 ms.* over 20 ms", Assert.Single(log));
     }
 
     IDisposable? ILogger.BeginScope<TState>(TState state) => null;

@@ -149,6 +149,12 @@ internal sealed record MemberReport
     /// <summary>The heaviest and the most limited clients. Only for root.</summary>
     public ReportedClient[] Clients { get; set; } = [];
 
+    /// <summary>The clients by kind of request, the costliest first. Only for root. Since 0.6.0.</summary>
+    public ClientUse[]? ClientUses { get; set; }
+
+    /// <summary>The lightest clients did not fit into <see cref="ClientUses"/>. Since 0.6.0.</summary>
+    public bool? OmitsClients { get; set; }
+
     public ReportedSamples Samples { get; set; } = new();
 
     /// <summary>Peers can connect without TLS, and the user has not accepted that.</summary>

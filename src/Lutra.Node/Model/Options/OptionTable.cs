@@ -236,6 +236,9 @@ internal static class OptionTable
     public static readonly ListOption LogOutputs = new("log-outputs", "Where the log goes: stderr, stdout and files")
     { Default = ["stderr"] };
 
+    public static readonly DurationOption SlowRequestThreshold = new("slow-request-threshold", "Log requests that take longer than this")
+    { Bounds = new(1, Unit: Duration), Default = TimeSpan.FromSeconds(1), ExtendsEtcd = true };
+
     public static readonly TextOption AccessLog = new("access-log", "FILE", "Write a line of JSON for each request to this file")
     { Property = nameof(LutraNodeOptions.AccessLog), DefaultText = "none", ExtendsEtcd = true };
 

@@ -8,6 +8,9 @@ internal abstract class ResponseOutput
     /// <summary>How many times as much memory the written bytes take until they are sent.</summary>
     public virtual int Expansion => 1;
 
+    /// <summary>The size of the messages or of the body so far.</summary>
+    public long SentBytes { get; protected set; }
+
     /// <summary>Sends what was written, and waits while the client is too slow. Returns false if the client no longer reads.</summary>
     public abstract ValueTask<bool> FlushAsync(CancellationToken cancellationToken);
 

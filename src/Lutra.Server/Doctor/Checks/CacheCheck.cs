@@ -14,7 +14,7 @@ internal static class CacheCheck
             yield break;
         foreach (var cache in cluster.Prefixes.GroupBy(prefix => CacheOf(prefix.Shown)))
         {
-            var bytes = (node.StoreBytes ?? 0) * cache.Sum(prefix => prefix.Percent) / 100;
+            var bytes = cache.Sum(prefix => prefix.Bytes);
             if (cache.Key is null || bytes <= capacity / 4)
                 continue;
             yield return new Finding(

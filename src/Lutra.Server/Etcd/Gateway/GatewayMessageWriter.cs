@@ -18,6 +18,7 @@ internal sealed class GatewayMessageWriter(HttpResponse response, MessageDescrip
     public override IBufferWriter<byte> Begin(int sizeBytes)
     {
         counters?.Sent(sizeBytes);
+        SentBytes += sizeBytes;
         EndLine();
         isLineOpen = isStream;
         if (isStream)

@@ -23,6 +23,7 @@ internal sealed class GrpcMessageWriter(GrpcStream stream, HeaderField[] headers
     public override IBufferWriter<byte> Begin(int sizeBytes)
     {
         counters?.Sent(sizeBytes);
+        SentBytes += sizeBytes;
 
         // The caller may wait for memory or a turn before it writes a large message, so nothing is allocated for that yet.
         var prefix = unsent.GetSpan(PrefixBytes + (sizeBytes <= AdmissionLimits.SmallBytes ? sizeBytes : 0));

@@ -30,7 +30,7 @@ internal static class KvService
     private static ValueTask RangeAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
         var range = RangeProto.Read(request, out var isSerializable);
-        call.Count(range.Range.From.Span);
+        call.Count(range.Range);
         KvValidation.Check(range);
         if (!isSerializable && call.Standing.Role == NodeRole.Learner)
             throw call.NotSupportedForLearner;
@@ -40,7 +40,7 @@ internal static class KvService
     private static async ValueTask StreamRangeAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
         var range = RangeProto.Read(request, out var isSerializable);
-        call.Count(range.Range.From.Span);
+        call.Count(range.Range);
         KvValidation.Check(range);
         if (range.Sort != SortTarget.Key || range.Descending)
             throw new GrpcException(GrpcStatusCode.Unimplemented, "etcdserver: RangeStream supports only ascending key order");
@@ -53,7 +53,7 @@ internal static class KvService
     private static ValueTask PutAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
         var put = PutProto.Read(request);
-        call.Count(put.Key.Span);
+        call.Count(KeyRange.Single(put.Key));
         KvValidation.Check(put);
 
         // etcd limits the whole request. Lutra's client expects the limit of a value, as over REST; the key has its own.
@@ -70,7 +70,7 @@ internal static class KvService
     private static ValueTask DeleteAsync(EtcdCall call, ReadOnlyMemory<byte> request)
     {
         var delete = DeleteProto.Read(request);
-        call.Count(delete.Range.From.Span);
+        call.Count(delete.Range);
         KvValidation.Check(delete);
         CheckSize(call, request.Length);
         return RunAsync(call, delete);
@@ -80,7 +80,7 @@ internal static class KvService
     {
         var (sizeBytesMax, operationsMax) = (call.Api.Options.RequestSizeBytesMax, call.Api.Options.TransactionOperationsMax);
         var transaction = TxnProto.Read(request, operationsMax, out var isSerializable);
-        call.Count(LoadKind.FirstKeyOf(transaction).Span);
+        call.Count(LoadKind.FirstRangeOf(transaction));
         KvValidation.Check(transaction, operationsMax);
 
         // etcd reports a duplicate key before an excessive size. If the size is fine, the store finds the duplicate.

@@ -99,6 +99,7 @@ internal sealed class KeepAliveStream(EtcdCall call)
         {
             var caller = await call.AuthenticateAsync(record);
             record?.Identify(caller.Caller.Name, caller.Credential.Kind);
+            call.Count(caller: caller);
             var status = await caller.KeepAliveAsync(lease, stop);
             record?.End(AccessRecord.Ok);
             return status.TtlSeconds;

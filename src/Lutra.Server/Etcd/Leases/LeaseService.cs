@@ -21,6 +21,7 @@ internal static class LeaseService
         new StreamingMethod(Service + "LeaseKeepAlive", static (call, requests) => new KeepAliveStream(call).RunAsync(requests))
         {
             Access = RequiredAccess.Keys,
+            HasKey = true,
             IsOpenEnded = true,
         },
     ];
@@ -32,6 +33,7 @@ internal static class LeaseService
 
         // The store raises a TTL that is too short; etcd treats 0 and less as too short, too.
         var granted = await call.Node.GrantLeaseAsync(Math.Max(request.TTL, 1), request.ID, call.Deadline);
+        call.Load?.Leases.Add(granted.Lease);
         return new Pb.LeaseGrantResponse { Header = call.HeaderAt(granted.Revision).ToMessage(), ID = granted.Lease, TTL = granted.TtlSeconds };
     }
 

@@ -1,3 +1,4 @@
+using Lutra.Node.Admission;
 using Lutra.Node.Api;
 
 namespace Lutra.Server.Etcd.Watches;
@@ -23,6 +24,9 @@ internal sealed class StreamWatch(long id, bool wantsProgress, bool isFragmented
 
     public AccessRecord? Record { get; private set; }
 
+    /// <summary>Where it is counted for its client.</summary>
+    public ClientLoad? Load { get; private set; }
+
     public bool IsClosed { get; private set; }
 
     /// <summary>Whether events were sent since the last progress check.</summary>
@@ -30,7 +34,11 @@ internal sealed class StreamWatch(long id, bool wantsProgress, bool isFragmented
 
     /// <summary>Throws <see cref="LutraException"/> if the watch cannot start.</summary>
     /// <param name="open">Starts the watch, given a callback for new events.</param>
-    public void Open(Func<Action, WatchReader> open, AccessRecord? record = null) => (source, Record) = (open(Signal), record);
+    public void Open(Func<Action, WatchReader> open, AccessRecord? record = null, ClientLoad? load = null)
+    {
+        (source, Record, Load) = (open(Signal), record, load);
+        load?.AddWatches(1);
+    }
 
     /// <summary>Queues the watch in its stream, once until <see cref="ClearSignal"/>. Thread-safe.</summary>
     public void Signal()
@@ -47,7 +55,8 @@ internal sealed class StreamWatch(long id, bool wantsProgress, bool isFragmented
 
     public void Dispose()
     {
-        IsClosed = true;
+        Load?.AddWatches(-1);
+        (IsClosed, Load) = (true, null);
         source?.Dispose();
     }
 }

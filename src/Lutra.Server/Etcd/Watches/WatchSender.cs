@@ -65,12 +65,13 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
     /// <returns>False if there were none.</returns>
     public async ValueTask<bool> SendEventsAsync(StreamWatch watch, CancellationToken stop)
     {
-        var worked = false;
+        var (worked, events, sentBefore) = (false, 0, reply.SentBytes);
         try
         {
             while (await watch.Reader.TakeAsync(stop) is { } batch)
             {
                 worked = true;
+                events += batch.Batch.Events.Length;
                 sentRevision = Math.Max(sentRevision, RevisionOf(batch).Value);
                 watch.LastEvent = batch.Batch.Events[^1].Current.ModRevision;
                 if (!TryEnqueue(watch, batch))
@@ -106,6 +107,8 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
         }
 
         FlushPending(watch);
+        watch.Load?.Add(LoadCount.Events, events);
+        watch.Load?.Add(LoadCount.SentBytes, reply.SentBytes - sentBefore);
         watch.Reader.ReleaseMemory();
         if (watch.WantsProgressAfterCompaction && watch.Reader.Watcher.TakeProgressAfterCompaction() is { Value: > 0 } progress)
         {

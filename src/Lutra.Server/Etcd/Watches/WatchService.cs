@@ -11,6 +11,6 @@ internal static class WatchService
         {
             using var stream = new WatchStream(call);
             await stream.RunAsync(requests);
-        }) { Access = RequiredAccess.Keys, IsOpenEnded = true },
+        }) { Access = RequiredAccess.Keys, HasKey = true, IsOpenEnded = true },
     ];
 }

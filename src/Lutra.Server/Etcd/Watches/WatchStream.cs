@@ -112,7 +112,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         {
             node = (await call.AuthenticateAsync(record)).On(call.Client, record);
             wasAuthenticated = true;
-            call.Count(request.Key.Span, node);
+            call.Count(WatchCreation.RangeOf(request), node);
             node.CheckWatch(WatchCreation.RangeOf(request));
         }
         catch (LutraException denied)
@@ -149,7 +149,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         };
         try
         {
-            watch.Open(signal => node.OpenWatchReader(creation.Operation, signal), record);
+            watch.Open(signal => node.OpenWatchReader(creation.Operation, signal), record, call.Load);
         }
         catch (LutraException compacted) when (compacted.Error == LutraError.Compacted)
         {

@@ -112,7 +112,7 @@ internal static class HistoryRoutes
     private static KeyRange RangeOf(RestCall call, QueryParameters query)
     {
         var range = PageQuery.RangeOf(query);
-        call.Count(range.From.Span);
+        call.Count(range);
         return range;
     }
 

@@ -32,7 +32,7 @@ internal static class KeyListRoutes
         if (!Precondition.Read(call.Http.Request.Headers).IsEmpty)
             throw new RefusedException(Problem.Malformed("This route has no entity tag. For a conditional deletion, use /txn."));
         RestCall.CheckKeySize(prefix.Length);
-        call.Count(prefix);
+        call.Count(KeyRange.Prefix(prefix));
         var done = await call.Node.DeleteAsync(new DeleteOperation(KeyRange.Prefix(prefix)), call.WriteOptions(), call.Aborted);
         call.SetRevision(done.Revision);
         call.Reply(new DeleteReply(done.Revision.Value, done.Deleted, null), LutraJson.Lenient.DeleteReply);

@@ -26,6 +26,7 @@ internal static class LeaseRoutes
         if (id < 0)
             throw new RefusedException(Problem.Malformed($"'id' must be positive, or 0 to generate an ID, not {id}."));
         var granted = await call.Node.GrantLeaseAsync(ttl, id, call.Aborted);
+        call.Count().Leases.Add(granted.Lease);
         call.SetRevision(granted.Revision);
         call.Reply(new GrantReply(granted.Lease, granted.TtlSeconds, granted.Revision.Value), LutraJson.Lenient.GrantReply);
     }

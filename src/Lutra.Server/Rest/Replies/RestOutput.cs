@@ -11,6 +11,8 @@ internal sealed class RestOutput(HttpResponse response, string contentType) : Re
 
     public override async ValueTask<bool> FlushAsync(CancellationToken cancellationToken)
     {
+        // The response may have no length now, so the call finds its size here.
+        response.HttpContext.Features.Set(this);
         MoveBody();
         return !(await response.BodyWriter.FlushAsync(cancellationToken)).IsCompleted;
     }
@@ -28,6 +30,7 @@ internal sealed class RestOutput(HttpResponse response, string contentType) : Re
     {
         if (!response.HasStarted)
             response.ContentType = contentType;
+        SentBytes += Body.Length;
         Body.MoveTo(response.BodyWriter);
     }
 }

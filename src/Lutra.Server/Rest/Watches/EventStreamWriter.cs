@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Lutra.Node.Admission;
 using Lutra.Node.Watches;
 using Lutra.Protocol;
 using Lutra.Server.Calls.Errors;
@@ -34,6 +35,8 @@ internal sealed class EventStreamWriter(RestCall call)
     {
         var encoded = isWithinMessage ? Encode(shared.Batch, isContinued: true) : shared.Encoded(static batch => Encode(batch, isContinued: false));
         isWithinMessage = shared.Batch.IsPartial;
+        call.Count().Add(LoadCount.Events, shared.Batch.Events.Length);
+        call.Count().Add(LoadCount.SentBytes, encoded.Length);
         for (var at = 0; at < encoded.Length; at += EventChunks.CopiedBytes)
         {
             var chunk = await EventChunks.TakeAsync(encoded, at, EventChunks.CopiedBytes, call.Client, cancellationToken);

@@ -29,7 +29,7 @@ internal static class WatchRoutes
     {
         var query = call.ParseQuery(Parameters, repeatable: "filter");
         var watch = Read(call, query) with { AllowPartialRevisions = true };
-        call.Count(watch.Range.From.Span);
+        var load = call.Count(watch.Range);
         var stream = new EventStreamWriter(call);
         if (query.Flag("initial"))
         {
@@ -40,6 +40,7 @@ internal static class WatchRoutes
 
         using var either = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping);
         var response = call.Http.Response;
+        load.AddWatches(1);
         try
         {
             var batches = call.Node is CallerNode local
@@ -61,6 +62,10 @@ internal static class WatchRoutes
         catch (OperationCanceledException) when (response.HasStarted && !call.Aborted.IsCancellationRequested)
         {
             // The server is stopping; the client continues at another node, after the last id.
+        }
+        finally
+        {
+            load.AddWatches(-1);
         }
     }
 

@@ -20,6 +20,8 @@ export function size(bytes) {
   return `${short.format(bytes)} ${units[unit]}`;
 }
 
+export const percent = (part, total) => `${count(Math.min(100, 100 * part / (total || 1)))} %`;
+
 export const rate = number => number >= 1000 ? count(number) : short.format(number < 0.05 ? 0 : number);
 
 export function milliseconds(value) {

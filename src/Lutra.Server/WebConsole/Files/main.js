@@ -3,11 +3,13 @@
 import { change, get, onSignedOut, token } from './api.js';
 import { ask, attempt, confirmDiscard, h, tell, update } from './dom.js';
 import { ClusterPage } from './cluster.js';
+import { ClientsPage } from './clients.js';
 import { DataPage } from './data.js';
 import { ChangesPage } from './changes.js';
 import { HistoryPage } from './history.js';
 import { LeasesPage } from './leases.js';
 import { LocksPage } from './locks.js';
+import { SpacePage } from './space.js';
 import { UsersPage } from './users.js';
 
 const pages = [
@@ -17,6 +19,8 @@ const pages = [
   ['history', 'History', HistoryPage],
   ['locks', 'Locks', LocksPage],
   ['leases', 'Leases', LeasesPage],
+  ['space', 'Space', SpacePage],
+  ['clients', 'Clients', ClientsPage],
   ['users', 'Users', UsersPage],
 ];
 const top = document.getElementById('top');

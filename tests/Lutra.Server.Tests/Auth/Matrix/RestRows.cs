@@ -20,14 +20,14 @@ internal static class RestRows
         .. For(Peers, "GET /raft/stream"),
         .. For(
             User, "GET /status", "GET /leader", "GET /members", "GET /revision", "POST /leases", "GET /doctor", "GET /doctor/cluster",
-            "GET /doctor/node", "GET /console/cluster"),
+            "GET /doctor/node", "GET /console/cluster", "GET /clients"),
         .. For("self root", "GET /users/{user}"),
         .. For(
             Read, "GET /key?key={key}", "GET /key/{key}", "GET /keys?prefix={key}", "GET /kv/get?key={key}", "GET /kv/get/{key}",
             "GET /config/{prefix}", "GET /watch?key={key}", "GET /history?key={key}", "GET /diff?key={key}&from_revision=1",
             "GET /locks/{name}", "PUT /locks/{name}?lease=1", "DELETE /locks/{name}?lease=1", "GET /leases", "GET /leases/{lease}?keys",
             "GET /roles/{role}", "GET /console/tree?prefix={key}", "GET /console/search?prefix={key}&contains=a",
-            "GET /console/locks?prefix={key}"),
+            "GET /console/locks?prefix={key}", "GET /usage?prefix={key}"),
         .. For(
             Write, "PUT /key?key={key} {'value':''}", "PUT /key/{key} {'value':''}", "DELETE /key?key={key}", "DELETE /key/{key}",
             "DELETE /keys?prefix={key}", "POST /kv/put {'key':'{key}','value':''}", "PUT /kv/put {'key':'{key}','value':''}",

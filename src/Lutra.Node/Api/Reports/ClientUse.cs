@@ -1,0 +1,20 @@
+namespace Lutra.Node.Api;
+
+/// <summary>What a client has asked of a node in the last minute, and what it holds now. Part of a <see cref="MemberReport"/>.</summary>
+/// <param name="Address">That of its connection, or only the host if there were several.</param>
+/// <param name="Request">The gRPC method or the REST route; empty for the sum of a client's lighter requests.</param>
+/// <param name="Cost">In small requests, roughly.</param>
+/// <param name="Millis">The sum of the durations of its requests, without those that wait by design.</param>
+/// <param name="Events">The changes that its watches were sent.</param>
+/// <param name="Leases">Those that it was granted and that still exist.</param>
+internal sealed record ClientUse(
+    string Host, string Address, string? User = null, string Request = "", string Prefix = "", long Cost = 0, long Requests = 0,
+    double Millis = 0, long SentBytes = 0, long Events = 0, long Watches = 0, long Leases = 0)
+{
+    /// <summary>Adds the figures. What the two do not have in common is left out.</summary>
+    public ClientUse Plus(ClientUse other) => new(
+        Host, Address == other.Address ? Address : Host, User,
+        Request == other.Request ? Request : "", Prefix == other.Prefix ? Prefix : "",
+        Cost + other.Cost, Requests + other.Requests, Millis + other.Millis, SentBytes + other.SentBytes, Events + other.Events,
+        Watches + other.Watches, Leases + other.Leases);
+}
