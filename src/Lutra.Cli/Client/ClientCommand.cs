@@ -86,8 +86,8 @@ internal abstract class ClientCommand : Command
     }
 
     /// <summary>Asks for reports with the same options.</summary>
-    protected OperatorClient ReportsOf(ParseResult parsed) =>
-        new(TlsOf(parsed), ClientTlsFlags.Names, UserOf(parsed), HasTimeout(parsed) ? TimeoutOf(parsed) : ReportTimeout);
+    protected OperatorClient ReportsOf(ParseResult parsed, TimeSpan? usualTimeout = null) =>
+        new(TlsOf(parsed), ClientTlsFlags.Names, UserOf(parsed), HasTimeout(parsed) ? TimeoutOf(parsed) : usualTimeout ?? ReportTimeout);
 
     protected Tls.ClientTlsOptions? TlsOf(ParseResult parsed) => tls.Of(parsed);
 

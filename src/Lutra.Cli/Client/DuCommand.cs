@@ -11,6 +11,9 @@ namespace Lutra.Cli.Client;
 /// <summary>Shows which folders and keys use the space.</summary>
 internal sealed class DuCommand : ClientCommand
 {
+    // With a cold cache, the node reads some thousand blocks from its disk.
+    private static readonly TimeSpan UsualTimeout = TimeSpan.FromMinutes(1);
+
     private readonly Argument<string?> prefix = new("prefix")
     {
         Description = "The folder to look into [default: all keys]",
@@ -39,7 +42,7 @@ internal sealed class DuCommand : ClientCommand
         var entriesMax = parsed.GetValue(limit) ?? UsageRoute.EntriesDefault;
         if (entriesMax is < 1 or > UsageRoute.EntriesMax)
             throw new ArgumentException($"--limit is {entriesMax}, but must be from 1 to {UsageRoute.EntriesMax}.");
-        await using var reports = ReportsOf(parsed);
+        await using var reports = ReportsOf(parsed, UsualTimeout);
         var folder = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
         var (_, usage, json) = await reports.UsageAsync(EndpointsOf(parsed), folder, entriesMax, cancellationToken);
         if (writer.IsJson)

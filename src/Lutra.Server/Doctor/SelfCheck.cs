@@ -20,6 +20,7 @@ internal sealed class SelfCheck : IAsyncDisposable
     private readonly ILogger logger;
     private readonly TimeProvider time;
     private readonly FindingLog findings;
+    private readonly EndedLeases endedLeases = new();
     private readonly CancellationTokenSource stopping = new();
     private readonly Task checking;
 
@@ -69,6 +70,7 @@ internal sealed class SelfCheck : IAsyncDisposable
             await AskAsync(local);
             if (status?.Cluster is null)
                 return;
+            endedLeases.Forget(local);
             var report = await reports.CreateAsync(status, isForRoot: true, stopping.Token);
             var own = ReportedMember.Own(local.Standing, members, report);
             ReportedMember[] all = [.. members.Select(member => member.Id == own.Member.Id ? own : ReportedMember.SeenBy(report, member))];

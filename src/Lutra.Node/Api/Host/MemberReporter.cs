@@ -12,7 +12,6 @@ internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts cl
     private static readonly TimeSpan DownloadStalledAfter = TimeSpan.FromSeconds(20);
 
     private readonly long startedAt = clients.Time.GetTimestamp();
-    private Task forgetting = Task.CompletedTask;
 
     /// <summary>Adds what only the node's server knows to a report for a peer. The flag: the report is for root.</summary>
     public Action<MemberReport, bool>? AddServerSections { get; set; }
@@ -43,9 +42,6 @@ internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts cl
         report.StalledSnapshots = [.. clients.Snapshots.StalledTransfers(DownloadStalledAfter)
             .Select(transfer => new ReportedDownload(transfer.For, isForRoot ? transfer.Client.Address : null))];
 
-        // The report must not wait for the disk, so it shows the leases as of the previous one.
-        if (forgetting.IsCompleted && clients.Loads.All.Any(load => load.Leases.Count > 0))
-            forgetting = Task.Run(() => ForgetEndedLeases(host));
         var loads = clients.Report();
         report.Throttled = loads.Sum(client => client.Load[LoadCount.Throttled]);
         report.Dropped = loads.Sum(client => client.Load[LoadCount.Dropped]);
@@ -65,22 +61,4 @@ internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts cl
     /// <summary>The disk of the data directory; null if there is none, or its size is unknown.</summary>
     public DiskRoom? MeasureDisk() =>
         !options.InMemory && OsFiles.RoomOf(options.Directory) is var room && room != DiskRoom.Unknown ? room : null;
-
-    private void ForgetEndedLeases(NodeHost host)
-    {
-        try
-        {
-            foreach (var leases in clients.Loads.All.Select(load => load.Leases).Where(leases => leases.Count > 0))
-            {
-                // Taken before the view, which therefore has all of their grants.
-                var sample = leases.Sample();
-                using var view = host.Pin();
-                leases.Forget(host.Damage.Read(view, pinned => sample.Where(lease => pinned.Lease(lease) is null).ToHashSet()));
-            }
-        }
-        catch (LutraException)
-        {
-            // The node has stopped or is being repaired. The next report tries again.
-        }
-    }
 }
