@@ -2,7 +2,6 @@ using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Admission;
-using Lutra.Node.Tests.Cluster;
 using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;
 
