@@ -15,7 +15,10 @@ internal sealed class LargestPrefixes(Func<LutraNode?> node, TimeProvider time)
     private const int UsersMax = 16;
 
     private static readonly TimeSpan Age = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
+
+    // Without an earlier estimate to show instead.
+    private static readonly TimeSpan FirstTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Lock gate = new();
 
@@ -38,7 +41,7 @@ internal sealed class LargestPrefixes(Func<LutraNode?> node, TimeProvider time)
         {
             if (!estimates.TryGetValue(key, out current) || IsStale(current))
             {
-                foreach (var stale in estimates.Where(one => IsStale(one.Value)).ToArray())
+                foreach (var stale in estimates.Where(one => estimates.Count >= UsersMax && IsStale(one.Value)).ToArray())
                     estimates.Remove(stale.Key);
                 if (estimates.Count >= UsersMax && key.Item1 is not null)
                     return [];
@@ -51,7 +54,8 @@ internal sealed class LargestPrefixes(Func<LutraNode?> node, TimeProvider time)
         try
         {
             // Only the first callers wait, so that a stuck disk does not delay every report.
-            return await current.Reading.WaitAsync(time.GetElapsedTime(current.Begun) < Timeout ? Timeout : TimeSpan.Zero);
+            var left = (current.Previous.Length > 0 ? Timeout : FirstTimeout) - time.GetElapsedTime(current.Begun);
+            return await current.Reading.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero);
         }
         catch (TimeoutException)
         {
