@@ -4,6 +4,7 @@ using System.Text;
 using Lutra.Cli.Alarms;
 using Lutra.Cli.Backup;
 using Lutra.Cli.Bench;
+using Lutra.Cli.Bench.Kubernetes;
 using Lutra.Cli.Certificates;
 using Lutra.Cli.Client;
 using Lutra.Cli.Data;
@@ -29,6 +30,7 @@ using Lutra.Cli.Snapshots;
 using Lutra.Cli.Top;
 using Lutra.Cli.Transfer;
 using Lutra.Cli.Users;
+using Lutra.Client;
 
 namespace Lutra.Cli;
 
@@ -54,6 +56,50 @@ internal static class CommandLine
             return (int)ExitCode.Usage;
         }
 
+        return ParseValid(root, args) is { } parsed ? await InvokeAsync(parsed, CancellationToken.None) : (int)ExitCode.Usage;
+    }
+
+    private static async Task<ExitCode> RunAtPromptAsync(string[] args, LutraClientOptions session, CancellationToken cancellationToken)
+    {
+        if (ParseValid(RootFor(args), args) is not { } parsed)
+            return ExitCode.Usage;
+        var command = parsed.CommandResult.Command;
+        if (parsed.Action == command.Action && NeedsOwnProcess(parsed))
+        {
+            string[] servers = command is ClientCommand && !args.Contains("--endpoints")
+                ? ["--endpoints", string.Join(',', session.Endpoints.Select(static endpoint => endpoint.ToString().TrimEnd('/')))]
+                : [];
+            ErrorOutput.Write("This command does not run at the prompt. Run it in another terminal:");
+            Console.Error.WriteLine($"  {ProgramCommands.LineOf([.. servers, .. args])}");
+            return ExitCode.Usage;
+        }
+
+        (command as ClientCommand)?.Session = session;
+        StandardInput.IsReserved = true;
+        try
+        {
+            return (ExitCode)await InvokeAsync(parsed, cancellationToken);
+        }
+        finally
+        {
+            StandardInput.IsReserved = false;
+        }
+    }
+
+    // These take over the terminal or the signals, run until they are stopped, or work on files and cannot be cancelled.
+    private static bool NeedsOwnProcess(ParseResult parsed) => parsed.CommandResult.Command switch
+    {
+        LockCommand => !parsed.GetValue<bool>("--show"),
+        JobCommand or ShellCommand or TopCommand or EditCommand or LeaseKeepAliveCommand or BenchCommand or KubernetesCommand => true,
+        var command => command is not (ClientCommand or { Name: "version" }),
+    };
+
+    private static Task<int> InvokeAsync(ParseResult parsed, CancellationToken cancellationToken) => parsed.InvokeAsync(
+        new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }, cancellationToken);
+
+    /// <summary>Returns null after it has reported what is wrong with the arguments.</summary>
+    private static ParseResult? ParseValid(RootCommand root, string[] args)
+    {
         // "lutra help put" is the same as "lutra put --help".
         if (args[0] == "help")
             args = [.. args[1..], "--help"];
@@ -64,19 +110,19 @@ internal static class CommandLine
             foreach (var fault in faults)
                 ErrorOutput.Write(fault);
             ErrorOutput.Hint($"See: lutra {CommandPath(parsed)}--help");
-            return (int)ExitCode.Usage;
+            return null;
         }
 
-        return await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
+        return parsed;
 
         ParseResult Parse(string[] words) => root.Parse(EmptyOptionValues.Split(words), parserOptions);
     }
 
     internal static RootCommand Root() => RootOf(
     [
-        ServeCommand.Create(),
+        ServeCommand.Create(new(Root, RunAtPromptAsync)),
         EtcdCommand.Create(),
-        DevCommand.Create(),
+        DevCommand.Create(new(Root, RunAtPromptAsync)),
         PutCommand.Create(),
         GetCommand.Create(),
         DelCommand.Create(),
@@ -107,7 +153,7 @@ internal static class CommandLine
         AuthCommand.Create(),
         UserCommand.Create(),
         RoleCommand.Create(),
-        ShellCommand.Create(),
+        ShellCommand.Create(new(Root, RunAtPromptAsync)),
         ExportCommand.Create(),
         ImportCommand.Create(),
         BackupCommand.Create(),

@@ -196,6 +196,8 @@ public sealed class LutraClient : ILutraClient, ITokenClient, IDisposable
         return options.AddIdempotencyKeys ? (given with { IdempotencyKey = NewKey() }, CallSafety.WriteWithKey) : (given, CallSafety.WriteOnce);
     }
 
+    internal LutraClientOptions Options => options;
+
     /// <summary>Whether the server in use is etcd, judging by its last response.</summary>
     internal bool UsesEtcd => endpoints[health.Preferred] is GrpcEndpoint { HasAnsweredAsEtcd: true };
 

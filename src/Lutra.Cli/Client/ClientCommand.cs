@@ -45,6 +45,12 @@ internal abstract class ClientCommand : Command
         SetAction(RunAsync);
     }
 
+    /// <summary>
+    /// The connection of the prompt at which the command was typed. It takes the place of the environment variables, unless the command
+    /// names other servers: those must not receive the prompt's credentials.
+    /// </summary>
+    public LutraClientOptions? Session { get; set; }
+
     /// <summary>For a command that always uses gRPC.</summary>
     protected void HasNoTransport() => Options.Remove(transport);
 
@@ -59,6 +65,7 @@ internal abstract class ClientCommand : Command
 
     protected virtual IReadOnlyList<string> EndpointsOf(ParseResult parsed) => parsed.GetValue(endpoints) is { Length: > 0 } flags
         ? [.. flags.SelectMany(Split)]
+        : Session is not null ? [.. Session.Endpoints.Select(static endpoint => endpoint.ToString().TrimEnd('/'))]
         : Split(Environment.GetEnvironmentVariable("LUTRA_ENDPOINTS") is { Length: > 0 } set ? set : "localhost:2379");
 
     protected bool HasEndpoints(ParseResult parsed) => parsed.GetValue(endpoints) is { Length: > 0 };
@@ -77,7 +84,8 @@ internal abstract class ClientCommand : Command
         {
             Endpoints = [.. Known(to).Select(server => Endpoints.Parse(server, secured is null ? "http" : "https"))],
             Timeout = TimeoutOf(parsed),
-            ConnectTimeout = waitsForStart ? timeout.ConnectTimeoutOf(parsed) : TimeSpan.Zero,
+            ConnectTimeout = !waitsForStart ? TimeSpan.Zero
+                : SessionWithout(parsed, "--timeout") is { } session ? session.ConnectTimeout : timeout.ConnectTimeoutOf(parsed),
             Tls = secured,
             TlsNames = ClientTlsFlags.Names,
             Credentials = UserOf(parsed),
@@ -89,10 +97,14 @@ internal abstract class ClientCommand : Command
     protected OperatorClient ReportsOf(ParseResult parsed, TimeSpan? usualTimeout = null) =>
         new(TlsOf(parsed), ClientTlsFlags.Names, UserOf(parsed), HasTimeout(parsed) ? TimeoutOf(parsed) : usualTimeout ?? ReportTimeout);
 
-    protected Tls.ClientTlsOptions? TlsOf(ParseResult parsed) => tls.Of(parsed);
+    protected Tls.ClientTlsOptions? TlsOf(ParseResult parsed) =>
+        SessionWithout(parsed, "--cacert", "--cert", "--key", "--insecure-skip-tls-verify") is { } session ? session.Tls : tls.Of(parsed);
 
     /// <summary>The user of the command, or null.</summary>
-    protected ClientCredentials? UserOf(ParseResult parsed) => user.Of(parsed, LoginOf(parsed));
+    protected ClientCredentials? UserOf(ParseResult parsed) =>
+        SessionWithout(parsed, "--token-file", "--token-command") is { } session && (!IsGiven(parsed, "--user") || LoginOf(parsed) is null)
+            ? session.Credentials
+            : user.Of(parsed, LoginOf(parsed));
 
     /// <summary>The name and password that were given, or null.</summary>
     protected virtual string? LoginOf(ParseResult parsed) => user.TextOf(parsed);
@@ -100,8 +112,17 @@ internal abstract class ClientCommand : Command
     private static IReadOnlyList<string> Known(IReadOnlyList<string> to) =>
         to.Count > 0 ? to : throw new LutraException(LutraError.InvalidArgument, "The list of endpoints is empty. Specify a server, such as: --endpoints localhost:2379");
 
+    /// <summary>The <see cref="Session"/>, unless the command line overrides it with one of these options.</summary>
+    private LutraClientOptions? SessionWithout(ParseResult parsed, params string[] names) =>
+        Session is null || HasEndpoints(parsed) || names.Any(name => IsGiven(parsed, name)) ? null : Session;
+
+    private bool IsGiven(ParseResult parsed, string name) =>
+        Options.Any(option => option.Name == name && parsed.GetResult(option) is { Implicit: false });
+
     private LutraTransport TransportOf(ParseResult parsed)
     {
+        if (Options.Contains(transport) && SessionWithout(parsed, transport.Name) is { } session)
+            return session.Transport;
         var said = parsed.GetValue(transport) ?? Environment.GetEnvironmentVariable("LUTRA_TRANSPORT");
         return said switch
         {
@@ -111,7 +132,7 @@ internal abstract class ClientCommand : Command
         };
     }
 
-    protected virtual TimeSpan TimeoutOf(ParseResult parsed) => timeout.Of(parsed);
+    protected virtual TimeSpan TimeoutOf(ParseResult parsed) => SessionWithout(parsed, "--timeout")?.Timeout ?? timeout.Of(parsed);
 
     protected bool HasTimeout(ParseResult parsed) => timeout.IsGiven(parsed);
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
+using Lutra.Cli.Shell;
 using Lutra.Node;
 
 namespace Lutra.Cli.Dev;
@@ -8,7 +9,7 @@ namespace Lutra.Cli.Dev;
 /// <summary><c>lutra dev</c>: a cluster on this machine with a shell.</summary>
 internal static class DevCommand
 {
-    public static Command Create()
+    public static Command Create(ProgramCommands commands)
     {
         var nodes = new Option<int?>("--nodes") { Description = $"The number of nodes, from 1 to {DevPlan.NodesMax} [default: as many as the directory holds, or 3]" };
         var folder = new Option<string>("--dir") { Description = "The directory for data and logs", DefaultValueFactory = _ => "lutra-dev" };
@@ -42,7 +43,7 @@ internal static class DevCommand
             try
             {
                 await using var cluster = await DevCluster.StartAsync(parsed.GetRequiredValue(folder), count, allowedHosts);
-                return (int)await new DevSession(cluster).RunAsync(cancellationToken);
+                return (int)await new DevSession(cluster, commands).RunAsync(cancellationToken);
             }
             catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
             {

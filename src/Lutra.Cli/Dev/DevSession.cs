@@ -7,7 +7,7 @@ using Lutra.Client;
 namespace Lutra.Cli.Dev;
 
 /// <summary>A session of <c>lutra dev</c>: the status of the nodes, and the shell below it.</summary>
-internal sealed class DevSession(DevCluster cluster)
+internal sealed class DevSession(DevCluster cluster, ProgramCommands commands)
 {
     private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(500);
 
@@ -28,6 +28,7 @@ internal sealed class DevSession(DevCluster cluster)
             WaitsForWrites: true)
         {
             ExtraVerbs = new DevVerbs(cluster).All(),
+            Program = (commands, () => cluster.Client.Options),
         };
         var session = terminal is null ? ShellSession.On(setup, Console.In, pipe) : ShellSession.On(setup, terminal, new History(History.DefaultPath()));
         if (terminal is null)

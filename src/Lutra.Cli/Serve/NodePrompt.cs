@@ -25,8 +25,13 @@ internal sealed class NodePrompt
     {
         var prompt = new NodePrompt();
         var setup = new ShellSession.Setup(
-            node, ShellWording.Node, server => Connect(server, options),
-            Banner(options, address), options.Node.Get(OptionTable.Sync));
+            node, ShellWording.Node, server => new LutraClient(ConnectionTo(server, options)),
+            Banner(options, address), options.Node.Get(OptionTable.Sync))
+        {
+            // With --listen, the listening address may be one that cannot be dialled or that the certificate does not name.
+            Program = options.Commands is not { } commands ? null
+                : (commands, () => ConnectionTo(options.Node.Values.Has(OptionTable.Listen) ? options.Node.Address : address, options)),
+        };
 
         // A thread of its own, because it may block in a read until the process ends.
         new Thread(() =>
@@ -44,14 +49,14 @@ internal sealed class NodePrompt
         return prompt;
     }
 
-    /// <summary>Connects to another node with this node's TLS settings.</summary>
-    private static LutraClient Connect(string server, ServeOptions options) => new(new LutraClientOptions
+    /// <summary>How to connect to a node with this node's TLS settings.</summary>
+    private static LutraClientOptions ConnectionTo(string server, ServeOptions options) => new()
     {
         Endpoints = [Endpoints.Parse(server, options.Tls.Server is null ? "http" : "https")],
         Timeout = TimeSpan.FromSeconds(10),
         TlsNames = ClientTlsFlags.Names with { TrustedCa = OptionTable.TrustedCaFile.Flag },
         Tls = options.Tls.Server is { } tls ? new ClientTlsOptions { Files = new TlsFiles(null, null, tls.Files.TrustedCaFile), SkipVerification = options.Tls.IsServerAutomatic } : null,
-    });
+    };
 
     private static string[] Banner(ServeOptions options, string address) =>
     [

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
+using Lutra.Cli.Shell;
 using Lutra.Hosting;
 using Lutra.Node;
 
@@ -8,7 +9,7 @@ namespace Lutra.Cli.Serve;
 
 internal static class ServeCommand
 {
-    public static Command Create()
+    public static Command Create(ProgramCommands commands)
     {
         var command = new Command("serve", "Runs a node");
         var options = OptionTable.All.ToDictionary(
@@ -32,7 +33,7 @@ internal static class ServeCommand
             var file = parsed.GetValue(config) is { } path ? SettingsFile.Read(path, ServeOptions.Names, errors) : null;
             var serve = Resolve(given, file, errors);
             if (errors.Count == 0)
-                return NodeProcess.RunAsync(serve, parsed.GetValue(untilInputEnds), cancellationToken);
+                return NodeProcess.RunAsync(serve with { Commands = commands }, parsed.GetValue(untilInputEnds), cancellationToken);
             foreach (var error in errors)
                 ErrorOutput.Write(error);
             return Task.FromResult((int)ExitCode.Usage);

@@ -1,4 +1,5 @@
 using Lutra.Cli.Settings;
+using Lutra.Cli.Shell;
 using Lutra.Hosting;
 using Lutra.Node;
 using Lutra.Server;
@@ -15,6 +16,9 @@ internal sealed record ServeOptions(LutraNodeOptions Node, LutraServerOptions Ap
 
     /// <summary>Lines for the log about settings without an effect.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
+
+    /// <summary>The commands that the node's prompt offers besides its own verbs.</summary>
+    public ProgramCommands? Commands { get; init; }
 
     /// <summary>All names and aliases without dashes, each with the key of its option.</summary>
     public static readonly IReadOnlyDictionary<string, string> Names = OptionTable.All

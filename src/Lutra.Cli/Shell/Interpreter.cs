@@ -1,23 +1,31 @@
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Cli.Shell.Verbs;
+using Lutra.Client;
 
 namespace Lutra.Cli.Shell;
 
-/// <summary>Finds and runs the commands of the shell, and reports their errors.</summary>
+/// <summary>
+/// Finds and runs the commands of the shell, and reports their errors. The shell's own verbs come first, because scripts rely on what they
+/// do and print. Other lines go to the commands of the command line.
+/// </summary>
 internal sealed class Interpreter
 {
     private readonly ShellContext shell;
     private readonly Dictionary<string, Verb> byName = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<Verb> verbs;
+    private readonly ProgramCommands? commands;
+    private readonly Func<LutraClientOptions>? connection;
 
     /// <param name="more">Additional commands. They replace others with the same name.</param>
-    public Interpreter(ShellContext shell, IReadOnlyList<Verb> more)
+    public Interpreter(ShellContext shell, IReadOnlyList<Verb> more, (ProgramCommands, Func<LutraClientOptions>)? program = null)
     {
         this.shell = shell;
-        Verb help = new(["help"], "help [<command>]", "lists the commands, or explains one", (_, words, _) => words.Count switch
+        (commands, connection) = (program?.Item1, program?.Item2);
+        Verb help = new(["help"], "help [<command>]", "lists the commands, or explains one", (_, words, stop) => words.Count switch
         {
             0 => Help(),
+            _ when !byName.ContainsKey(words[0]) && commands?.Find(words[0]) is not null => RunCommandAsync([.. words, "--help"], stop),
             1 => Help(words[0]),
             _ => null,
         });
@@ -43,7 +51,7 @@ internal sealed class Interpreter
     /// <summary>The command "exit" was run.</summary>
     public bool HasEnded { get; private set; }
 
-    public IEnumerable<string> Names => byName.Keys;
+    public IEnumerable<string> Names => byName.Keys.Union(commands?.All.Select(static command => command.Name) ?? []);
 
     /// <summary>The arguments of a command that can be completed.</summary>
     public IEnumerable<string> ArgumentsOf(string name) =>
@@ -67,11 +75,23 @@ internal sealed class Interpreter
             var words = WordSplitter.Split(line, allowsComments: true);
             if (words.Count == 0)
                 return ExitCode.Ok;
-            if (!byName.TryGetValue(words[0], out var verb))
+            if (commands is not null && words is ["lutra", _, ..])
+                return await RunCommandAsync(words[1..], cancellationToken);
+            if (byName.TryGetValue(words[0], out var verb) && !IsForCommand(words)
+                && verb.RunAsync(shell, words[1..], cancellationToken) is { } running)
+            {
+                NoteOptionTakenForText(words);
+                return await running;
+            }
+
+            // Without an option, a line that a verb refuses has the wrong number of arguments, and gets the verb's shorter usage.
+            var isMeant = verb is null or { Names: ["history"] } || words.Any(static word => word.StartsWith('-'));
+            if (isMeant && commands?.Find(words[0]) is { } command)
+                return await RunCommandAsync([command.Name, .. words[1..]], cancellationToken);
+            if (verb is null)
                 return shell.Refuse(ExitCode.Usage, shell.Wording.UnknownCommand);
-            if (verb.RunAsync(shell, words[1..], cancellationToken) is not { } running)
-                return shell.Refuse(ExitCode.Usage, $"Usage: {verb.Usage}{(words.Count > 3 && verb.Names[0] == "put" ? "   (quote a value that contains spaces)" : "")}");
-            return await running;
+            var advice = words.Count > 3 && verb.Names[0] == "put" ? "   (quote a value that contains spaces)" : "";
+            return shell.Refuse(ExitCode.Usage, $"Usage: {verb.Usage}{advice}");
         }
         catch (LutraException fault)
         {
@@ -87,6 +107,23 @@ internal sealed class Interpreter
         }
     }
 
+    // These two verbs would take an option for a server or a compare, and fail.
+    private bool IsForCommand(List<string> words) =>
+        commands is not null && words is [var name, ['-', ..], ..] && name.ToLowerInvariant() is "status" or "txn";
+
+    private void NoteOptionTakenForText(List<string> words)
+    {
+        if (commands?.FindOption(words) is not { } option)
+            return;
+        var line = ProgramCommands.LineOf([commands.Find(words[0])!.Name, .. words[1..]]);
+        shell.Output.WriteError(
+            $"Note: {ResultWriter.Text(option)} is taken for a key or value here. To use it as an option, type: {line}");
+    }
+
+    private Task<ExitCode> RunCommandAsync(List<string> words, CancellationToken cancellationToken) => shell.Queued is null
+        ? commands!.RunAsync([.. words], connection!(), cancellationToken)
+        : Task.FromResult(shell.Fail(ExitCode.Usage, "this command cannot be part of a transaction"));
+
     private Task<ExitCode> Help()
     {
         var width = verbs.Where(verb => verb.Usage.Length <= 24).Max(verb => verb.Usage.Length);
@@ -95,6 +132,8 @@ internal sealed class Interpreter
             shell.WriteLine(verb.Usage.Length <= width ? $"  {verb.Usage.PadRight(width)}  {verb.Help}{Others(verb)}" : $"  {verb.Usage}\n  {"".PadRight(width)}  {verb.Help}{Others(verb)}");
         }
 
+        if (commands is not null)
+            shell.WriteLine("The commands of lutra work too, such as get --prefix, history KEY and doctor.\nTo list them: lutra --help");
         shell.WriteLine("For details and examples: help put");
         return Task.FromResult(ExitCode.Ok);
     }

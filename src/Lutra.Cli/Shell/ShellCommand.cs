@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Lutra.Cli.Client;
 using Lutra.Cli.Output;
+using Lutra.Client;
 
 namespace Lutra.Cli.Shell;
 
@@ -13,14 +14,17 @@ internal sealed class ShellCommand : ClientCommand
         DefaultValueFactory = _ => true,
     };
 
-    private ShellCommand()
+    private readonly ProgramCommands commands;
+
+    private ShellCommand(ProgramCommands commands)
         : base("shell", "Runs commands from the terminal or a pipe: put, get, delete, getall, leader, members, help, exit ...")
     {
+        this.commands = commands;
         Add(servers);
         Add(sync);
     }
 
-    public static Command Create() => new ShellCommand();
+    public static Command Create(ProgramCommands commands) => new ShellCommand(commands);
 
     protected override IReadOnlyList<string> EndpointsOf(ParseResult parsed)
     {
@@ -39,7 +43,10 @@ internal sealed class ShellCommand : ClientCommand
         var setup = new ShellSession.Setup(
             client, ShellWording.Client, server => Connect([server], parsed),
             [$"Lutra {LutraVersion.Text} at {string.Join(", ", endpoints)}", "Commands: put, get, delete, getall, leader, members, status, help, exit"],
-            parsed.GetValue(sync));
+            parsed.GetValue(sync))
+        {
+            Program = (commands, () => ((LutraClient)client).Options),
+        };
         return Task.Run(() => ShellSession.OnConsole(setup).Run(cancellationToken), CancellationToken.None);
     }
 }

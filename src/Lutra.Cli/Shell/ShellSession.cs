@@ -3,6 +3,7 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Output;
 using Lutra.Cli.Shell.Editing;
 using Lutra.Cli.Shell.Verbs;
+using Lutra.Client;
 
 namespace Lutra.Cli.Shell;
 
@@ -16,6 +17,9 @@ internal sealed class ShellSession
     internal sealed record Setup(ILutraClient Client, ShellWording Wording, Func<string, ILutraClient> Connect, IReadOnlyList<string> Banner, bool WaitsForWrites)
     {
         public IReadOnlyList<Verb> ExtraVerbs { get; init; } = [];
+
+        /// <summary>The commands of the command line, and their connection to the prompt's servers. Null: there are only verbs.</summary>
+        public (ProgramCommands Commands, Func<LutraClientOptions> Connection)? Program { get; init; }
     }
 
     private readonly ShellContext context;
@@ -35,7 +39,7 @@ internal sealed class ShellSession
         output ??= editor is null ? new PipeOutput() : new EditorOutput(editor);
         tickets = setup.WaitsForWrites ? null : new Tickets(output);
         context = new ShellContext(setup.Wording, output, setup.Connect) { Client = setup.Client, Tickets = tickets, History = history.Lines };
-        interpreter = new Interpreter(context, setup.ExtraVerbs);
+        interpreter = new Interpreter(context, setup.ExtraVerbs, setup.Program);
         completion = new ShellCompletion(interpreter, context);
         if (editor is not null)
         {

@@ -1,0 +1,29 @@
+using System.CommandLine;
+using Lutra.Cli.Output;
+using Lutra.Client;
+
+namespace Lutra.Cli.Shell;
+
+/// <summary>The commands of the command line, which a prompt runs for the lines that its own verbs do not take.</summary>
+/// <param name="Root">Builds the tree of commands.</param>
+/// <param name="RunAsync">Runs the arguments of <c>lutra</c> with the prompt's connection.</param>
+internal sealed record ProgramCommands(Func<Command> Root, Func<string[], LutraClientOptions, CancellationToken, Task<ExitCode>> RunAsync)
+{
+    public IReadOnlyList<Command> All => field ??= [.. Root().Subcommands.Where(static command => !command.Hidden)];
+
+    public Command? Find(string name) =>
+        All.FirstOrDefault(command => command.Aliases.Prepend(command.Name).Contains(name, StringComparer.OrdinalIgnoreCase));
+
+    /// <summary>The first argument of a line that the command of this name would take for an option, or null.</summary>
+    public string? FindOption(IReadOnlyList<string> words) => words.Skip(1).FirstOrDefault(word =>
+        word.StartsWith("--", StringComparison.Ordinal) && Find(words[0]) is { } command
+        && (word == "--help" || command.Options.Any(option => option.Name == word.Split('=')[0])));
+
+    /// <summary>The words as a command for the user to type.</summary>
+    public static string LineOf(IEnumerable<string> words) => ResultWriter.Text(string.Join(' ', words.Select(Quoted).Prepend("lutra")));
+
+    private static string Quoted(string word) =>
+        word.Length > 0 && word.All(each => char.IsLetterOrDigit(each) || "-_./:,=@+%".Contains(each))
+            ? word
+            : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+}
