@@ -39,7 +39,13 @@ internal static partial class CommandReference
         yield return Names("Aliases", command.Aliases);
         yield return Markdown(topic.Details);
         yield return Table("command", SubcommandsOf(command).Select(Row));
-        yield return Table("parameter", command.Arguments.Select(Row).Concat(byIsCommon[false].Select(Row)));
+        var groups = OptionGroups.Of(command, byIsCommon[false]).ToArray();
+        foreach (var (heading, options) in groups)
+        {
+            yield return groups.Length > 1 ? $"**{heading}**" : "";
+            yield return Table("parameter", command.Arguments.Select(Row).Concat(options.Select(Row)));
+        }
+
         yield return Names("[Common options](#common-options)", byIsCommon[true].Select(option => option.Name));
         yield return string.Join('\n', topic.Examples.Select(example => $"    {example}"));
         if (topic.ExitCodes.Length > 0)

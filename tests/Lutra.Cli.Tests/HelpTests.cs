@@ -24,6 +24,23 @@ public sealed class HelpTests
     }
 
     [Theory]
+    [InlineData("--id", "Usual options:")]
+    [InlineData("--config", "Usual options:")]
+    [InlineData("--auto-membership", "Cluster:")]
+    [InlineData("--listen-metrics", "Addresses:")]
+    [InlineData("--quota", "Storage and history:")]
+    [InlineData("--peer-key-file", "TLS between nodes:")]
+    [InlineData("--access-log", "Logging:")]
+    [InlineData("--initial-root-password", "Authentication:")]
+    public void The_options_of_serve_are_grouped_with_the_usual_ones_first(string option, string heading)
+    {
+        var page = CommandPage.Lines(Root.Subcommands.First(each => each.Name == "serve"), 80).ToList();
+        var at = page.FindIndex(line => line.Split(' ', ',') is ["", "", var name, ..] && name == option);
+        Assert.Equal(heading, page[..at].Last(line => line is [not ' ', ..]));
+        Assert.StartsWith("  --id", page.First(line => line.StartsWith("  --", StringComparison.Ordinal)), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [MemberData(nameof(Commands))]
     public void Every_example_is_a_valid_command_line(string path)
     {

@@ -34,8 +34,12 @@ internal static class CommandPage
             yield return line;
         foreach (var line in Part("Commands:", command.Subcommands.Where(each => !each.Hidden).Select(each => (Form(each, from: command), Sentence(each.Description ?? ""))), width))
             yield return line;
-        foreach (var line in Part("Options:", own.Select(option => (Name(option), Text(option))), width))
-            yield return line;
+        foreach (var (heading, options) in OptionGroups.Of(command, own))
+        {
+            foreach (var line in Part($"{heading}:", options.Select(option => (Name(option), Text(option))), width))
+                yield return line;
+        }
+
         foreach (var line in Part("Options of most commands:", command.Options.Where(option => Shared.Contains(option.Name)).Select(option => (Name(option), Text(option))), width))
             yield return line;
         if (topic.Examples.Count > 0)
