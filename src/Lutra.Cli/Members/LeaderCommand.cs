@@ -38,7 +38,7 @@ internal sealed class LeaderCommand : ClientCommand
 
         protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
         {
-            var leader = await client.MoveLeaderAsync(parsed.GetValue(to), cancellationToken);
+            var leader = await MissingMajority.ExplainAsync(client, client.MoveLeaderAsync(parsed.GetValue(to), cancellationToken));
             if (writer.IsJson)
                 ResultWriter.Json(new JsonObject { ["leader"] = leader });
             else

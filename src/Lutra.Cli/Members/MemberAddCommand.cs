@@ -39,8 +39,8 @@ internal sealed class MemberAddCommand : ClientCommand
         if (given.Length == 2 && parsed.GetValue(label) is not null)
             throw new LutraException(LutraError.InvalidArgument, "The id is given twice, before the address and with --id.");
         var (name, address) = given.Length == 2 ? (given[0], given[1]) : (parsed.GetValue(label), given[0]);
-        var done = await client.ChangeMembersAsync(
-            new AddMember(address, name, parsed.GetValue(clientAddress), parsed.GetValue(promotion)), cancellationToken);
+        var done = await MissingMajority.ExplainAsync(client, client.ChangeMembersAsync(
+            new AddMember(address, name, parsed.GetValue(clientAddress), parsed.GetValue(promotion)), cancellationToken));
         MemberOutput.Write(writer, done, $"Member {name ?? address} added (member id {done.Member}).");
         if (done.Members.Members.FirstOrDefault(member => member.Id == done.Member) is { HasStarted: false } added && !writer.IsJson)
             ErrorOutput.Hint(await HowToStartAsync(client, added, done.Members, cancellationToken));

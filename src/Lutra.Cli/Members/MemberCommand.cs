@@ -37,7 +37,8 @@ internal sealed class MemberRemoveCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var name = parsed.GetRequiredValue(member);
-        MemberOutput.Write(writer, await client.ChangeMembersAsync(new RemoveMember(name), cancellationToken), $"Member {name} removed.");
+        var done = await MissingMajority.ExplainAsync(client, client.ChangeMembersAsync(new RemoveMember(name), cancellationToken));
+        MemberOutput.Write(writer, done, $"Member {name} removed.");
         return ExitCode.Ok;
     }
 }
@@ -52,7 +53,8 @@ internal sealed class MemberPromoteCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var name = parsed.GetRequiredValue(member);
-        MemberOutput.Write(writer, await client.ChangeMembersAsync(new PromoteMember(name), cancellationToken), $"Member {name} is a voter.");
+        var done = await MissingMajority.ExplainAsync(client, client.ChangeMembersAsync(new PromoteMember(name), cancellationToken));
+        MemberOutput.Write(writer, done, $"Member {name} is a voter.");
         return ExitCode.Ok;
     }
 }

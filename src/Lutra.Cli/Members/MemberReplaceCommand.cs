@@ -30,8 +30,8 @@ internal sealed class MemberReplaceCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var name = parsed.GetRequiredValue(member);
-        var done = await client.ChangeMembersAsync(
-            new ReplaceMember(name, parsed.GetValue(address), parsed.GetValue(label), parsed.GetValue(clientAddress)), cancellationToken);
+        var done = await MissingMajority.ExplainAsync(client, client.ChangeMembersAsync(
+            new ReplaceMember(name, parsed.GetValue(address), parsed.GetValue(label), parsed.GetValue(clientAddress)), cancellationToken));
         var next = done.Members.Members.FirstOrDefault(one => one.Id == done.Member);
         MemberOutput.Write(writer, done, next?.Replaces is null
             ? $"Member {name} was removed and will be replaced by a new node (member id {done.Member})."

@@ -1,4 +1,5 @@
 using Lutra.Hosting;
+using Lutra.Node;
 using Lutra.Node.Hosting;
 
 namespace Lutra.Cli.Serve;
@@ -27,6 +28,25 @@ internal static class DataFolder
                 + $"{directory} --id {label}{(cluster == "1" ? "" : $" --cluster {cluster}")} (for a cluster, run it for every node with "
                 + "the same file; for lutra etcd, add --initial-cluster with all members). To start empty, use another directory."
             : null;
+    }
+
+    /// <summary>
+    /// Why a start without an id and an address would move a member to the default address, where its peers may not reach it; or null.
+    /// </summary>
+    /// <param name="given">The options as the user has set them. Those of <paramref name="node"/> always have an address.</param>
+    public static string? FindAccidentalMove(OptionValues given, LutraNodeOptions node, string label)
+    {
+        OptionInfo[] intended = [OptionTable.Id, OptionTable.Addr, OptionTable.Port, OptionTable.PeerAddr, OptionTable.RaftAddr];
+        if (intended.Any(given.Has) || StoredNodes.Find(node.Directory, label) is not { IsInUse: false, AwaitsFirstStart: false })
+            return null;
+        string[] defaults = [node.Address, node.Address.Replace("localhost", "127.0.0.1", StringComparison.Ordinal)];
+        if (FolderTools.FindMemberElsewhere(Path.Combine(node.Directory, label), defaults) is not { } member)
+            return null;
+        var addresses = member.ClientAddress is "" || member.ClientAddress == member.PeerAddress
+            ? $"--addr {member.PeerAddress}"
+            : $"--addr {member.ClientAddress} --peer-addr {member.PeerAddress}";
+        return $"{node.Directory} holds member {label} of a cluster, which would move from {member.PeerAddress} to the default address. "
+            + $"Start it with its usual options, including: --id {label} {addresses}. To move it, add --addr {node.Address}.";
     }
 
     /// <summary>A note for a node that starts empty although the user may have meant another node in the folder; otherwise null.</summary>

@@ -49,7 +49,10 @@ internal static class ServeCommand
         var node = options.Node;
         if (errors.Count > 0)
             return options;
-        if (!node.LabelGiven && StoredNodes.FindOnlyNode(node.Directory, node.Label) is { } stored)
+        var stored = node.LabelGiven ? null : StoredNodes.FindOnlyNode(node.Directory, node.Label);
+        if (DataFolder.FindAccidentalMove(source.Read(OptionTable.All), node, stored?.Label ?? node.Label) is { } move)
+            errors.Add(move);
+        if (stored is not null)
         {
             given[OptionTable.Id.Key] = stored.Label;
             return ServeOptions.From(new SettingSource(given, Environment.GetEnvironmentVariable, file, errors), errors) with

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Lutra.Server.Logging;
 
@@ -7,7 +8,10 @@ internal sealed class PrintableLogging(ILoggerFactory inner) : ILoggerFactory
 {
     public static ILoggerFactory Create(Action<ILoggingBuilder> configure) => new PrintableLogging(LoggerFactory.Create(configure));
 
-    public ILogger CreateLogger(string categoryName) => new Logger(inner.CreateLogger(categoryName));
+    // The server's own host would log a failed start with its stack trace, although the server explains it and throws.
+    public ILogger CreateLogger(string categoryName) => categoryName == "Microsoft.Extensions.Hosting.Internal.Host"
+        ? NullLogger.Instance
+        : new Logger(inner.CreateLogger(categoryName));
 
     public void AddProvider(ILoggerProvider provider) => inner.AddProvider(provider);
 

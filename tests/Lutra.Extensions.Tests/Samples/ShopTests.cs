@@ -143,6 +143,23 @@ public sealed class ShopTests : IDisposable
         Assert.Equal(1, replica.ExitCode);
     }
 
+    [Theory]
+    [CheckTier]
+    [InlineData("ClientAddress")]
+    [InlineData("PeerListenAddress")]
+    public async Task A_busy_address_is_reported_without_a_stack_trace(string setting)
+    {
+        using var busy = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
+        busy.Start();
+        var command = CommandOf(0, size: 3);
+        command.ArgumentList.Add($"--Lutra:{setting}={busy.LocalEndpoint}");
+        (command.RedirectStandardOutput, command.RedirectStandardError) = (true, true);
+        var replica = replicas[0] = Process.Start(command)!;
+        var said = await Task.WhenAll(replica.StandardOutput.ReadToEndAsync(), replica.StandardError.ReadToEndAsync()).WaitAsync(Patience);
+        Assert.Contains("in use by another process", said[1], StringComparison.Ordinal);
+        Assert.DoesNotContain("   at ", string.Concat(said), StringComparison.Ordinal);
+    }
+
     private static string[] Addresses() => [.. Enumerable.Range(0, 5).Select(_ => $"localhost:{LoopbackPorts.Next()}")];
 
     private ProcessStartInfo CommandOf(int at, int size)

@@ -77,7 +77,7 @@ internal static class MemberVerbs
     {
         try
         {
-            return await shell.Client.ChangeMembersAsync(change, stop);
+            return await Members.MissingMajority.ExplainAsync(shell.Client, shell.Client.ChangeMembersAsync(change, stop));
         }
         catch (LutraException refused)
         {

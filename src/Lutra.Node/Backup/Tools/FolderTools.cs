@@ -4,6 +4,7 @@ using Lutra.Node.Formation;
 using Lutra.Node.Identity;
 using Lutra.Node.Platform;
 using Lutra.Node.Restore;
+using Lutra.Raft;
 using Lutra.Storage.Files;
 
 namespace Lutra.Node.Hosting;
@@ -114,6 +115,28 @@ public static class FolderTools
         {
             // The node itself reports the reason when it is started.
             return new StoredNode(label, null, HasCluster: true, IsInUse: false);
+        }
+    }
+
+    /// <summary>The member that a stopped node is, if its cluster has other members and knows it at none of these addresses.</summary>
+    internal static Member? FindMemberElsewhere(string folder, string[] addresses)
+    {
+        try
+        {
+            var files = new OsFiles(folder);
+            var identity = IdentityFile.Read(files);
+
+            // The current members are in the log, which the usual start should not have to read twice.
+            if (identity.Formation is not Begun begun || addresses.Contains(begun.ClusterProposal.MemberOf(identity.Node)?.PeerAddress))
+                return null;
+            using var node = Survivor.Open(files);
+            return node.Configuration.MemberOf(identity.Node) is { } own && !addresses.Contains(own.PeerAddress)
+                && node.Configuration.Members.Any(member => member.Id != own.Id) ? own : null;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or DiskException or LutraException)
+        {
+            // The node itself reports the reason when it is started.
+            return null;
         }
     }
 

@@ -6,6 +6,9 @@ namespace Lutra.Node.Platform;
 internal sealed class PeerListenException(string address, SocketException fault)
     : IOException($"Cannot listen for peers at {address}: {Reason(fault)}.", fault)
 {
+    /// <summary>The type and the message. Hosts log this text, and stack traces would bury a mistake in the settings.</summary>
+    public override string ToString() => $"{GetType()}: {Message}";
+
     private static string Reason(SocketException fault) => fault.SocketErrorCode switch
     {
         SocketError.AddressAlreadyInUse => "the port is in use by another process; choose another one or stop that process",

@@ -13,6 +13,9 @@ public sealed class ListenException : IOException
     {
     }
 
+    /// <summary>The type and the message. Hosts log this text, and stack traces would bury a mistake in the settings.</summary>
+    public override string ToString() => $"{GetType()}: {Message}";
+
     internal static ListenException NotLoopback(ListenAddress address, OptionNames names) => new(
         $"{address} is reachable from other machines without TLS, so anyone who can connect could read and write all data. Listen on localhost, or "
         + $"set {names[OptionTable.InsecureListen]} if the network is trusted.",
