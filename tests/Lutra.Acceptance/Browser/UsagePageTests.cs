@@ -15,8 +15,11 @@ public sealed class UsagePageTests
         await cluster.Client.PutAsync("small/1", "v");
         await using var console = await ConsolePage.OpenAsync(cluster.Urls[0], "space");
         await Expect(console.Page.Locator(".tile")).ToContainTextAsync("small/");
-        for (var version = 0; version < 50; version++)
-            await cluster.Client.PutAsync($"{Hostile}daily", $"{version}");
+
+        // Large values, so that the writer costs more than the console, which may have the same address.
+        for (var version = 0; version < 10; version++)
+            await cluster.Client.PutAsync($"{Hostile}daily", new string('x', 1_000_000));
+        await cluster.Client.PutAsync($"{Hostile}daily", "last");
 
         await console.Link("Clients").ClickAsync();
         await Expect(console.Page.Locator("tbody tr").First).ToContainTextAsync(Hostile);
@@ -24,7 +27,7 @@ public sealed class UsagePageTests
         await console.Link("Space").ClickAsync();
         await console.Page.Locator(".tile", new() { HasText = Hostile }).ClickAsync();
         await console.Page.Locator(".tile", new() { HasText = "daily" }).ClickAsync();
-        await Expect(console.Field("The value")).ToHaveValueAsync("49");
+        await Expect(console.Field("The value")).ToHaveValueAsync("last");
         console.HasNoComplaints();
     }
 }
