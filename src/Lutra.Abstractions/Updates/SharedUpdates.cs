@@ -15,7 +15,7 @@ internal sealed class SharedUpdates(ILutraClient client)
     private static readonly ConditionalWeakTable<ILutraClient, SharedUpdates> All = [];
 
     private readonly Dictionary<string, CallQueue> owners = [];
-    private readonly UpdatePacing pacing = new();
+    private readonly UpdatePacing pacing = new(TimeProvider.System);
 
     public static SharedUpdates Of(ILutraClient client) => All.GetValue(client, static client => new SharedUpdates(client));
 

@@ -14,7 +14,7 @@ internal sealed class SingleUpdates(ILutraClient client)
     private static readonly TimeSpan FunctionTimeout = TimeSpan.FromMilliseconds(50);
 
     private readonly KeyTurns turns = new();
-    private readonly UpdatePacing pacing = new();
+    private readonly UpdatePacing pacing = new(TimeProvider.System);
 
     public static SingleUpdates Of(ILutraClient client) => All.GetValue(client, static client => new SingleUpdates(client));
 

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Lutra.Updates;
 
 /// <summary>
@@ -12,7 +10,7 @@ namespace Lutra.Updates;
 /// do not. A process that has lost recently knows of its rivals, and also waits after each of its own commits.
 /// All waits are measured in commits, so that they suit fast and slow stores alike.
 /// </remarks>
-internal sealed class UpdatePacing
+internal sealed class UpdatePacing(TimeProvider time)
 {
     /// <summary>After this many losses in a row, an update counts as starving.</summary>
     public const int StarvingLosses = 8;
@@ -43,12 +41,12 @@ internal sealed class UpdatePacing
         var slot = (uint)hash % wins.Length;
         var last = wins[slot] is { } win && win.KeyHash == hash && busiest is not null ? win : null;
         if (last is not null && losses < StarvingLosses && GapAt(busiest!.Version, last) is { } gap)
-            await Task.Delay(gap, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(gap, time, cancellationToken).ConfigureAwait(false);
 
-        var sentAt = Stopwatch.GetTimestamp();
+        var sentAt = time.GetTimestamp();
         var result = await client.TransactAsync(attempt, default, cancellationToken).ConfigureAwait(false);
-        var now = Stopwatch.GetTimestamp();
-        var commitTime = new TimeSpan(Math.Clamp(Stopwatch.GetElapsedTime(sentAt, now).Ticks, CommitTimeMin.Ticks, CommitTimeMax.Ticks));
+        var now = time.GetTimestamp();
+        var commitTime = new TimeSpan(Math.Clamp(time.GetElapsedTime(sentAt, now).Ticks, CommitTimeMin.Ticks, CommitTimeMax.Ticks));
 
         // Only one process wins each round, so without a backoff n processes would commit n² transactions.
         if (!result.Succeeded)
@@ -56,13 +54,13 @@ internal sealed class UpdatePacing
 
         var lostAt = losses > 0 ? now : last?.LostAt;
         wins[slot] = new Win(hash, busiest?.Version ?? 0, now, commitTime, lostAt);
-        var isContested = lostAt is { } at && Stopwatch.GetElapsedTime(at, now) < ContestedFor;
+        var isContested = lostAt is { } at && time.GetElapsedTime(at, now) < ContestedFor;
         return (true, isContested ? UpTo(Math.Min(PauseCommits + losses, BackoffCommitsMax) * commitTime) : TimeSpan.Zero);
     }
 
-    private static TimeSpan? GapAt(long version, Win last)
+    private TimeSpan? GapAt(long version, Win last)
     {
-        if (version % ShortGapVersions != 0 || version == last.Version || Stopwatch.GetElapsedTime(last.At) > BusyFor)
+        if (version % ShortGapVersions != 0 || version == last.Version || time.GetElapsedTime(last.At) > BusyFor)
             return null;
         return (version % LongGapVersions == 0 ? LongGapCommits : ShortGapCommits) * last.CommitTime;
     }

@@ -161,8 +161,11 @@ public sealed class ReplicationTests(RunningStore running) : JournalTest(running
             await back.Task;
             return await send();
         };
-        var sent = copy.SubmitAsync("sent").AsTask();
-        await sending.Task;
+
+        // On a busy machine, a command can time out before the writer has taken it.
+        var sent = Task.CompletedTask;
+        while (!sending.Task.IsCompleted)
+            await Task.WhenAny(sending.Task, sent = copy.SubmitAsync("sent").AsTask());
         var unsent = await Assert.ThrowsAsync<LutraException>(async () => await copy.SubmitAsync("unsent"));
         Assert.Equal(LutraError.Unavailable, unsent.Error);
         Assert.Equal(LutraError.OutcomeUnknown, (await Assert.ThrowsAsync<LutraException>(() => sent)).Error);
