@@ -26,7 +26,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
         var options = settings.ToOptions() with { Mode = settings.ClientAddress is null ? NodeMode.Embedded : NodeMode.Hosted };
         var audit = logging.CreateLogger(Lutra.Node.Api.AuditLog.Category);
         host = new LutraHost(
-            settings.InMemory ? options.WithApplicationTime(time) : options,
+            settings.InMemory ? options.WithLeaseTime(time) : options,
             happened => (happened.IsAudit ? audit : logger).Event(happened));
         lifetime?.ApplicationStopping.Register(() =>
         {

@@ -381,11 +381,9 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
 
     ValueTask<GrantLeaseResult> IEmbeddedStore.GrantHeldLeaseAsync(HoldOptions options, CancellationToken cancellationToken)
     {
-        // A holder that renews by the real clock cannot keep up with a test's. It ends with this node, so its lease need not expire.
-        var ttlSeconds = options.TtlSeconds;
-        var isSpared = testClock is not null && options.Time == TimeProvider.System
-            && (options.IsOfService || Options.Tuning.Leases.SparesHolders);
-        return processLeases.GrantAsync(isSpared ? HeldLease.EndlessTtlSeconds : ttlSeconds, cancellationToken);
+        // A service renews by the real clock, and cannot keep up with a test's. It ends with this node, so its lease need not expire.
+        var isSpared = testClock is not null && options.IsOfService;
+        return processLeases.GrantAsync(isSpared ? HeldLease.EndlessTtlSeconds : options.TtlSeconds, cancellationToken);
     }
 
     internal NodeLifecycle Lifecycle { get; }

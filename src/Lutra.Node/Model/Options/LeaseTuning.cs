@@ -24,7 +24,4 @@ internal sealed record LeaseTuning
 
     /// <summary>The clock by which leases expire, in a test with a single node; null: the node's.</summary>
     public TimeProvider? Time { get; init; }
-
-    /// <summary><see cref="Time"/> is the clock of a whole application, and advancing it must not end the locks that this holds.</summary>
-    public bool SparesHolders { get; init; }
 }

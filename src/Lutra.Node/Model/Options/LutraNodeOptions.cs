@@ -265,10 +265,6 @@ public sealed record LutraNodeOptions
     internal LutraNodeOptions WithLeaseTime(TimeProvider? time) =>
         this with { Tuning = Tuning with { Leases = Tuning.Leases with { Time = time } } };
 
-    /// <summary>The same as <see cref="WithLeaseTime"/>, except for the leases that this process keeps renewing.</summary>
-    internal LutraNodeOptions WithApplicationTime(TimeProvider time) =>
-        this with { Tuning = Tuning with { Leases = Tuning.Leases with { Time = time, SparesHolders = true } } };
-
     /// <summary>What messages call these options.</summary>
     internal OptionNames Names => OptionNames.Of(Mode);
 
