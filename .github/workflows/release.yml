@@ -1,0 +1,55 @@
+# A tag makes a draft release, which a maintainer reads and publishes.
+name: release
+
+on:
+  push:
+    tags: ['v*']
+
+permissions:
+  contents: read
+
+jobs:
+  build:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    # The program with the system's libraries needs at least the glibc that it was linked with.
+    container: debian:12
+    steps:
+      - name: Install the tools
+        run: >
+          apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git libicu72
+          gcc libc6-dev zlib1g-dev
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - name: Build the release
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          build/release "$GITHUB_REF_NAME"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: artifacts
+
+  draft:
+    needs: build
+    runs-on: ubuntu-latest
+    permissions:
+      attestations: write
+      contents: write
+      id-token: write
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          name: release
+      - uses: actions/attest-build-provenance@v3
+        with:
+          subject-checksums: release/SHA256SUMS
+      - run: gh release create "$GITHUB_REF_NAME" release/* --draft --verify-tag --notes-file release-notes.md
+        env:
+          GH_REPO: ${{ github.repository }}
+          GH_TOKEN: ${{ github.token }}

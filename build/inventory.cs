@@ -1,0 +1,103 @@
+#:property PublishAot=false
+#:property RunAnalyzers=false
+// Describes the third-party code in the program, for ./pack. The input is the project.assets.json of a self-contained restore.
+//
+//   inventory notices ASSETS                     prints the copyright and licence notices
+//   inventory sbom ASSETS VERSION                prints a CycloneDX document
+using System.Text.Json.Nodes;
+using System.Xml.Linq;
+
+switch (args)
+{
+    case ["notices", var assets]:
+        WriteNotices(Package.AllIn(assets));
+        return 0;
+    case ["sbom", var assets, var version]:
+        WriteSbom(Package.AllIn(assets), version);
+        return 0;
+    default:
+        Console.Error.WriteLine("usage: inventory notices ASSETS | inventory sbom ASSETS VERSION");
+        return 2;
+}
+
+static void WriteNotices(Package[] packages)
+{
+    Console.WriteLine("Lutra is licensed under Apache-2.0. Its program contains the following software, whose licences and notices follow.");
+    foreach (var package in packages)
+        Console.WriteLine($"\n{package.Id} {package.Version}\n    {package.Copyright}\n    {package.License}");
+
+    // A licence without a text here fails the build, so that somebody reads it before it is shipped.
+    foreach (var license in packages.Select(package => package.License).Append("Apache-2.0").Distinct().Order())
+        WriteSection(license, File.ReadAllText(license == "Apache-2.0" ? "LICENSE" : $"build/licenses/{license}.txt"));
+
+    var owners = from package in packages from file in package.NoticeFiles group package.Id by File.ReadAllText(file);
+    foreach (var text in owners)
+        WriteSection($"From {string.Join(", ", text)}", text.Key);
+
+    static void WriteSection(string title, string text) => Console.WriteLine($"\n==== {title} ====\n\n{text.ReplaceLineEndings().Trim()}");
+}
+
+static void WriteSbom(Package[] packages, string version)
+{
+    var fromNuGet = packages.Select(package =>
+    {
+        var component = Component("library", package.Id, package.Version, $"pkg:nuget/{package.Id}@{package.Version}");
+        component["copyright"] = package.Copyright;
+        component["licenses"] = new JsonArray(new JsonObject { ["expression"] = package.License });
+        return component;
+    });
+    Console.WriteLine(new JsonObject
+    {
+        ["bomFormat"] = "CycloneDX",
+        ["specVersion"] = "1.6",
+        ["version"] = 1,
+        ["metadata"] = new JsonObject { ["component"] = Component("application", "lutra", version, $"pkg:generic/lutra@{version}") },
+        ["components"] = new JsonArray([.. fromNuGet]),
+    });
+
+    static JsonObject Component(string type, string name, string version, string purl) =>
+        new() { ["type"] = type, ["name"] = name, ["version"] = version, ["purl"] = purl };
+}
+
+internal sealed record Package(string Id, string Version, string Copyright, string License, string[] NoticeFiles)
+{
+    /// <summary>The licences of packages that give only a link or a file.</summary>
+    private static readonly Dictionary<string, string> UndeclaredLicenses = new() { ["K4os.Compression.LZ4"] = "MIT" };
+
+    /// <summary>The packages that have code for run time, and the runtimes. Analyzers and compilers are not shipped.</summary>
+    public static Package[] AllIn(string assetsFile)
+    {
+        var assets = JsonNode.Parse(File.ReadAllText(assetsFile))!;
+        var libraries = from library in assets["targets"]!.AsObject().First().Value!.AsObject()
+                        where (string?)library.Value!["type"] == "package"
+                        where library.Value!["runtime"]?.AsObject().Any(file => file.Key.EndsWith(".dll", StringComparison.Ordinal)) == true
+                        select library.Key;
+        var runtimes = from download in assets["project"]!["frameworks"]!.AsObject().Single().Value!["downloadDependencies"]!.AsArray()
+                       let id = (string)download["name"]!
+                       where id.StartsWith("Microsoft.NETCore.App.Runtime.", StringComparison.Ordinal)
+                           || id.StartsWith("Microsoft.AspNetCore.App.Runtime.", StringComparison.Ordinal)
+                       select $"{id}/{((string)download["version"]!).Split('[', ',')[1]}";
+        var caches = assets["packageFolders"]!.AsObject().Select(folder => folder.Key).ToArray();
+        return
+        [
+            .. from path in libraries.Concat(runtimes).Order(StringComparer.Ordinal)
+               select Read(caches.Select(cache => Path.Combine(cache, path.ToLowerInvariant())).First(Directory.Exists)),
+        ];
+    }
+
+    private static Package Read(string folder)
+    {
+        var metadata = XDocument.Load(Directory.GetFiles(folder, "*.nuspec").Single()).Root!.Elements().First();
+        var id = Field("id")!.Value;
+        var license = Field("license") is { } declared && (string?)declared.Attribute("type") == "expression"
+            ? declared.Value
+            : UndeclaredLicenses.GetValueOrDefault(id) ?? throw new InvalidDataException($"Add the licence of {id} to UndeclaredLicenses.");
+        var notices = from file in Directory.GetFiles(folder).Order(StringComparer.Ordinal)
+                      let name = Path.GetFileName(file).ToUpperInvariant()
+                      where name.Contains("LICENSE", StringComparison.Ordinal) || name.Contains("NOTICE", StringComparison.Ordinal)
+                      select file;
+        return new(id, Field("version")!.Value, Field("copyright")?.Value ?? $"Copyright {Field("authors")!.Value}", license, [.. notices]);
+
+        XElement? Field(string name) => metadata.Element(metadata.Name.Namespace + name);
+    }
+}

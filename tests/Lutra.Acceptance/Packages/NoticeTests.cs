@@ -1,0 +1,40 @@
+using System.Text.Json.Nodes;
+
+namespace Lutra.Acceptance.Packages;
+
+/// <summary>What the downloads say about the third-party code in them.</summary>
+[FullTier]
+public sealed class NoticeTests
+{
+    private const string Unzip = """
+        python3 -c 'import sys, zipfile; sys.stdout.buffer.write(zipfile.ZipFile(sys.argv[1]).read("lutra-notices.txt"))' "$0"
+        """;
+
+    [Theory]
+    [InlineData("lutra_*.deb", "dpkg-deb --fsys-tarfile \"$0\" | tar -xO ./usr/share/doc/lutra/copyright")]
+    [InlineData("lutra-*-linux-arm64.tar.gz", "tar -xzOf \"$0\" lutra-notices.txt")]
+    [InlineData("lutra-*-win-x64.tar.gz", "tar -xzOf \"$0\" lutra-notices.txt")]
+    [InlineData("lutra.any.*.nupkg", Unzip)]
+    [InlineData("lutra.linux-x64.*.nupkg", Unzip)]
+    [InlineData("Lutra.Aspire.Hosting.*.nupkg", Unzip)]
+    [InlineData("lutra-*-notices.txt", "cat \"$0\"")]
+    public async Task A_download_with_the_program_has_the_notices(string download, string extract)
+    {
+        var notices = await LutraProcess.SucceedAsync("sh", "-c", extract, PackageFolder.File(download));
+        foreach (var text in (string[])["Google Inc.", "Redistribution and use in source", "Permission is hereby granted", "Apache License"])
+            Assert.Contains(text, notices, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_SBOM_names_the_packages_of_the_program_and_the_runtime()
+    {
+        var sbom = JsonNode.Parse(File.ReadAllText(PackageFolder.File("lutra-*.cdx.json")))!;
+        string[] names = [.. sbom["components"]!.AsArray().Select(component => (string)component!["name"]!)];
+        string[] expected =
+        [
+            "AWSSDK.Core", "Google.Protobuf", "YamlDotNet", "Microsoft.NETCore.App.Runtime.NativeAOT.linux-x64",
+        ];
+        Assert.Empty(expected.Except(names));
+        Assert.DoesNotContain("Grpc.Tools", names);
+    }
+}
