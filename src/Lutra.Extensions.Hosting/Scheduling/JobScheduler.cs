@@ -14,6 +14,10 @@ internal sealed class JobScheduler(
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ClockErrorMax = TimeSpan.FromMinutes(5);
 
+    // A frequent job may well run past its next due time. Timers count up to about fifty days.
+    private static readonly TimeSpan OverrunMin = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan OverrunMax = TimeSpan.FromDays(45);
+
     // After this many polls the record is read again, in case an operator has deleted it.
     private const int PollsPerRead = 60;
 
@@ -22,6 +26,7 @@ internal sealed class JobScheduler(
 
     // A new schedule counts from the start of the host and not from the election, which a run or a test's clock may precede.
     private DateTimeOffset since = services.GetTime().GetUtcNow();
+    private string? warning;
 
     public async Task RunAsync(Leadership leadership, CancellationToken cancellationToken)
     {
@@ -51,9 +56,7 @@ internal sealed class JobScheduler(
 
         var now = since = time.GetUtcNow();
         var retryAt = RetryTimeOf(record.Last, now);
-        var warning = WarningOf(record, retryAt, now);
-        if (health.SetJobWarning(name, options.Store, warning) && warning is not null)
-            logger.JobNeedsAttention(warning);
+        Warn(WarningOf(record, retryAt, now));
 
         if (record.Next <= now)
         {
@@ -107,15 +110,27 @@ internal sealed class JobScheduler(
         { } last when last.Due - now > ClockErrorMax =>
             $"The job '{name}' last ran for {last.Due:u} on {last.By}, which is in the future, and will not run before {record.Next:u}. "
             + $"Correct the clocks, and delete the key '{JobRecordKey.NameOf(name)}'.",
-        { State: JobAttempt.Failed or JobAttempt.Interrupted } last when retryAt is null =>
+        { State: JobAttempt.Failed or JobAttempt.Interrupted } last when retryAt is null || retryAt >= record.Next =>
             $"The job '{name}' has given up its run of {last.Due:u}: {last.Error ?? "It was interrupted."}",
+        { State: JobAttempt.Failed } => warning,
         _ => null,
     };
+
+    private void Warn(string? problem)
+    {
+        if (health.SetJobWarning(name, options.Store, warning = problem) && problem is not null)
+            logger.JobNeedsAttention(problem);
+    }
+
+    private ITimer WarnOfOverrun(JobAttempt attempt, DateTimeOffset next) => time.CreateTimer(
+        _ => Warn($"The job '{name}' is still in its run of {attempt.Due:u}, which holds up the later ones."), null,
+        new TimeSpan(Math.Clamp((next - attempt.Started).Ticks, OverrunMin.Ticks, OverrunMax.Ticks)), Timeout.InfiniteTimeSpan);
 
     /// <returns>The record with the outcome of its running attempt.</returns>
     private async Task<JobRecord> AttemptAsync(JobRecord record, Leadership leadership, CancellationToken cancellationToken)
     {
         var attempt = record.Last!;
+        using var overrun = WarnOfOverrun(attempt, record.Next);
         try
         {
             var scope = services.CreateAsyncScope();

@@ -178,6 +178,40 @@ public sealed class ScheduledJobTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_frequent_job_that_keeps_failing_is_reported_until_it_succeeds()
+    {
+        var host = await StartAsync(TimeSpan.FromMinutes(2));
+        await FailAsync("03-01 12:00", attempt: 1);
+        Assert.Equal(HealthStatus.Healthy, (await HealthAsync(host)).Status);
+        time.SetUtcNow(At("03-01 12:01"));
+        await FailAsync("03-01 12:00", attempt: 2);
+        time.SetUtcNow(At("03-01 12:02"));
+        await FailAsync("03-01 12:02", attempt: 1);
+        time.SetUtcNow(At("03-01 12:03"));
+        var retry = await NextAsync("03-01 12:02", attempt: 2);
+        Assert.Equal(HealthStatus.Degraded, (await HealthAsync(host)).Status);
+        retry.Outcome.SetResult();
+        await Poll.UntilAsync(async () => (await HealthAsync(host)).Status == HealthStatus.Healthy);
+
+        async Task FailAsync(string due, int attempt)
+        {
+            (await NextAsync(due, attempt)).Outcome.SetException(new IOException("Broken."));
+            await RecordHasAsync("\"state\":\"failed\"");
+        }
+    }
+
+    [Fact]
+    public async Task A_run_that_holds_up_the_next_is_reported()
+    {
+        var host = await StartAsync(TimeSpan.FromHours(1));
+        await NextAsync("03-01 12:00");
+        time.SetUtcNow(At("03-01 12:59"));
+        Assert.Equal(HealthStatus.Healthy, (await HealthAsync(host)).Status);
+        time.SetUtcNow(At("03-01 13:00"));
+        Assert.Contains("is still in its run", (await HealthAsync(host)).Description, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_run_by_a_clock_that_was_far_ahead_is_reported()
     {
         await node.PutAsync(Key, """
