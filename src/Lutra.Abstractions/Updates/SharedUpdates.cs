@@ -54,7 +54,7 @@ internal sealed class SharedUpdates(ILutraClient client)
         var wait = TimeSpan.Zero;
         try
         {
-            (var succeeded, wait) = calls.Count == 0 ? (true, wait) : await AttemptAsync(calls, keys, queue.Losses).ConfigureAwait(false);
+            (var succeeded, wait) = calls.Count == 0 ? (true, wait) : await AttemptAsync(queue, calls, keys).ConfigureAwait(false);
             if (succeeded)
             {
                 calls.ForEach(call => call.Confirm());
@@ -89,12 +89,18 @@ internal sealed class SharedUpdates(ILutraClient client)
         }
     }
 
-    private async ValueTask<(bool Succeeded, TimeSpan Wait)> AttemptAsync(List<UpdateCall> calls, string[] keys, int losses)
+    private async ValueTask<(bool Succeeded, TimeSpan Wait)> AttemptAsync(CallQueue queue, List<UpdateCall> calls, string[] keys)
     {
         var read = await client.TransactAsync(new TransactionOperation([], [.. keys.Select(Do.Get)], [])).ConfigureAwait(false);
         var found = keys.Select((key, at) => (Name: key, Bytes: Encoding.UTF8.GetBytes(key), Value: read.ReadKey(at))).ToArray();
         var values = found.ToDictionary(key => key.Name, key => UpdatedValue.Of(key.Value));
-        calls.ForEach(call => call.Run(values));
+
+        // The store will probably refuse an oversized value, so later functions should not spend their time on it.
+        if (calls.FindIndex(call => call.Run(values) > LutraLimits.RequestSizeBytesMax) + 1 is > 0 and var ran)
+        {
+            PutBack(queue, calls[ran..], halve: false);
+            calls.RemoveRange(ran, calls.Count - ran);
+        }
 
         var attempt = new TransactionOperation(
             [.. found.Select(key => AtomicWrite.IsAt(key.Bytes, key.Value?.ModRevision.Value ?? 0))],
@@ -103,7 +109,7 @@ internal sealed class SharedUpdates(ILutraClient client)
         if (attempt.Then.IsEmpty)
             return (true, TimeSpan.Zero);
         var busiest = found.MaxBy(key => key.Value?.Version ?? 0).Value;
-        return await pacing.CommitAsync(client, attempt, busiest, losses, CancellationToken.None).ConfigureAwait(false);
+        return await pacing.CommitAsync(client, attempt, busiest, queue.Losses, CancellationToken.None).ConfigureAwait(false);
     }
 
     private (List<UpdateCall> Calls, string[] Keys) TakeRound(CallQueue queue)

@@ -30,7 +30,8 @@ internal sealed class UpdateCall
     public bool IsCancelled => cancellationToken.IsCancellationRequested;
 
     /// <summary>Runs the function, and enters its changes into <paramref name="values"/> unless it throws or is cancelled.</summary>
-    public void Run(Dictionary<string, UpdatedValue> values)
+    /// <returns>The size of its keys' values afterwards.</returns>
+    public long Run(Dictionary<string, UpdatedValue> values)
     {
         var own = Keys.ToDictionary(key => key, key => values[key]);
         var update = new KeyUpdate(own);
@@ -54,6 +55,8 @@ internal sealed class UpdateCall
             isInFunction = false;
             update.End();
         }
+
+        return Keys.Sum(key => values[key].Bytes?.Length ?? 0L);
     }
 
     /// <summary>The values that the latest run saw have turned out to be true. An exception needs that proof as much as a result.</summary>

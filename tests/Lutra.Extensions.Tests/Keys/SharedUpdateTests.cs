@@ -40,11 +40,13 @@ public sealed class SharedUpdateTests(RunningStore store)
         var denied = PayAsync(client, folder + "denied");
         var large = client.UpdateAsync([Hot], keys => keys.Put(Hot, new byte[2 * LutraLimits.RequestSizeBytesMax])).AsTask();
         var after = PayAsync(client, folder + "bob");
+        var seenBytes = 0;
+        var reader = client.UpdateAsync([Hot], keys => seenBytes = Math.Max(seenBytes, keys.GetBytes(Hot)!.Length)).AsTask();
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
         release();
 
-        Assert.Equal((2, 3), (await before, await after));
+        Assert.Equal((2, 3, 1), (await before, await after, await reader));
         await Assert.ThrowsAsync<FormatException>(() => throwing);
         Assert.Equal(LutraError.Denied, (await Assert.ThrowsAsync<LutraException>(() => denied)).Error);
         Assert.Equal(LutraError.TooLarge, (await Assert.ThrowsAsync<LutraException>(() => large)).Error);
