@@ -93,7 +93,8 @@ internal sealed class CopyStatus(string prefix, Action<StateMachineException>? o
 
     /// <param name="Cursor">How far the copy has applied the log; null while it loads, and after a failure.</param>
     /// <param name="Loads">How often it was loaded. Revisions of different loads may belong to different stores.</param>
+    /// <param name="HasChanged">Whether a command was applied since <paramref name="SnapshotPosition"/>.</param>
     internal sealed record Progress(
         LogCursor? Cursor = null, int Loads = 0, int Version = 0, long SnapshotPosition = 0, bool IsSnapshotDue = false,
-        Exception? Failure = null);
+        bool HasChanged = false, Exception? Failure = null);
 }

@@ -32,9 +32,7 @@ internal static class JsonFingerprint
     {
         if (left.ValueKind != JsonValueKind.Object || right.ValueKind != JsonValueKind.Object)
             return null;
-        Dictionary<string, JsonElement> others = [];
-        foreach (var property in right.EnumerateObject())
-            others[property.Name] = property.Value;
+        var others = JsonRenames.PropertiesOf(right);
         foreach (var property in left.EnumerateObject())
         {
             if (others.TryGetValue(property.Name, out var other)

@@ -218,15 +218,26 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
     private bool Apply(MachineCopy target, KeyValue batch, long position)
     {
         var own = ownBatch is { } pending && pending.Is(batch) ? pending : null;
-        var outcomes = target.Apply(batch.Value, position);
-        own?.End(outcomes);
-        return own is not null;
+        try
+        {
+            var outcomes = target.Apply(batch.Value, position);
+            own?.End(outcomes);
+            return own is not null;
+        }
+        catch (OutOfMemoryException failure)
+        {
+            // Other copies may have had the memory, so this one cannot treat the command as failed.
+            throw new StateMachineException(
+                $"A command of revision {batch.ModRevision} ran out of memory. If it does in every copy, "
+                + $"RevertStateMachineAsync with revision {batch.ModRevision.Value - 1} drops it and all later ones.",
+                failure);
+        }
     }
 
     private void Publish(LogCursor at, int loads)
     {
         var isSnapshotDue = copy!.LogBytes >= Math.Max(options.SnapshotAfterBytes, at.Head.StateBytes);
-        status.Publish(new CopyStatus.Progress(at, loads, copy.Version, copy.SnapshotPosition, isSnapshotDue));
+        status.Publish(new CopyStatus.Progress(at, loads, copy.Version, copy.SnapshotPosition, isSnapshotDue, copy.HasChanged));
     }
 
     private void Unload() => status.Publish(status.Current with { Cursor = null });

@@ -14,7 +14,7 @@ internal sealed class MachineCopy
     {
         (this.json, this.knownVersion, SnapshotPosition) = (json, knownVersion, head.Position);
         Enable(head.Version);
-        State = json.Load(content.AsSpan(0, head.StateBytes));
+        State = json.LoadStored(content.AsMemory(0, head.StateBytes));
         foreach (var record in LogRecord.DecodeAll(content.AsMemory(head.StateBytes)))
             Apply(record);
         LogBytes = content.Length - head.StateBytes;
@@ -30,6 +30,9 @@ internal sealed class MachineCopy
     /// <summary>How much the log has grown since.</summary>
     public long LogBytes { get; private set; }
 
+    /// <summary>Whether a command was applied since.</summary>
+    public bool HasChanged { get; private set; }
+
     /// <returns>The outcome of each record.</returns>
     /// <exception cref="StateMachineException">This code cannot apply the batch.</exception>
     public List<CommandOutcome> Apply(ReadOnlyMemory<byte> batch, long position)
@@ -38,13 +41,14 @@ internal sealed class MachineCopy
         var outcomes = records.ConvertAll(Apply);
         LogBytes += batch.Length + BatchOverheadBytes;
         if (records.Exists(record => record.SnapshotAfter == SnapshotPosition))
-            (SnapshotPosition, LogBytes) = (position, 0);
+            (SnapshotPosition, LogBytes, HasChanged) = (position, 0, false);
         return outcomes;
     }
 
     private CommandOutcome Apply(LogRecord record)
     {
         Enable(record.Enable);
+        HasChanged |= !record.Command.IsEmpty;
         return record.Command.IsEmpty
             ? default
             : json.Apply(State, record.Command.Span, new CommandContext(DateTimeOffset.FromUnixTimeMilliseconds(record.Time), Version));

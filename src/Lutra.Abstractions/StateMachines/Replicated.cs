@@ -10,6 +10,9 @@ namespace Lutra;
 public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, IDisposable
     where TState : class, IStateMachine<TCommand, TResult>, new()
 {
+    // Bounds the history that the snapshots of a slowly changing state cause.
+    private const double TimedSnapshotBytesPerSecond = 2000;
+
     private static readonly TimeSpan SavingTimeout = TimeSpan.FromSeconds(10);
 
     private readonly StateJson<TState, TCommand, TResult> json;
@@ -30,7 +33,8 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
         using (ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow())
         {
             var (following, writing) = (Task.Run(() => follower.RunAsync(ending.Token)), Task.Run(() => writer.RunAsync(ending.Token)));
-            stopping = new(() => StopAsync(following, writing));
+            var timing = Task.Run(RequestSnapshotsAsync);
+            stopping = new(() => StopAsync(following, Task.WhenAll(writing, timing)));
         }
     }
 
@@ -116,6 +120,27 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
             : TimedOut(LutraError.OutcomeUnknown, "The command timed out, and may or may not have been applied.");
     }
 
+    // Every copy asks, because the one that submitted the last command may be gone. The random delay makes one of them the first.
+    private async Task RequestSnapshotsAsync()
+    {
+        while (!ending.IsCancellationRequested && options.SnapshotAfter != Timeout.InfiniteTimeSpan)
+        {
+            try
+            {
+                var seen = await Status.WaitAsync(now => now is { Cursor: not null, HasChanged: true }, ending.Token).ConfigureAwait(false);
+                var seconds = Math.Max(options.SnapshotAfter.TotalSeconds, seen.Cursor!.Head.StateBytes / TimedSnapshotBytesPerSecond);
+                var delay = TimeSpan.FromSeconds(seconds) * (1 + (Random.Shared.NextDouble() / 4));
+                await Task.Delay(delay, ending.Token).ConfigureAwait(false);
+                if (Status.Current.SnapshotPosition == seen.SnapshotPosition)
+                    await AppendAsync(new LogRecord(SnapshotAfter: seen.SnapshotPosition), ending.Token).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (failure is LutraException or StateMachineException or OperationCanceledException)
+            {
+                // This process may only read, or will ask again.
+            }
+        }
+    }
+
     private LutraException TimedOut(LutraError error, string message) =>
         Status.LastOutage is { } cause ? new(error, $"{message} An attempt failed: {cause.Message}", cause) : new(error, message);
 
@@ -127,6 +152,6 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
         await following.ConfigureAwait(false);
         Status.Fail(CopyStatus.Disposed());
         writer.Complete();
-        await writing.ConfigureAwait(false);
+        await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

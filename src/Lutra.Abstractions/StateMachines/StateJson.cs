@@ -34,6 +34,18 @@ internal abstract class StateJson
     /// <summary>What this code would save after loading an image.</summary>
     public byte[] Reload(ReadOnlySpan<byte> image) => Save(Load(image));
 
+    /// <summary>Loads an image that other code may have saved.</summary>
+    /// <exception cref="StateMachineException">This code cannot read it, or has renamed a property.</exception>
+    public object LoadStored(ReadOnlyMemory<byte> image)
+    {
+        var state = Load(image.Span);
+        return JsonRenames.Find(image, Save(state)) is var (stored, known)
+            ? throw new StateMachineException(
+                $"The stored state has the property '{stored}' where this code has '{known}', so its data would be lost. To rename it, "
+                + $"add [JsonPropertyName(\"{stored}\")]. To replace it, keep both properties for one deployment.")
+            : state;
+    }
+
     /// <exception cref="StateMachineException">A copy that is loaded from the image would differ from the saved one.</exception>
     public void Verify(byte[] image)
     {
@@ -42,11 +54,21 @@ internal abstract class StateJson
     }
 }
 
-internal sealed class StateJson<TState, TCommand, TResult>(JsonSerializerOptions options) : StateJson
+internal sealed class StateJson<TState, TCommand, TResult> : StateJson
     where TState : class, IStateMachine<TCommand, TResult>, new()
 {
-    private readonly JsonTypeInfo<TState> stateType = ContractOf<TState>(options);
-    private readonly JsonTypeInfo<TCommand> commandType = ContractOf<TCommand>(options);
+    private readonly JsonTypeInfo<TState> stateType;
+    private readonly JsonTypeInfo<TCommand> commandType;
+
+    /// <exception cref="StateMachineException">JSON would lose a part of the types.</exception>
+    public StateJson(JsonSerializerOptions options)
+    {
+        options = new JsonSerializerOptions(options) { TypeInfoResolver = options.TypeInfoResolver?.WithAddedModifier(StateShape.Guard) };
+        options.MakeReadOnly();
+        (stateType, commandType) = (ContractOf<TState>(options), ContractOf<TCommand>(options));
+        var initial = new TState();
+        StateShape.CheckComparers(stateType, initial, Load(Save(initial)));
+    }
 
     public override object NewState() => new TState();
 
@@ -57,13 +79,10 @@ internal sealed class StateJson<TState, TCommand, TResult>(JsonSerializerOptions
     /// <summary>Serializes a command, and makes sure that it can be read, because one that cannot would stop all copies.</summary>
     public byte[] Encode(TCommand command)
     {
-        const string Remedy = "If commands have a base type, it must name each of them with [JsonDerivedType].";
         ArgumentNullException.ThrowIfNull(command);
         var encoded = Write(command, commandType);
-        var read = Read(encoded, commandType, Remedy)!.GetType();
-        return read == command.GetType() || commandType.ElementType is not null
-            ? encoded
-            : throw new StateMachineException($"JSON turns the command {command.GetType().Name} into {read.Name}. {Remedy}");
+        Read(encoded, commandType, "If commands have a base type, it must name each of them with [JsonDerivedType].");
+        return encoded;
     }
 
     public override CommandOutcome Apply(object state, ReadOnlySpan<byte> command, CommandContext context)
@@ -81,7 +100,6 @@ internal sealed class StateJson<TState, TCommand, TResult>(JsonSerializerOptions
 
     private static JsonTypeInfo<T> ContractOf<T>(JsonSerializerOptions options)
     {
-        options.MakeReadOnly();
         if (!options.TryGetTypeInfo(typeof(T), out var contract))
             throw new StateMachineException($"The JsonSerializerContext lacks [JsonSerializable(typeof({typeof(T).Name}))].");
         StateShape.Check(contract);

@@ -15,6 +15,12 @@ public sealed class StateMachineOptions
     /// <summary>A snapshot is taken once the log has grown by this much and by the size of the last snapshot. Default: 1 MiB.</summary>
     public int SnapshotAfterBytes { get; set; } = 1024 * 1024;
 
+    /// <summary>
+    /// A snapshot is also taken this long after a command, so that copies are compared soon and new code finds few commands to apply again.
+    /// A large state waits longer, one second for every 2 KB. Default: 5 seconds.
+    /// </summary>
+    public TimeSpan SnapshotAfter { get; set; } = TimeSpan.FromSeconds(5);
+
     /// <summary>The clock for <see cref="CommandContext.Time"/>. Timeouts always use the system's.</summary>
     public TimeProvider Time { get; set; } = TimeProvider.System;
 
@@ -29,12 +35,14 @@ public sealed class StateMachineOptions
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(Version);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(SnapshotAfterBytes);
         ArgumentNullException.ThrowIfNull(Time);
-        if (Timeout != System.Threading.Timeout.InfiniteTimeSpan)
-        {
-            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(Timeout, TimeSpan.Zero);
-            ArgumentOutOfRangeException.ThrowIfGreaterThan(Timeout, TimeSpan.FromDays(30));
-        }
-
+        Check(Timeout, nameof(Timeout));
+        Check(SnapshotAfter, nameof(SnapshotAfter));
         return (StateMachineOptions)MemberwiseClone();
+    }
+
+    private static void Check(TimeSpan time, string name)
+    {
+        if (time != System.Threading.Timeout.InfiniteTimeSpan && (time <= TimeSpan.Zero || time > TimeSpan.FromDays(20)))
+            throw new ArgumentOutOfRangeException(name, time, "It must be positive and at most 20 days, or infinite.");
     }
 }

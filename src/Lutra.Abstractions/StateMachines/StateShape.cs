@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
@@ -16,14 +18,53 @@ internal static class StateShape
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
+    private static readonly Type[] Stacks =
+        [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>)];
+
     /// <exception cref="StateMachineException">The type, or one that it contains, has such data.</exception>
     public static void Check(JsonTypeInfo root) => Check(root.Type, root.Options, []);
+
+    /// <summary>Makes a contract refuse an object of a derived type, which it would write as one of its own.</summary>
+    public static void Guard(JsonTypeInfo contract)
+    {
+        if (contract is not { Kind: JsonTypeInfoKind.Object, Type.IsSealed: false })
+            return;
+        contract.OnSerializing += value =>
+        {
+            if (value.GetType() != contract.Type)
+                throw new JsonException($"It would turn a {value.GetType().Name} into a {contract.Type.Name}. Add [JsonDerivedType].");
+        };
+    }
+
+    /// <exception cref="StateMachineException">A collection among the properties of the state has lost its comparer.</exception>
+    public static void CheckComparers(JsonTypeInfo contract, object saved, object loaded)
+    {
+        if (contract.Properties.FirstOrDefault(property => ComparerOf(property, saved) != ComparerOf(property, loaded)) is { } changed)
+        {
+            throw new StateMachineException(
+                $"{contract.Type.Name}.{changed.Name} would lose its comparer, because JSON creates a new collection. "
+                + "Mark it [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)], and let it begin empty.");
+        }
+    }
+
+    private static Type? ComparerOf(JsonPropertyInfo property, object state) =>
+        property.Get?.Invoke(state) is { } collection && collection.GetType().GetProperty("Comparer") is { } comparer
+            ? comparer.GetValue(collection) switch
+            {
+                // For equality, the ordinal comparer is the default.
+                var value when value == StringComparer.Ordinal && comparer.PropertyType == typeof(IEqualityComparer<string>) =>
+                    EqualityComparer<string>.Default.GetType(),
+                var value => value?.GetType(),
+            }
+            : null;
 
     private static void Check(Type type, JsonSerializerOptions options, HashSet<Type> seen)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
         if (!seen.Add(type) || !options.TryGetTypeInfo(type, out var contract))
             return;
+        if (contract.Kind == JsonTypeInfoKind.Enumerable && type.IsGenericType && Stacks.Contains(type.GetGenericTypeDefinition()))
+            throw new StateMachineException("JSON reverses a stack each time that it is loaded. Use a List instead.");
         for (var level = type; contract.Kind == JsonTypeInfoKind.Object && level is not null; level = level.BaseType)
         {
             if (Array.Find(level.GetFields(Declared), field => !IsIgnored(field) && !IsRestored(field, contract)) is { } lost)

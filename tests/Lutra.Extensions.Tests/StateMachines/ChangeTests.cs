@@ -31,6 +31,37 @@ public sealed class ChangeTests(RunningStore running) : JournalTest(running)
     }
 
     [Fact]
+    public async Task A_quiet_state_machine_takes_a_snapshot_so_that_changed_code_does_not_rewrite_its_results()
+    {
+        await (await OpenAsync()).SubmitAsync("a");
+        Keep(await Store.Node.ReplicateAsync<Journal, string, int>(Prefix, new() { SnapshotAfter = TimeSpan.FromMilliseconds(1) }));
+        await Poll.UntilAsync(async () => (await Store.Node.GetAsync(Prefix + "log/head"))!.Version == 2);
+        var changed = await OpenAsync<Shouting>(new());
+        Assert.Equal(("a", false), (await EntriesAsync(changed), changed.Status.Current.HasChanged));
+    }
+
+    [Fact]
+    public async Task A_renamed_property_is_refused_but_a_rollback_may_drop_a_new_one()
+    {
+        await (await OpenAsync<LaterJournal>(new())).SubmitAsync("a");
+        Assert.Equal("a", await EntriesAsync(await OpenAsync()));
+        Assert.Contains("where this code has 'Lines'", await FailureAsync(() => OpenAsync<Renamed>(new())));
+    }
+
+    [Fact]
+    public async Task A_command_that_runs_out_of_memory_everywhere_can_be_reverted()
+    {
+        var node = Keep(await LutraNode.StartInMemoryAsync());
+        var copy = await OpenAsync<Shouting>(new(), node);
+        await copy.SubmitAsync("a");
+        var good = node.Revision;
+        var failure = await Assert.ThrowsAsync<LutraException>(async () => await copy.SubmitAsync("huge"));
+        Assert.Contains($"with revision {good} drops it", failure.Message);
+        await node.RevertStateMachineAsync(Prefix, good);
+        Assert.Equal("A", await EntriesAsync(await OpenAsync<Shouting>(new(), node)));
+    }
+
+    [Fact]
     public async Task A_changed_initial_state_does_not_affect_an_existing_state_machine()
     {
         await (await OpenAsync()).SubmitAsync("a");
@@ -170,6 +201,19 @@ public sealed class ChangeTests(RunningStore running) : JournalTest(running)
     private sealed class Prefilled : Journal
     {
         public Prefilled() => Entries.Add("initial");
+    }
+
+    private sealed class Shouting : Journal
+    {
+        public override int Apply(string command, CommandContext context) =>
+            command == "huge" ? new long[int.MaxValue].Length : base.Apply(command.ToUpperInvariant(), context);
+    }
+
+    private sealed class Renamed : IStateMachine<string, int>
+    {
+        public List<string> Lines { get; set; } = [];
+
+        public int Apply(string command, CommandContext context) => 0;
     }
 
     private sealed class Numbers : IStateMachine<int, int>

@@ -14,7 +14,7 @@ public sealed class HostedStateMachineTests(RunningStore running) : JournalTest(
         var (builder, log) = (Hosts.Create(("Lutra:InMemory", "true")), new ListLoggerProvider());
         builder.Logging.AddProvider(log);
         builder.AddLutraNode();
-        builder.Services.AddStateMachine<Journal, string, int>(Prefix);
+        builder.Services.AddStateMachine<Journal, string, int>(Prefix, options => options.SnapshotAfter = Timeout.InfiniteTimeSpan);
         builder.Services.AddStateMachine<Journal, string, int>("second/", JournalJson.Default);
         builder.Services.AddHealthChecks().AddLutra();
         using var host = builder.Build();

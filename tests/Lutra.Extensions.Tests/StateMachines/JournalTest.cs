@@ -41,9 +41,13 @@ public abstract class JournalTest(RunningStore running) : IAsyncDisposable
     private protected Task<Replicated<Journal, string, int>> OpenAsync(ILutraClient? client = null, int snapshotAfterBytes = Never) =>
         OpenAsync<Journal>(new() { SnapshotAfterBytes = snapshotAfterBytes }, client);
 
+    /// <summary>The copy takes snapshots only by size, so that the test decides when.</summary>
     private protected async Task<Replicated<T, string, int>> OpenAsync<T>(StateMachineOptions options, ILutraClient? client = null)
-        where T : class, IStateMachine<string, int>, new() =>
-        Keep(await (client ?? Store.Node).ReplicateAsync<T, string, int>(Prefix, options));
+        where T : class, IStateMachine<string, int>, new()
+    {
+        options.SnapshotAfter = Timeout.InfiniteTimeSpan;
+        return Keep(await (client ?? Store.Node).ReplicateAsync<T, string, int>(Prefix, options));
+    }
 
     /// <summary>Submits dots until a snapshot has all earlier commands.</summary>
     private protected async Task SnapshotAsync<T>(Replicated<T, string, int> copy, ILutraClient? client = null)

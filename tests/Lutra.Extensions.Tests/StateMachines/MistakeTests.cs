@@ -18,13 +18,24 @@ public sealed partial class MistakeTests
     }
 
     [Fact]
-    public void Random_numbers_and_a_comparer_that_JSON_drops_are_found()
-    {
+    public void Random_numbers_are_found() =>
         Assert.Contains("another state", FailureOf(() => new StateMachineTester<Journal, string, int>().Apply("random")));
-        var names = new StateMachineTester<Names, string, bool>();
-        names.Apply("ann");
-        Assert.Contains("another result", FailureOf(() => names.Apply("ANN")));
+
+    [Fact]
+    public void A_comparer_is_refused_unless_JSON_keeps_it()
+    {
+        Assert.Contains("Names.Known would lose its comparer", FailureOf(() => _ = new StateMachineTester<Names, string, bool>()));
+        var sorted = new StateMachineTester<SortedNames, string, string>();
+        Assert.Equal(("ann", "Bob", "Bob"), (sorted.Apply("ann"), sorted.Apply("Bob"), sorted.Apply("cid")));
     }
+
+    [Theory]
+    [InlineData("""{"a":[{"b":1,"c":2}]}""", """{"a":[{"c":2,"d":0}]}""", "b d")]
+    [InlineData("""{"a":{"b":1},"c":1}""", """{"c":1,"a":{},"d":0}""", null)]
+    [InlineData("""[{"$type":"x","b":1},{"$type":"y","d":1}]""", """[{"$type":"y","d":1},{"$type":"x","b":1}]""", null)]
+    public void A_rename_is_a_lost_and_an_added_property_of_one_object(string stored, string reloaded, string? names) => Assert.Equal(
+        names,
+        JsonRenames.Find(Encoding.UTF8.GetBytes(stored), Encoding.UTF8.GetBytes(reloaded)) is var (one, other) ? $"{one} {other}" : null);
 
     [Fact]
     public void A_correct_state_machine_passes_with_its_exceptions_versions_and_time()
@@ -44,6 +55,7 @@ public sealed partial class MistakeTests
         Assert.StartsWith("PrivateField.count would be lost", FailureOf(Open<List<PrivateField>>));
         Assert.StartsWith("NoSetter.Items would be lost", FailureOf(Open<Dictionary<string, NoSetter>>));
         Assert.StartsWith("PrivateSetter.Count would be lost", FailureOf(Open<PrivateSetter>));
+        Assert.Contains("reverses a stack", FailureOf(Open<Stack<string>>));
         Assert.Contains("would be lost", FailureOf(Open<PriorityQueue<int, int>>));
         Assert.Contains("would be lost", FailureOf(() => _ = new StateMachineTester<Holder<(int, int)>, Shape, int>(Generated.Default)));
         Assert.Contains("lacks [JsonSerializable(typeof(Seats))]",
@@ -60,8 +72,12 @@ public sealed partial class MistakeTests
     }
 
     [Fact]
-    public void A_command_that_JSON_turns_into_its_base_type_is_refused() =>
-        Assert.Contains("[JsonDerivedType]", FailureOf(() => new StateMachineTester<Painter, Colour, int>().Apply(new Tint(1))));
+    public void An_object_that_JSON_turns_into_its_base_type_is_refused_in_a_command_and_in_the_state()
+    {
+        var tester = new StateMachineTester<Painter, Colour, int>();
+        Assert.Contains("A Colour cannot be written as JSON: It would turn a Tint", FailureOf(() => tester.Apply(new Tint(1))));
+        Assert.Contains("A Painter cannot be written as JSON: It would turn a Tint", FailureOf(() => tester.Apply(new Colour())));
+    }
 
     [Theory]
     [InlineData("""{"a":[1,2],"b":{"c":1,"d":2}}""", """{"b":{"d":2,"c":1},"a":[2,1]}""", null)]
@@ -96,7 +112,13 @@ public sealed partial class MistakeTests
 
     private sealed class Painter : IStateMachine<Colour, int>
     {
-        public int Apply(Colour command, CommandContext context) => 0;
+        public Colour? Last { get; set; }
+
+        public int Apply(Colour command, CommandContext context)
+        {
+            Last = new Tint(1);
+            return 0;
+        }
     }
 
     private sealed class Holder<T> : IStateMachine<Shape, int>
@@ -123,6 +145,16 @@ public sealed partial class MistakeTests
         public HashSet<string> Known { get; set; } = new(StringComparer.OrdinalIgnoreCase);
 
         public bool Apply(string command, CommandContext context) => Known.Add(command);
+    }
+
+    private sealed class SortedNames : IStateMachine<string, string>
+    {
+        [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
+        public SortedSet<string> Known { get; } = new(StringComparer.Ordinal);
+
+        public Dictionary<string, int> Ordinal { get; set; } = new(StringComparer.Ordinal);
+
+        public string Apply(string command, CommandContext context) => Known.Add(command) ? Known.Min! : "";
     }
 
     private sealed class PrivateField

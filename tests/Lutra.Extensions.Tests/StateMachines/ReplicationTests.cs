@@ -152,7 +152,7 @@ public sealed class ReplicationTests(RunningStore running) : JournalTest(running
     {
         var (client, sending, back) = (new ScriptedClient(Store.Node), new TaskCompletionSource(), new TaskCompletionSource());
         var other = await OpenAsync();
-        var options = new StateMachineOptions { Timeout = TimeSpan.FromSeconds(1) };
+        var options = new StateMachineOptions { Timeout = TimeSpan.FromSeconds(1), SnapshotAfter = Timeout.InfiniteTimeSpan };
         var copy = Keep(new Replicated<Journal, string, int>(client, Prefix, StateJson.Reflected, options));
         await Poll.UntilAsync(() => copy.Version == 1);
         client.Write = async (_, send) =>
