@@ -3,7 +3,7 @@
 // Describes the third-party code in the program, for ./pack. The input is the project.assets.json of a self-contained restore.
 //
 //   inventory notices ASSETS                     prints the copyright and licence notices
-//   inventory sbom ASSETS VERSION                prints a CycloneDX document
+//   inventory sbom ASSETS VERSION [PURL...]      prints a CycloneDX document; each PURL names a system package that is also shipped
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
 
@@ -12,17 +12,17 @@ switch (args)
     case ["notices", var assets]:
         WriteNotices(Package.AllIn(assets));
         return 0;
-    case ["sbom", var assets, var version]:
-        WriteSbom(Package.AllIn(assets), version);
+    case ["sbom", var assets, var version, .. var systemPackages]:
+        WriteSbom(Package.AllIn(assets), version, systemPackages);
         return 0;
     default:
-        Console.Error.WriteLine("usage: inventory notices ASSETS | inventory sbom ASSETS VERSION");
+        Console.Error.WriteLine("usage: inventory notices ASSETS | inventory sbom ASSETS VERSION [PURL...]");
         return 2;
 }
 
 static void WriteNotices(Package[] packages)
 {
-    Console.WriteLine("Lutra is licensed under Apache-2.0. Its program contains the following software, whose licences and notices follow.");
+    Console.WriteLine("Lutra is licensed under Apache-2.0. Its program contains this software, whose licences and notices follow.");
     foreach (var package in packages)
         Console.WriteLine($"\n{package.Id} {package.Version}\n    {package.Copyright}\n    {package.License}");
 
@@ -37,7 +37,7 @@ static void WriteNotices(Package[] packages)
     static void WriteSection(string title, string text) => Console.WriteLine($"\n==== {title} ====\n\n{text.ReplaceLineEndings().Trim()}");
 }
 
-static void WriteSbom(Package[] packages, string version)
+static void WriteSbom(Package[] packages, string version, string[] systemPackages)
 {
     var fromNuGet = packages.Select(package =>
     {
@@ -46,13 +46,16 @@ static void WriteSbom(Package[] packages, string version)
         component["licenses"] = new JsonArray(new JsonObject { ["expression"] = package.License });
         return component;
     });
+    var fromSystem = from purl in systemPackages.Distinct()
+                     let parts = purl.Split('/')[^1].Split('@', '?')
+                     select Component("library", parts[0], Uri.UnescapeDataString(parts[1]), purl);
     Console.WriteLine(new JsonObject
     {
         ["bomFormat"] = "CycloneDX",
         ["specVersion"] = "1.6",
         ["version"] = 1,
         ["metadata"] = new JsonObject { ["component"] = Component("application", "lutra", version, $"pkg:generic/lutra@{version}") },
-        ["components"] = new JsonArray([.. fromNuGet]),
+        ["components"] = new JsonArray([.. fromNuGet, .. fromSystem]),
     });
 
     static JsonObject Component(string type, string name, string version, string purl) =>

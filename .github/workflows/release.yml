@@ -18,7 +18,7 @@ jobs:
       - name: Install the tools
         run: >
           apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git libicu72
-          gcc libc6-dev zlib1g-dev
+          gcc libc6-dev zlib1g-dev make cmake libssl-dev busybox-static
       - uses: actions/checkout@v5
         with:
           persist-credentials: false

@@ -1,3 +1,4 @@
+# An image with Debian's own OpenSSL. "./pack artifacts image" builds the usual one, without Docker.
 # Build: ./pack artifacts binary && docker build -f deploy/container/Dockerfile -t lutra artifacts
 FROM debian:trixie-slim
 RUN apt-get update && apt-get install -y --no-install-recommends libssl3t64 ca-certificates && rm -rf /var/lib/apt/lists/* \

@@ -11,7 +11,7 @@ internal static partial class NativeHeap
     private const int MmapThresholdOption = -3;
     private const int MmapThresholdBytes = 128 * 1024;
 
-    private static readonly bool IsGlibc = NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "gnu_get_libc_version", out _);
+    private static readonly bool IsGlibc = OperatingSystem.IsLinux() && HasGlibcVersion();
 
     /// <summary>Setting the threshold stops glibc from raising it, together with the amount that <see cref="Trim()"/> leaves in each arena.</summary>
     public static void Configure()
@@ -26,6 +26,22 @@ internal static partial class NativeHeap
         if (IsGlibc)
             _ = Trim(0);
     }
+
+    /// <summary>Calls the function, because a static program has no table of exports to look it up in.</summary>
+    private static bool HasGlibcVersion()
+    {
+        try
+        {
+            return GlibcVersion() != 0;
+        }
+        catch (EntryPointNotFoundException)
+        {
+            return false;
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "gnu_get_libc_version")]
+    private static partial nint GlibcVersion();
 
     [LibraryImport("libc", EntryPoint = "mallopt")]
     private static partial int SetOption(int option, int value);

@@ -17,22 +17,23 @@ public sealed class NoticeTests
     [InlineData("lutra.any.*.nupkg", Unzip)]
     [InlineData("lutra.linux-x64.*.nupkg", Unzip)]
     [InlineData("Lutra.Aspire.Hosting.*.nupkg", Unzip)]
-    [InlineData("lutra-*-notices.txt", "cat \"$0\"")]
+    [InlineData("lutra-*-linux-x64-static-notices.txt", "cat \"$0\"")]
     public async Task A_download_with_the_program_has_the_notices(string download, string extract)
     {
         var notices = await LutraProcess.SucceedAsync("sh", "-c", extract, PackageFolder.File(download));
-        foreach (var text in (string[])["Google Inc.", "Redistribution and use in source", "Permission is hereby granted", "Apache License"])
+        foreach (var text in (string[])["Google Inc.", "Redistribution and use", "Permission is hereby granted", "Apache License"])
             Assert.Contains(text, notices, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_SBOM_names_the_packages_of_the_program_and_the_runtime()
+    public void The_SBOM_names_the_packages_of_the_program_the_runtime_and_the_system_libraries()
     {
         var sbom = JsonNode.Parse(File.ReadAllText(PackageFolder.File("lutra-*.cdx.json")))!;
         string[] names = [.. sbom["components"]!.AsArray().Select(component => (string)component!["name"]!)];
         string[] expected =
         [
             "AWSSDK.Core", "Google.Protobuf", "YamlDotNet", "Microsoft.NETCore.App.Runtime.NativeAOT.linux-x64",
+            "libc6-dev", "libssl-dev", "busybox-static",
         ];
         Assert.Empty(expected.Except(names));
         Assert.DoesNotContain("Grpc.Tools", names);

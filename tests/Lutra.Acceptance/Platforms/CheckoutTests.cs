@@ -61,7 +61,8 @@ public sealed class CheckoutTests
         async Task<(int ExitCode, int Builds)> LaunchAsync()
         {
             var (exitCode, _) = await checkout.RunAsync(
-                $"HOME={checkout.PathOf("tmp")}", "POWERSHELL_TELEMETRY_OPTOUT=1", Tools.Find("pwsh")!, "-File", "build/build-if-stale.ps1");
+                $"HOME={checkout.PathOf("tmp")}", "POWERSHELL_TELEMETRY_OPTOUT=1",
+                Tools.Find("pwsh")!, "-File", "build/build-if-stale.ps1");
             return (exitCode, checkout.Calls.Length);
         }
     }

@@ -1,0 +1,147 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Lutra.Acceptance.Deployments;
+using Lutra.Acceptance.Links;
+using Lutra.Acceptance.Processes;
+
+namespace Lutra.Acceptance.Packages;
+
+/// <summary>Unpacks the image with independent tools, and runs its own files as its user, without a container engine.</summary>
+[FullTier]
+[Collection(NamespaceNetwork.Collection)]
+public sealed class ImageTests : IDisposable
+{
+    private readonly NamespaceNetwork network = NamespaceNetwork.Create(3);
+    private readonly ProcessFolder folder = new();
+
+    public void Dispose()
+    {
+        folder.Dispose();
+        network.Dispose();
+    }
+
+    [Theory]
+    [InlineData("amd64", "x86-64")]
+    public async Task The_image_has_static_programs_and_the_settings_of_the_Dockerfile(string architecture, string processor)
+    {
+        var (root, config) = await UnpackAsync(architecture);
+        Assert.Equal(Container.Instruction("USER"), root.User);
+        Assert.Contains(Container.Instruction("ENV"), root.Variables);
+        Assert.Equal(Words(JsonNode.Parse(Container.Instruction("ENTRYPOINT"))), Words(config["Entrypoint"]));
+        Assert.Equal(Words(JsonNode.Parse(Container.Instruction("CMD"))), Words(config["Cmd"]));
+        Assert.Equal(Container.Instruction("VOLUME"), Assert.Single(config["Volumes"]!.AsObject()).Key);
+        Assert.Equal($"{Container.Instruction("EXPOSE")}/tcp", Assert.Single(config["ExposedPorts"]!.AsObject()).Key);
+
+        // A new volume takes its owner from this directory.
+        Assert.Equal($"{root.User} 700", await LutraProcess.SucceedAsync("stat", "--format=%u:%g %a", $"{root.Folder}/data"));
+        foreach (var program in (string[])["usr/bin/lutra", "bin/busybox"])
+        {
+            var header = await LutraProcess.SucceedAsync("readelf", "--file-header", "--program-headers", $"{root.Folder}/{program}");
+            Assert.Contains(processor, header, StringComparison.OrdinalIgnoreCase);
+            Assert.DoesNotContain("INTERP", header, StringComparison.Ordinal);
+        }
+
+        var authorities = File.ReadLines($"{root.Folder}/etc/ssl/certs/ca-certificates.crt");
+        Assert.InRange(authorities.Count(line => line == "-----BEGIN CERTIFICATE-----"), 100, 1000);
+        Assert.Contains("==== busybox-static ", File.ReadAllText($"{root.Folder}/usr/share/doc/lutra/copyright"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_entry_point_serves_and_the_commands_of_the_chart_and_the_manual_run()
+    {
+        var (root, config) = await UnpackAsync("amd64");
+        await root.PrepareAsync();
+        var node = folder.Add(root.Start([.. Words(config["Entrypoint"]), .. Words(config["Cmd"])]));
+        await node.UntilOutputAsync("is the leader in term");
+        Assert.Equal("OK", await root.RunAsync("lutra", "put", "name", "otter"));
+        Assert.Contains("Read-only file system", (await root.TryAsync("mkdir", "/tmp/new")).Output, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles($"{root.Folder}/bin").Select(Path.GetFileName)
+            .Except([.. (await root.RunAsync("busybox", "--list")).Split('\n'), "busybox"]));
+
+        // The chart's init container and its preStop hook.
+        var admin = root with { User = "0:0" };
+        await admin.RunAsync("mkdir", "/data/backup");
+        await admin.RunAsync("sh", "-c", """chown "$1" "$2" || true""", "sh", "10001", "/data/backup");
+        Assert.Equal("10001", await LutraProcess.SucceedAsync("stat", "--format=%u", $"{root.Volume}/backup"));
+        await root.RunAsync("sleep", "0");
+
+        // "kubectl exec" in docs/operating/kubernetes.md.
+        var snapshot = Path.Combine(folder.Path, "store.lutra");
+        await LutraProcess.SucceedAsync(["sh", "-c", """ "$@" >"$0" """, snapshot, .. root.Command("lutra", "snapshot", "save", "-")]);
+        var withTmp = root with { Variables = [.. root.Variables, "TMPDIR=/data"] }; // The chart mounts a volume at /tmp.
+        var restore = withTmp.Command("lutra", "snapshot", "restore", "-", "--id", "1", "--dir", "/data/restored");
+        await LutraProcess.SucceedAsync(["sh", "-c", """ "$@" <"$0" """, snapshot, .. restore]);
+        node.Terminate();
+        await node.ExitedAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(0, node.ExitCode);
+
+        var documented = Manual.Commands("getting-started/install.md", "docker run").Split($" lutra:{LutraVersion.Text} ")[^1].Split(' ');
+        node = folder.Add(root.Start([.. Words(config["Entrypoint"]), .. documented, "--dir=/data/restored", "--backup-to=/data/backup"]));
+        await node.UntilOutputAsync("is the leader in term");
+        Assert.Equal("otter", await LutraProcess.LineAsync("get", "name", $"--endpoints={network.HostOf(0)}:2379"));
+        await node.UntilAsync(() => Tool.Run("env", withTmp.Command("lutra", "backup", "export", "/data/backup")).Output
+            .Contains("otter", StringComparison.Ordinal));
+        await root.RunAsync("lutra", "backup", "list", "/data/backup");
+    }
+
+    [Fact]
+    public async Task The_services_of_the_Compose_file_form_a_cluster()
+    {
+        Tools.Require("docker-compose");
+        var file = Path.Combine(Repository.Root(), "deploy/container/compose.yaml");
+        var resolved = await LutraProcess.SucceedAsync("docker-compose", "-f", file, "config", "--format=json");
+        var services = JsonNode.Parse(resolved)!["services"]!;
+        var (image, config) = await UnpackAsync("amd64");
+        string[] names = [.. services.AsObject().Select(service => service.Key)];
+        image.Write("etc/hosts", "127.0.0.1 localhost\n" + string.Concat(names.Select((name, at) => $"{network.HostOf(at)} {name}\n")));
+        Assert.Equal(3, names.Select(name => (string?)services[name]!["volumes"]![0]!["source"]).Distinct().Count());
+
+        foreach (var (at, name) in names.Index())
+        {
+            var service = services[name]!;
+            Assert.Equal($"lutra:{LutraVersion.Text}", (string?)service["image"]);
+            var root = image with
+            {
+                Network = network.EnterOf(at),
+                Volume = Path.Combine(folder.Path, name),
+                Variables = [.. image.Variables, .. service["environment"]!.AsObject().Select(each => $"{each.Key}={each.Value}")],
+            };
+            await root.PrepareAsync();
+            folder.Add(root.Start([.. Words(config["Entrypoint"]), .. Words(service["command"])]));
+        }
+
+        Assert.Equal("OK", await LutraProcess.LineAsync("put", "name", "otter", $"--endpoints={network.HostOf(0)}:2379", "--timeout=60"));
+
+        // Through a published port, a request names localhost and arrives at the container's address.
+        using var http = new HttpClient { DefaultRequestHeaders = { Host = "localhost:2479" } };
+        for (var at = 0; at < names.Length; at++)
+        {
+            Assert.Equal("otter", await LutraProcess.LineAsync("get", "name", $"--endpoints={network.HostOf(at)}:2379", "--timeout=60"));
+            Assert.Contains("otter", await http.GetStringAsync($"http://{network.HostOf(at)}:2379/key/name"), StringComparison.Ordinal);
+        }
+    }
+
+    private static string[] Words(JsonNode? array) => array.Deserialize<string[]>()!;
+
+    private async Task<(BareRoot Root, JsonNode Config)> UnpackAsync(string architecture)
+    {
+        Tools.Require("skopeo");
+        Tools.Require("umoci");
+        var (image, bundle) = ($"{folder.Path}/layout:image", $"{folder.Path}/bundle");
+        await LutraProcess.SucceedAsync(
+            "skopeo", $"--override-arch={architecture}", "copy", $"oci-archive:{PackageFolder.File("lutra-*-image.tar")}", $"oci:{image}");
+        await LutraProcess.SucceedAsync("umoci", "unpack", "--image", image, bundle);
+        var description = JsonNode.Parse(await LutraProcess.SucceedAsync("skopeo", "inspect", "--config", $"oci:{image}"))!;
+        Assert.Equal(architecture, (string?)description["architecture"]);
+
+        var config = description["config"]!;
+        var root = new BareRoot($"{bundle}/rootfs", network.EnterOf(0))
+        {
+            User = (string)config["User"]!,
+            Variables = Words(config["Env"]),
+            WorkingDirectory = "/",
+        };
+        root.Write("etc/hosts", "127.0.0.1 localhost\n");
+        return (root, config);
+    }
+}
