@@ -8,7 +8,7 @@ namespace Lutra.Keyspace;
 /// <param name="IsEstimate">The figures come from a sample.</param>
 internal readonly record struct KeyUsage(double Keys, double LiveBytes, double HistoryBytes, bool IsEstimate)
 {
-    /// <summary>Gives an error of a few per cent at most, and exact figures for up to a thousand keys.</summary>
+    /// <summary>Usually gives an error of a few per cent, and exact figures for up to a thousand versions.</summary>
     public const int UsualBlocks = 256;
 
     // Besides key and value: the entry's header, the byte of its space, and typical metadata.
@@ -35,12 +35,21 @@ internal readonly record struct KeyUsage(double Keys, double LiveBytes, double H
     {
         var (from, to) = BoundsOf(range);
         var sample = tables.Sample(from, to, blocksMax, withHistory);
+        var entries = sample.Entries.ConvertAll(entry => (Entry: entry, IsLive: IsVisibleAt(tables, entry, long.MaxValue)));
+
+        // Among many deleted keys, the sample has too few live ones to estimate them. It then stands only for those beyond a scan.
+        if (!sample.IsWhole && entries.Count(one => one.IsLive) < blocksMax)
+        {
+            var (live, end) = LiveKeyScan.Of(tables, from, to, Math.Min(1, blocksMax / (double)UsualBlocks));
+            entries.RemoveAll(one => one.IsLive && one.Entry.Key.AsSpan().SequenceCompareTo(end) < 0);
+            entries.AddRange(live.Select(entry => (entry, true)));
+        }
+
         var floor = StateRecord.Load(tables).Floor;
-        List<(ReadOnlyMemory<byte>, KeyUsage)> versions = new(sample.Entries.Count);
-        foreach (var entry in sample.Entries)
+        List<(ReadOnlyMemory<byte>, KeyUsage)> versions = new(entries.Count);
+        foreach (var (entry, isLive) in entries)
         {
             var revision = (long)entry.Version;
-            var isLive = IsVisibleAt(tables, entry, long.MaxValue);
             if (!isLive && (!withHistory || (revision < floor && !IsVisibleAt(tables, entry, floor))))
                 continue;
             var indexBytes = revision < floor ? 0 : SampledEntry.OverheadBytes + TableKeys.RevisionBytes + entry.Key.Length;

@@ -77,6 +77,46 @@ public sealed class UsageTests
         Assert.InRange(view.LiveBytesOf(KeyRange.All) / expected, 0.95, 1.05);
     }
 
+    [Theory]
+    [InlineData(200)]
+    [InlineData(9000)]
+    public void A_few_live_keys_among_many_deleted_ones_are_counted_exactly(int valueBytes)
+    {
+        using var fixture = WithBlobs();
+        for (var key = 0; key < 20_000; key += 1000)
+            fixture.Put($"jobs/{key:D5}-kept", new string('x', valueBytes));
+        var expected = Usage(fixture, "jobs/");
+        Assert.False(expected.IsEstimate);
+        Fill(fixture, "jobs/", 20_000, 10);
+        for (var key = 0; key < 20_000; key++)
+            fixture.Delete($"jobs/{key:D5}");
+        fixture.Flush();
+
+        var found = Assert.Single(Survey(fixture, "").Entries).Usage;
+        Assert.Equal((20, expected.LiveBytes), (found.Keys, found.LiveBytes));
+        using var view = fixture.Store.Pin();
+        Assert.Equal(expected.LiveBytes, view.LiveBytesOf(KeyRange.Prefix("jobs/"u8.ToArray())));
+    }
+
+    [Fact]
+    public void Live_keys_beyond_the_limit_of_the_scan_are_estimated()
+    {
+        using var fixture = new KeyspaceFixture(Deep);
+        Fill(fixture, "jobs/", 12_000, 10);
+        for (var key = 0; key < 12_000; key++)
+        {
+            if (key is >= 600 and < 10_800)
+                fixture.Delete($"jobs/{key:D5}");
+        }
+        fixture.Flush();
+
+        using var view = fixture.Tables.Pin();
+        var range = KeyRange.Prefix("jobs/"u8.ToArray());
+        var (versions, _) = KeyUsage.Sample(view, range, blocksMax: 32, withHistory: false);
+        Assert.Equal(1250, versions.Count(version => version.Usage.Keys == 1));
+        Assert.InRange(versions.Sum(version => version.Usage.Keys), 1400, 2400);
+    }
+
     [Fact]
     public void A_parent_folder_counts_only_what_may_be_read()
     {
