@@ -54,13 +54,46 @@ public sealed class HeaviestClientTests(EtcdNode node) : IClassFixture<EtcdNode>
     public void The_table_is_bounded_and_forgets_idle_clients()
     {
         var accounts = new ClientAccounts(new(), time);
-        for (var number = 0; number < 5000; number++)
+        for (var number = 0; number < 10_000; number++)
             accounts.Open($"host{number}:1").Count("Put", null, "key"u8);
-        Assert.InRange(accounts.Report().Count, 1000, 2049);
+        Assert.InRange(accounts.Report().Count, 8000, 8193);
         time.Advance(TimeSpan.FromSeconds(30));
-        Assert.Equal(5000, accounts.Report().Sum(client => client.Load[LoadCount.Requests]));
+        Assert.Equal(10_000, accounts.Report().Sum(client => client.Load[LoadCount.Requests]));
         time.Advance(TimeSpan.FromSeconds(30));
         Assert.Empty(accounts.Report());
+    }
+
+    [Fact]
+    public void A_new_client_has_its_own_sum_when_many_hosts_have_filled_the_table()
+    {
+        var accounts = new ClientAccounts(new(), time);
+        for (var number = 0; number < 2100; number++)
+            accounts.Open($"host{number / 3}:1").Count($"Request{number % 3}", "shop", "shop/a/x"u8);
+        var leaking = accounts.Open("late:1");
+        for (var lease = 1; lease <= 300; lease++)
+            leaking.Count("LeaseGrant", "pay", []).Leases.Add(lease);
+
+        var heaviest = accounts.Report()[0].Load;
+        Assert.Equal(("late:1", "pay", 300), (heaviest.Address, heaviest.Kind.User, heaviest.Leases.Count));
+    }
+
+    [Fact]
+    public void A_client_with_many_prefixes_leaves_room_for_others_and_regains_its_own()
+    {
+        var accounts = new ClientAccounts(new(), time);
+        var wide = accounts.Open("wide:1");
+        for (var number = 0; number < 1500; number++)
+            wide.Count("Watch", null, Encoding.UTF8.GetBytes($"shop/{(char)('a' + (number / 100))}{number % 100}/config"));
+        Assert.Equal((129, 1500), (accounts.Report().Count, accounts.Report().Sum(client => client.Load[LoadCount.Requests])));
+        Assert.Equal("pay/tx/", accounts.Open("other:1").Count("Put", null, "pay/tx/1"u8).Kind.Prefix);
+
+        for (var interval = 0; interval < 2; interval++)
+        {
+            time.Advance(TimeSpan.FromSeconds(30));
+            accounts.Report();
+        }
+
+        Assert.Equal("shop/new/", wide.Count("Watch", null, "shop/new/config"u8).Kind.Prefix);
     }
 
     [Fact]

@@ -31,8 +31,16 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
 
     public static KeyRange RangeOf(ReadOnlyMemory<byte> name) => KeyRange.Prefix((byte[])[.. name.Span, (byte)'/']);
 
-    public static async ValueTask<LockQueue> WithLeaseAsync(EtcdCall call, ReadOnlyMemory<byte> name, long lease) => new(
-        call, name, lease != 0 ? lease : (await call.Node.GrantLeaseAsync(TtlSecondsDefault, cancellationToken: call.Cancellation)).Lease);
+    public static async ValueTask<LockQueue> WithLeaseAsync(EtcdCall call, ReadOnlyMemory<byte> name, long lease)
+    {
+        if (lease == 0)
+        {
+            lease = (await call.Node.GrantLeaseAsync(TtlSecondsDefault, cancellationToken: call.Cancellation)).Lease;
+            call.Load?.Leases.Add(lease);
+        }
+
+        return new LockQueue(call, name, lease);
+    }
 
     /// <summary>Joins the queue, or takes over the place of an earlier call with the same lease.</summary>
     public async ValueTask<Entry> JoinAsync(ReadOnlyMemory<byte> value)

@@ -49,6 +49,7 @@ internal static class LockRoutes
     {
         using var timer = new CancellationTokenSource(request.Wait);
         var entry = await QueueEntry.TakeAsync(call.Node, request.Name, request.Value, request.Hold, ended);
+        call.Count().Leases.Add(entry.Lease.Id);
         LeaseStatus? lease = null;
         try
         {
