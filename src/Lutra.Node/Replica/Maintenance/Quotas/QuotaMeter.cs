@@ -7,8 +7,8 @@ using Lutra.Raft;
 namespace Lutra.Node.Maintenance;
 
 /// <summary>
-/// Keeps an estimate of each quota's use. The estimates on which writes depend are renewed promptly; the others take turns within a small
-/// share of a processor. Loop only, unless noted.
+/// Keeps an estimate of each quota's use. Those of full prefixes, and those on which writes depend, are renewed promptly; the others take
+/// turns within a small share of a processor. Loop only, unless noted.
 /// </summary>
 internal sealed class QuotaMeter(ReplicaContext context, KeyspaceStore keyspace, RaftNode raft)
 {
@@ -80,7 +80,7 @@ internal sealed class QuotaMeter(ReplicaContext context, KeyspaceStore keyspace,
     private Round? Plan()
     {
         var stale = accounts.Where(IsStale).OrderBy(account => account.Estimate?.AtMillis).ToList();
-        var urgent = stale.Where(account => !IsCurrent(account) || (LedTerm is not null && account.BytesMax >= account.Quota.Bytes));
+        var urgent = stale.Where(account => !IsCurrent(account) || account.BytesMax >= account.Quota.Bytes);
         var routine = stale.Take(NowMillis >= restsUntilMillis ? 1 : 0).ToList();
         var due = accounts.Where(account => account.IsAwaited).Union(urgent.Take(UnawaitedMax)).Union(routine).ToList();
         return due.Count == 0
