@@ -125,6 +125,9 @@ public sealed class LutraNodeSettings
     /// <inheritdoc cref="LutraNodeOptions.RequestTimeout"/>
     public TimeSpan RequestTimeout { get => node.RequestTimeout; set => node = node with { RequestTimeout = value }; }
 
+    /// <inheritdoc cref="LutraNodeOptions.SlowRequestThreshold"/>
+    public TimeSpan SlowRequestThreshold { get => node.SlowRequestThreshold; set => node = node with { SlowRequestThreshold = value }; }
+
     /// <inheritdoc cref="LutraNodeOptions.QuotaBytes"/>
     public long QuotaBytes { get => node.QuotaBytes; set => node = node with { QuotaBytes = value }; }
 

@@ -97,7 +97,8 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
         await node.ChangeAsync(new AddUser("locker", AuthNode.Password));
         await node.ChangeAsync(new GrantRole("locker", "root"));
         var token = await node.LoginAsync("locker");
-        var held = await RawHttp.SendAsync(node.Served.Server.Address.Port, "POST", "/locks/held/rest?ttl=3600", $"Authorization: Bearer {token}\r\n");
+        var held = await RawHttp.SendAsync(
+            node.Served.Server.Address.Port, "POST", "/locks/held/rest?ttl=3600", $"Authorization: Bearer {token}\r\n");
         Assert.Equal((200, 1), (held.Status, (await ClientAsync("locker"))!.Leases));
         await node.TryAsync(token, "/v3lockpb.Lock/Lock", new Pb.LockRequest { Name = EtcdNode.Bytes("held/lock") });
         await node.TryAsync(token, "/v3electionpb.Election/Campaign", new Pb.CampaignRequest { Name = EtcdNode.Bytes("held/election") });

@@ -105,6 +105,13 @@ public sealed record LutraNodeOptions
     [EditorBrowsable(EditorBrowsableState.Never)]
     public int RequestTimeoutMillis { get => Get(OptionTable.RequestTimeout); init => Set(OptionTable.RequestTimeout, value); }
 
+    /// <summary>The node's server logs requests that take longer. Default: 1 second. Option: --slow-request-threshold.</summary>
+    public TimeSpan SlowRequestThreshold
+    {
+        get => Get(OptionTable.SlowRequestThreshold);
+        init => Set(OptionTable.SlowRequestThreshold, value);
+    }
+
     /// <summary>After this time an unanswered write ends as unknown, and a read as unavailable. Default: 7 seconds.</summary>
     public TimeSpan RequestTimeout
     {

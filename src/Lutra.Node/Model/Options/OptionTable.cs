@@ -237,7 +237,12 @@ internal static class OptionTable
     { Default = ["stderr"] };
 
     public static readonly DurationOption SlowRequestThreshold = new("slow-request-threshold", "Log requests that take longer than this")
-    { Bounds = new(1, Unit: Duration), Default = TimeSpan.FromSeconds(1), ExtendsEtcd = true };
+    {
+        Property = nameof(LutraNodeOptions.SlowRequestThreshold),
+        Bounds = new(1, Unit: Duration),
+        Default = TimeSpan.FromSeconds(1),
+        ExtendsEtcd = true,
+    };
 
     public static readonly TextOption AccessLog = new("access-log", "FILE", "Write a line of JSON for each request to this file")
     { Property = nameof(LutraNodeOptions.AccessLog), DefaultText = "none", ExtendsEtcd = true };
