@@ -11,7 +11,7 @@ internal static class JsonRenames
     /// <returns>Two properties of one object, of which one is only in the stored document and the other only in the reloaded one.</returns>
     public static (string Old, string New)? Find(ReadOnlyMemory<byte> stored, ReadOnlyMemory<byte> reloaded)
     {
-        if (stored.Span.SequenceEqual(reloaded.Span))
+        if (stored.Span.SequenceEqual(reloaded.Span) || JsonFingerprint.Of(stored.Span) == JsonFingerprint.Of(reloaded.Span))
             return null;
         var options = new JsonDocumentOptions { MaxDepth = StateJson.DepthMax };
         using JsonDocument before = JsonDocument.Parse(stored, options), after = JsonDocument.Parse(reloaded, options);

@@ -42,7 +42,7 @@ internal abstract class StateJson
         return JsonRenames.Find(image, Save(state)) is var (stored, known)
             ? throw new StateMachineException(
                 $"The stored state has the property '{stored}' where this code has '{known}', so its data would be lost. To rename it, "
-                + $"add [JsonPropertyName(\"{stored}\")]. To replace it, keep both properties for one deployment.")
+                + $"add [JsonPropertyName(\"{stored}\")]. To replace it, keep both properties until you have enabled a new version.")
             : state;
     }
 
@@ -79,10 +79,12 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
     /// <summary>Serializes a command, and makes sure that it can be read, because one that cannot would stop all copies.</summary>
     public byte[] Encode(TCommand command)
     {
+        const string Remedy = "Give the commands a base type that names each of them with [JsonDerivedType].";
         ArgumentNullException.ThrowIfNull(command);
         var encoded = Write(command, commandType);
-        Read(encoded, commandType, "If commands have a base type, it must name each of them with [JsonDerivedType].");
-        return encoded;
+        return Read(encoded, commandType, Remedy) is JsonElement && command is not JsonElement
+            ? throw new StateMachineException($"JSON does not restore a command of the type object. {Remedy}")
+            : encoded;
     }
 
     public override CommandOutcome Apply(object state, ReadOnlySpan<byte> command, CommandContext context)

@@ -39,7 +39,9 @@ internal static class StateShape
     /// <exception cref="StateMachineException">A collection among the properties of the state has lost its comparer.</exception>
     public static void CheckComparers(JsonTypeInfo contract, object saved, object loaded)
     {
-        if (contract.Properties.FirstOrDefault(property => ComparerOf(property, saved) != ComparerOf(property, loaded)) is { } changed)
+        var changed = contract.Properties.FirstOrDefault(
+            property => ComparerOf(property, saved) is { } comparer && comparer != ComparerOf(property, loaded));
+        if (changed is not null)
         {
             throw new StateMachineException(
                 $"{contract.Type.Name}.{changed.Name} would lose its comparer, because JSON creates a new collection. "

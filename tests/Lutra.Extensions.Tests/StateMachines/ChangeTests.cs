@@ -113,7 +113,8 @@ public sealed class ChangeTests(RunningStore running) : JournalTest(running)
     public async Task A_copy_that_cannot_read_a_command_stops_instead_of_skipping_it()
     {
         var copy = await OpenAsync();
-        await Keep(await Store.Node.ReplicateAsync<Numbers, int, int>(Prefix)).SubmitAsync(7);
+        var options = new StateMachineOptions { SnapshotAfter = Timeout.InfiniteTimeSpan };
+        await Keep(await Store.Node.ReplicateAsync<Numbers, int, int>(Prefix, options)).SubmitAsync(7);
         Assert.Contains("cannot be read from JSON", await FailureAsync(() => EntriesAsync(copy)));
     }
 

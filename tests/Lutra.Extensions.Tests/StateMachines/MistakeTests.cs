@@ -33,6 +33,7 @@ public sealed partial class MistakeTests
     [InlineData("""{"a":[{"b":1,"c":2}]}""", """{"a":[{"c":2,"d":0}]}""", "b d")]
     [InlineData("""{"a":{"b":1},"c":1}""", """{"c":1,"a":{},"d":0}""", null)]
     [InlineData("""[{"$type":"x","b":1},{"$type":"y","d":1}]""", """[{"$type":"y","d":1},{"$type":"x","b":1}]""", null)]
+    [InlineData("""[{"b":1},{"d":1}]""", """[{"d":1},{"b":1}]""", null)]
     public void A_rename_is_a_lost_and_an_added_property_of_one_object(string stored, string reloaded, string? names) => Assert.Equal(
         names,
         JsonRenames.Find(Encoding.UTF8.GetBytes(stored), Encoding.UTF8.GetBytes(reloaded)) is var (one, other) ? $"{one} {other}" : null);
@@ -72,6 +73,10 @@ public sealed partial class MistakeTests
     }
 
     [Fact]
+    public void A_command_of_the_type_object_is_refused() =>
+        Assert.Contains("type object", FailureOf(() => new StateMachineTester<Untyped, object, int>().Apply(new Colour())));
+
+    [Fact]
     public void An_object_that_JSON_turns_into_its_base_type_is_refused_in_a_command_and_in_the_state()
     {
         var tester = new StateMachineTester<Painter, Colour, int>();
@@ -109,6 +114,11 @@ public sealed partial class MistakeTests
     private record Colour;
 
     private sealed record Tint(int Strength) : Colour;
+
+    private sealed class Untyped : IStateMachine<object, int>
+    {
+        public int Apply(object command, CommandContext context) => 0;
+    }
 
     private sealed class Painter : IStateMachine<Colour, int>
     {
@@ -151,6 +161,8 @@ public sealed partial class MistakeTests
     {
         [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
         public SortedSet<string> Known { get; } = new(StringComparer.Ordinal);
+
+        public IReadOnlyDictionary<string, int> Immutable { get; set; } = ImmutableDictionary<string, int>.Empty;
 
         public Dictionary<string, int> Ordinal { get; set; } = new(StringComparer.Ordinal);
 
