@@ -110,7 +110,8 @@ internal sealed class JobScheduler(
         { } last when last.Due - now > ClockErrorMax =>
             $"The job '{name}' last ran for {last.Due:u} on {last.By}, which is in the future, and will not run before {record.Next:u}. "
             + $"Correct the clocks, and delete the key '{JobRecordKey.NameOf(name)}'.",
-        { State: JobAttempt.Failed or JobAttempt.Interrupted } last when retryAt is null || retryAt >= record.Next =>
+        { State: JobAttempt.Failed or JobAttempt.Interrupted } last
+            when retryAt is null || (last.State == JobAttempt.Failed && retryAt >= record.Next) =>
             $"The job '{name}' has given up its run of {last.Due:u}: {last.Error ?? "It was interrupted."}",
         { State: JobAttempt.Failed } => warning,
         _ => null,
