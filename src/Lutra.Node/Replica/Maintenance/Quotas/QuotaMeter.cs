@@ -19,7 +19,7 @@ internal sealed class QuotaMeter(ReplicaContext context, KeyspaceStore keyspace,
     private const long RestMillisMax = 2000;
 
     // Bounds the time for which estimates that nobody awaits can delay others.
-    private const int UnawaitedMax = 16;
+    private const int UnawaitedMax = 4;
 
     private readonly EstimateStage stage = new(keyspace, context.Node.Scheduler);
     private ImmutableSortedDictionary<string, PrefixQuota>? quotas;
