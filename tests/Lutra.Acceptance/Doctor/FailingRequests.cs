@@ -70,6 +70,23 @@ internal static class FailingRequests
         await cluster.HealthyAsync();
     }
 
+    public static async Task PrefixQuotaAsync()
+    {
+        await using var cluster = await DoctorCluster.StartAsync(1, "--auto-compaction-size=1GiB");
+        var client = cluster.Client(1);
+        await client.PutAsync("shop/name", "otter");
+        using var quota = new StringContent("""{"quotas":[{"prefix":"shop/","bytes":10}]}""", null, "application/json");
+        using var response = await cluster.Http().PutAsync(new Uri(cluster.Url(1), "/auth/accounts"), quota);
+        response.EnsureSuccessStatusCode();
+        var refusal = await Assert.ThrowsAsync<LutraException>(async () => await client.PutAsync("shop/more", "otter"));
+        Assert.Equal(LutraError.QuotaExceeded, refusal.Error);
+        Assert.Equal("problem", (await cluster.FindsAsync("shop/")).Level);
+
+        await client.DeleteAsync("shop/name");
+        await cluster.HealthyAsync();
+        await client.PutAsync("shop/more", "otter");
+    }
+
     public static async Task AlarmAsync()
     {
         await using var cluster = await DoctorCluster.StartAsync(1);

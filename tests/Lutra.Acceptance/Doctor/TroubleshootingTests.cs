@@ -15,6 +15,7 @@ public sealed class TroubleshootingTests
         ["writes and reads fail with 503"] = FailingRequests.NoMajorityAsync,
         ["writes fail with 507, and a disk"] = FailingRequests.FullDiskAsync,
         ["writes fail with 507, and the store"] = FailingRequests.QuotaAsync,
+        ["puts fail with `quota_exceeded`"] = FailingRequests.PrefixQuotaAsync,
         ["writes fail with 507 or 409"] = FailingRequests.AlarmAsync,
         ["`kill -9`"] = FailingNodes.KilledAsync,
         ["its directory is lost"] = FailingNodes.LostDirectoryAsync,
