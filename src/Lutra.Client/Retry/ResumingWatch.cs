@@ -51,8 +51,9 @@ internal sealed class ResumingWatch(
                     failure = over;
                     break;
                 }
-                catch (LutraException refused) when (CanGoOn(refused.Error))
+                catch (LutraException refused) when (refused.IsOutage)
                 {
+                    // Another server, or this one later, may accept the watch.
                     failure = refused;
                     break;
                 }
@@ -112,7 +113,4 @@ internal sealed class ResumingWatch(
             throw new LutraException(LutraError.Unavailable, $"{options.Endpoints[endpoint]} timed out.");
         }
     }
-
-    // Another server, or this one later, may accept the watch.
-    private static bool CanGoOn(LutraError error) => error is LutraError.Unavailable or LutraError.Overloaded or LutraError.Stopped or LutraError.OutcomeUnknown;
 }
