@@ -24,7 +24,7 @@ internal sealed class SnapshotInput : IDisposable
             return;
         }
 
-        temporary = Directory.CreateTempSubdirectory("lutra-snapshot-");
+        temporary = CreateTemporary(path);
         Path = System.IO.Path.Combine(temporary.FullName, "snapshot");
         try
         {
@@ -53,6 +53,22 @@ internal sealed class SnapshotInput : IDisposable
     public string Path { get; }
 
     public void Dispose() => temporary?.Delete(recursive: true);
+
+    private static DirectoryInfo CreateTemporary(string path)
+    {
+        try
+        {
+            return Directory.CreateTempSubdirectory("lutra-snapshot-");
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            throw new LutraException(
+                LutraError.InvalidArgument,
+                $"{FileNames.Show(path)} must first be copied to {FileNames.Show(System.IO.Path.GetTempPath())}, which cannot be written. "
+                + $"Set {(OperatingSystem.IsWindows() ? "TMP" : "TMPDIR")} to a writable directory.",
+                fault);
+        }
+    }
 
     private static byte[] StartOf(string path)
     {
