@@ -10,8 +10,8 @@ internal sealed class LineRenderer(IShellTerminal terminal)
     private string prompt = "";
     private int cursorRow;
 
-    /// <summary>The width of a text in columns.</summary>
-    public static int Cells(string text) => new Segment(text).CellCount();
+    /// <summary>The width of a text in columns. Looking up each character would take seconds for a large paste.</summary>
+    public static int Cells(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? new Segment(text).CellCount() : text.Length;
 
     public void Begin(string asked)
     {
