@@ -222,7 +222,8 @@ internal static class HelpTopics
             + "Existing keys are overwritten. For a settings file, use lutra apply."),
         ["follow"] = new(["lutra follow status", "lutra follow takeover"]),
         ["follow status"] = new(
-            ["lutra follow status", "lutra follow status -o json"], "0; 1 no source is followed; 5 no server available."),
+            ["lutra follow status", "lutra follow status -o json"],
+            "0; 1 no source is followed, following fails, or the copy differs; 5 no server available."),
         ["follow compare"] = new(
             ["lutra follow compare"], "0 the hashes are equal; 1 they differ; 5 the cluster or its source is unavailable."),
         ["follow takeover"] = new(
