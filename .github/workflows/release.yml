@@ -18,7 +18,7 @@ jobs:
       - name: Install the tools
         run: >
           apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git libicu72
-          gcc libc6-dev zlib1g-dev make cmake libssl-dev busybox-static
+          gcc libc6-dev zlib1g-dev make cmake libssl-dev busybox-static gcc-aarch64-linux-gnu libc6-dev-arm64-cross
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
@@ -29,7 +29,8 @@ jobs:
       - name: Build the release
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          build/release "$GITHUB_REF_NAME"
+          build/arm-root /tmp/arm-root
+          LUTRA_ARM_ROOT=/tmp/arm-root build/release "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v4
         with:
           name: release

@@ -22,6 +22,7 @@ public sealed class ImageTests : IDisposable
 
     [Theory]
     [InlineData("amd64", "x86-64")]
+    [InlineData("arm64", "aarch64")]
     public async Task The_image_has_static_programs_and_the_settings_of_the_Dockerfile(string architecture, string processor)
     {
         var (root, config) = await UnpackAsync(architecture);
@@ -68,6 +69,8 @@ public sealed class ImageTests : IDisposable
         // "kubectl exec" in docs/operating/kubernetes.md.
         var snapshot = Path.Combine(folder.Path, "store.lutra");
         await LutraProcess.SucceedAsync(["sh", "-c", """ "$@" >"$0" """, snapshot, .. root.Command("lutra", "snapshot", "save", "-")]);
+        var refused = await root.TryAsync("lutra", "snapshot", "restore", "-", "--id", "1", "--dir", "/data/restored");
+        Assert.Matches("^Error: .* Set TMPDIR to a writable directory.$", refused.Output.Trim());
         var withTmp = root with { Variables = [.. root.Variables, "TMPDIR=/data"] }; // The chart mounts a volume at /tmp.
         var restore = withTmp.Command("lutra", "snapshot", "restore", "-", "--id", "1", "--dir", "/data/restored");
         await LutraProcess.SucceedAsync(["sh", "-c", """ "$@" <"$0" """, snapshot, .. restore]);
@@ -82,6 +85,8 @@ public sealed class ImageTests : IDisposable
         await node.UntilAsync(() => Tool.Run("env", withTmp.Command("lutra", "backup", "export", "/data/backup")).Output
             .Contains("otter", StringComparison.Ordinal));
         await root.RunAsync("lutra", "backup", "list", "/data/backup");
+        Assert.Matches("^Error: .*/tmp.*$", (await root.TryAsync("lutra", "backup", "export", "/data/backup")).Output.Trim());
+        await root.RunAsync("lutra", "backup", "restore", "/data/backup", "--id", "1", "--dir", "/data/from-backup");
     }
 
     [Fact]

@@ -21,11 +21,21 @@ public sealed class NativeProgramTests : IDisposable
         network.Dispose();
     }
 
-    [Fact]
-    public async Task The_static_program_serves_with_TLS_and_resolves_names()
+    [Theory]
+    [InlineData("linux-x64")]
+    [InlineData("linux-arm64")]
+    public async Task The_static_program_serves_with_TLS_and_resolves_names(string system)
     {
         Tools.Require("dnsmasq");
-        root.Copy(PackageFolder.File("lutra-*-linux-x64-static"), "lutra");
+        string[] lutra = ["/lutra"];
+        if (system == "linux-arm64")
+        {
+            Tools.Require("qemu-aarch64-static");
+            root.Copy(Tools.Find("qemu-aarch64-static")!, "qemu");
+            lutra = ["/qemu", "-cpu", "neoverse-n1", .. lutra];
+        }
+
+        root.Copy(PackageFolder.File($"lutra-*-{system}-static"), "lutra");
         root.Write("etc/hosts", "127.0.0.1 localhost from-hosts.test\n");
         root.Write("etc/resolv.conf", "nameserver 127.0.0.1\n");
         await root.PrepareAsync();
@@ -36,10 +46,10 @@ public sealed class NativeProgramTests : IDisposable
         ]));
         await dns.UntilOutputAsync("started");
 
-        await root.RunAsync(["/lutra", "cert", "init", "1=localhost,from-hosts.test,from-dns.test"]);
-        var node = folder.Add(root.Start(["/lutra", "serve", "--config=lutra-certs/1.conf", "--addr=localhost:2379"]));
+        await root.RunAsync([.. lutra, "cert", "init", "1=localhost,from-hosts.test,from-dns.test"]);
+        var node = folder.Add(root.Start([.. lutra, "serve", "--config=lutra-certs/1.conf", "--addr=localhost:2379"]));
         await node.UntilOutputAsync("is the leader in term");
-        string[] client = ["/lutra", "--cert=lutra-certs/client.crt", "--key=lutra-certs/client.key"];
+        string[] client = [.. lutra, "--cert=lutra-certs/client.crt", "--key=lutra-certs/client.key"];
         string[] trusting = [.. client, "--cacert=lutra-certs/ca.crt", "--timeout=60"];
         Assert.Equal("OK", await root.RunAsync([.. trusting, "put", "name", "otter", "--endpoints=https://from-hosts.test:2379"]));
         Assert.Equal("otter", await root.RunAsync([.. trusting, "get", "name", "--endpoints=https://from-dns.test:2379"]));
