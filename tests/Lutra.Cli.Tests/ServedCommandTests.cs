@@ -64,7 +64,10 @@ public sealed class ServedCommandTests : IAsyncLifetime
         Assert.Matches(
             @"(?s)shop:orders:\d.* 2 +\(others.* 3 +\(total", await RunAsync(0, "du", "shop:orders:", "--limit=1", "-o", "table"));
         Assert.Contains("--limit", await RunAsync(2, "du", "--limit=0"), StringComparison.Ordinal);
-        Assert.Matches(@"^-\t127.0.0.1\t.*\t0\t0\t\S+.*\t", await RunAsync(0, "clients", "--sort=requests"));
+
+        // A request costs more if it runs for long, so on a busy machine "du" outweighs the puts.
+        var clients = await RunAsync(0, "clients", "--sort=requests");
+        Assert.Matches(@"^-\t127.0.0.1(\t\d+){4}\t0\t0\t(KV/Put\t\S+|GET /usage.*)$", clients);
         Assert.Contains("\"prefix\":\"shop:orders:\"", await RunAsync(0, "clients", "-o", "json"), StringComparison.Ordinal);
     }
 
