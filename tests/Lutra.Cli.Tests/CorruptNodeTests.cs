@@ -107,8 +107,7 @@ public sealed class CorruptNodeTests : IDisposable
         var original = Path.Combine(directory, "original");
         await using (var node = await StartAsync(original))
         {
-            while (node.Host.Keyspace.FeatureLevel == 0)
-                await Task.Yield();
+            await Poll.UntilAsync(() => node.Host.Keyspace.FeatureLevel > 0);
             for (var key = 0; key < Keys; key++)
                 await node.PutAsync(new PutOperation(Encoding.UTF8.GetBytes($"k{key:00}"), ValueOf(key)));
         }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Lutra.Client.Grpc;
 
 namespace Lutra.Testing;
@@ -77,10 +78,11 @@ internal static class ClusterWaits
 
     /// <summary>Waits for a text in the output of any node.</summary>
     public static Task UntilOutputAsync(this RealCluster cluster, string text) =>
-        cluster.UntilAsync(() => Task.FromResult(cluster.Output.Contains(text, StringComparison.Ordinal)));
+        cluster.UntilAsync(() => Task.FromResult(cluster.Output.Contains(text, StringComparison.Ordinal)), $"a node prints '{text}'");
 
     /// <summary>Repeats a check until it holds. A failed call counts as false.</summary>
-    public static async Task UntilAsync(this RealCluster cluster, Func<Task<bool>> holds)
+    public static async Task UntilAsync(
+        this RealCluster cluster, Func<Task<bool>> holds, [CallerArgumentExpression(nameof(holds))] string condition = "")
     {
         Exception? last = null;
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < cluster.Options.WaitTimeout; await Task.Delay(20))
@@ -97,7 +99,8 @@ internal static class ClusterWaits
         }
 
         var statuses = await Task.WhenAll(cluster.All.Select(async node => $"Node {node + 1}: {await StatusAsync(cluster, node)}"));
-        throw new TimeoutException($"The condition did not hold. {last?.Message}\n{string.Join('\n', statuses)}\n{cluster.Output}");
+        throw new TimeoutException(
+            $"Not within {cluster.Options.WaitTimeout}: {condition}\n{last?.Message}\n{string.Join('\n', statuses)}\n{cluster.Output}");
     }
 
     private static async Task<NodeStatus?> StatusAsync(RealCluster cluster, int node)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Lutra.Testing;
@@ -20,6 +21,9 @@ internal sealed partial class LutraProcess : IDisposable
         output = new ProcessOutput(process);
     }
 
+    /// <summary>Raised when a process is disposed of.</summary>
+    public static event Action<LutraProcess>? Ended;
+
     /// <summary>Environment variables for every process.</summary>
     public static Dictionary<string, string> Variables { get; } = new() { ["LUTRA_ENDPOINTS"] = "" };
 
@@ -39,8 +43,17 @@ internal sealed partial class LutraProcess : IDisposable
 
     public int Id => process.Id;
 
-    /// <summary>All output so far, of both streams. Lines keep their order only within a stream.</summary>
+    public string Command => string.Join(' ', [process.StartInfo.FileName, .. process.StartInfo.ArgumentList]);
+
+    public string StandardOutput => output.StandardOutput;
+
+    public string StandardError => output.StandardError;
+
+    /// <summary>Standard output so far, followed by standard error.</summary>
     public string Output => output.Text();
+
+    /// <inheritdoc cref="ProcessOutput.Arrived"/>
+    public string[] ArrivedLines => output.Arrived;
 
     /// <summary>The command that runs an assembly or a native binary.</summary>
     public static string[] CommandOf(string program) => Path.GetExtension(program) == ".dll" ? ["dotnet", program] : [program];
@@ -95,22 +108,14 @@ internal sealed partial class LutraProcess : IDisposable
         return shell.Output;
     }
 
-    /// <summary>Waits until the condition holds. The process must not end meanwhile.</summary>
-    public async Task UntilAsync(Func<bool> holds)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(180));
-        while (!holds())
-        {
-            if (limit.IsCancellationRequested || HasExited)
-                throw new InvalidOperationException($"The condition did not hold:\n{Output}");
-            await Task.Delay(20);
-        }
-    }
+    /// <summary>Waits until the condition holds. Fails if the process ends before that.</summary>
+    public Task UntilAsync(Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string condition = "") =>
+        Poll.UntilAsync(async () => holds() || (HasExited && await HoldsAtEndAsync(holds, condition)), () => Output, condition);
 
     /// <summary>Waits for a text in its output. A line may arrive after the effect that it reports is visible.</summary>
-    public Task UntilOutputAsync(string text) => UntilAsync(() => Output.Contains(text, StringComparison.Ordinal));
+    public Task UntilOutputAsync(string text) => UntilAsync(() => Output.Contains(text, StringComparison.Ordinal), $"it prints '{text}'");
 
-    /// <summary>The last lines of its output.</summary>
+    /// <summary>The last lines of each stream.</summary>
     public string Tail(int lines) => output.Text(lines);
 
     /// <summary>Writes to its standard input.</summary>
@@ -165,7 +170,15 @@ internal sealed partial class LutraProcess : IDisposable
     public void Dispose()
     {
         Kill();
+        Ended?.Invoke(this);
         process.Dispose();
+    }
+
+    // The last lines of a process may be read after its exit.
+    private async Task<bool> HoldsAtEndAsync(Func<bool> holds, string condition)
+    {
+        await ExitedAsync(TimeSpan.FromMinutes(1));
+        return holds() ? true : throw new InvalidOperationException($"The process exited with {ExitCode} before {condition}\n{Output}");
     }
 
     private void Signal(int signal)

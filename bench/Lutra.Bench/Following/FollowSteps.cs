@@ -37,9 +37,10 @@ internal static class FollowSteps
     {
         using var http = new HttpClient { BaseAddress = follower.Url(0), Timeout = StepTimeout };
         var (node, started) = (follower.Processes[0], Stopwatch.GetTimestamp());
-        for (var printed = node.Output.Length; !node.HasExited && Stopwatch.GetElapsedTime(started) < StepTimeout; await Task.Delay(100))
+        var printed = node.StandardError.Length;
+        for (; !node.HasExited && Stopwatch.GetElapsedTime(started) < StepTimeout; await Task.Delay(100))
         {
-            if (printsLog && node.Output[printed..] is { Length: > 0 } lines)
+            if (printsLog && node.StandardError[printed..] is { Length: > 0 } lines)
             {
                 printed += lines.Length;
                 await Console.Error.WriteLineAsync(lines.Trim());

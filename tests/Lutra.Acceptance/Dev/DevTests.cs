@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 
 namespace Lutra.Acceptance.Dev;
@@ -33,25 +32,28 @@ public sealed partial class DevTests : IDisposable
     {
         dev = LutraProcess.Start("dev", "--dir", folder);
         await InsistAsync("put name otter", "OK");
-        await UntilAsync(() => LeaderIn(Lines()) > 0);
+        await dev.UntilAsync(() => LeaderIn(Lines()) > 0);
         var leader = LeaderIn(Lines());
 
         var cutAt = Lines().Length;
         await SayAsync($"cut {leader}");
-        await UntilAsync(() => LeaderIn(Lines()[cutAt..]) is > 0 and var other && other != leader);
+        await dev.UntilAsync(() => LeaderIn(Lines()[cutAt..]) is > 0 and var other && other != leader);
         await InsistAsync("put name seal", "OK");
 
         var before = Lines().Length;
         await SayAsync($"heal {leader}");
-        await UntilAsync(() => Lines()[before..].Any(line => line.StartsWith($"node {leader} ", StringComparison.Ordinal) && line.Contains("Follower", StringComparison.Ordinal) && line.EndsWith("ok", StringComparison.Ordinal)));
+        await dev.UntilAsync(() => Lines()[before..].Any(line => line.StartsWith($"node {leader} ", StringComparison.Ordinal)
+            && line.Contains("Follower", StringComparison.Ordinal) && line.EndsWith("ok", StringComparison.Ordinal)));
 
         await SayAsync("add");
-        await UntilAsync(() => Lines().Any(line => line.StartsWith("node 4 ", StringComparison.Ordinal) && line.Contains("Follower", StringComparison.Ordinal)));
+        await dev.UntilAsync(() => Lines().Any(line => line.StartsWith("node 4 ", StringComparison.Ordinal)
+            && line.Contains("Follower", StringComparison.Ordinal)));
         await InsistAsync($"remove {leader}", $"Node {leader} was removed from the cluster.");
 
         // The status lines continue after a removal.
         await SayAsync("kill 4");
-        await UntilAsync(() => Lines().Any(line => line.StartsWith("node 4 ", StringComparison.Ordinal) && line.Contains("stopped", StringComparison.Ordinal)));
+        await dev.UntilAsync(() => Lines().Any(line => line.StartsWith("node 4 ", StringComparison.Ordinal)
+            && line.Contains("stopped", StringComparison.Ordinal)));
         await SayAsync("start 4");
         await InsistAsync("get name", "name = seal");
         await SayAsync("members\nexit");
@@ -60,7 +62,7 @@ public sealed partial class DevTests : IDisposable
         Assert.Contains(Lines(), line => line.StartsWith("  Node 4:", StringComparison.Ordinal));
     }
 
-    private string[] Lines() => dev.Output.Split('\n');
+    private string[] Lines() => dev.ArrivedLines;
 
     private static int LeaderIn(IEnumerable<string> lines) =>
         lines.Select(line => Leader().Match(line)).Where(found => found.Success).Select(found => int.Parse(found.Groups[1].ValueSpan)).LastOrDefault();
@@ -76,17 +78,8 @@ public sealed partial class DevTests : IDisposable
             Assert.True(tries < 20, dev.Output);
             var before = Lines().Length;
             await SayAsync(line);
-            await UntilAsync(() => Lines()[before..] is var said && ((isDone = said.Contains(answer)) || said.Any(each => each.StartsWith("Error: ", StringComparison.Ordinal))));
-        }
-    }
-
-    private async Task UntilAsync(Func<bool> holds)
-    {
-        var started = Stopwatch.GetTimestamp();
-        while (!holds())
-        {
-            Assert.False(dev.HasExited || Stopwatch.GetElapsedTime(started) > Soon, dev.Output);
-            await Task.Delay(20);
+            await dev.UntilAsync(() => Lines()[before..] is var said
+                && ((isDone = said.Contains(answer)) || said.Any(each => each.StartsWith("Error: ", StringComparison.Ordinal))));
         }
     }
 

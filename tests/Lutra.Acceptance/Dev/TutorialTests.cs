@@ -67,7 +67,7 @@ public sealed partial class TutorialTests : IDisposable
             }
 
             // Lines about the state of the nodes come in between.
-            int Find() => Array.IndexOf(dev.Output.Split('\n'), line, devLinesRead);
+            int Find() => Array.IndexOf(dev.ArrivedLines, line, devLinesRead);
             var started = Stopwatch.GetTimestamp();
             while (Find() < 0)
             {

@@ -18,8 +18,7 @@ public sealed class FailoverTests
         for (var number = 5; number < 10; number++)
         {
             // The write in flight when the leader died may be done or not. The next one overwrites it in either case.
-            while ((await all.RunAsync("put", "failover", $"{number}")).ExitCode != 0)
-                await Task.Yield();
+            await Poll.ValueAsync(() => all.RunAsync("put", "failover", $"{number}"), run => run.ExitCode == 0);
         }
 
         var seen = -1;

@@ -77,8 +77,7 @@ public abstract class LibraryTests : IAsyncDisposable
     {
         var held = await client.Locks.AcquireAsync("shared mutex", Hold, Stop);
         using var other = etcdctl.Follow("lock", "shared mutex");
-        while ((await client.RangeAsync(Do.GetPrefix("shared mutex/"), cancellationToken: Stop)).Count < 2)
-            await Task.Yield();
+        await Poll.UntilAsync(async () => (await client.RangeAsync(Do.GetPrefix("shared mutex/"), cancellationToken: Stop)).Count >= 2);
         Assert.Null(await client.Locks.TryAcquireAsync("shared mutex", Hold, Stop));
         await held.DisposeAsync();
         Assert.StartsWith("shared mutex/", await other.LineAsync(), StringComparison.Ordinal);

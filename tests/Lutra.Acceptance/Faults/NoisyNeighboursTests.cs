@@ -21,6 +21,6 @@ public sealed class NoisyNeighboursTests
         await run.ExitedAsync(TimeSpan.FromSeconds(seconds + 300));
 
         Assert.True(run.ExitCode == 0, run.Output);
-        new Figures("noisy-neighbours", seed).Tell(run.Output.Trim().Split('\n')[^1]);
+        new Figures("noisy-neighbours", seed).Tell(run.StandardOutput.Trim().Split('\n')[^1]);
     }
 }

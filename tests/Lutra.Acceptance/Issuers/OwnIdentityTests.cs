@@ -52,7 +52,7 @@ public sealed class OwnIdentityTests : IAsyncLifetime
         await holder.WriteAsync("holding\n");
         await holder.UntilOutputAsync("holding");
         var waiter = folder.Add(LutraProcess.Under(job, "lock", "shop/deploy", "--ttl=20", "--", "true"));
-        await Poll.UntilAsync(() => Task.FromResult(holder.HasExited || new FileInfo($"{folder.Path}/runs").Length >= 9), 3);
+        await Poll.UntilAsync(() => holder.HasExited || new FileInfo($"{folder.Path}/runs").Length >= 9);
         Assert.False(holder.HasExited || waiter.HasExited, folder.Story);
 
         holder.EndInput();

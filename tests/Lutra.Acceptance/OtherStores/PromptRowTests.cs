@@ -43,7 +43,7 @@ public sealed class PromptRowTests : IDisposable
         await node.UntilOutputAsync("This node is the leader");
         await node.WriteAsync("put name KnociDB\n");
         await node.UntilOutputAsync("\nTicket 1: Success (revision ");
-        Assert.True(node.Output.IndexOf("\nTicket 1\n", StringComparison.Ordinal) is > 0 and var ticket && ticket < node.Output.IndexOf("Ticket 1: Success", StringComparison.Ordinal));
+        Assert.Matches("(?ms)^Ticket 1$.*^Ticket 1: Success", node.StandardOutput);
     }
 
     [Fact]

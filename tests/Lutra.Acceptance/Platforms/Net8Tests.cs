@@ -38,9 +38,7 @@ public sealed class Net8Tests
         await web.UntilOutputAsync("Application started");
 
         using var http = new HttpClient { BaseAddress = new Uri(url) };
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(3));
-        while (await http.GetStringAsync("setting") != "elected")
-            await Task.Delay(20, patience.Token);
+        await Poll.ValueAsync(() => http.GetStringAsync("setting"), setting => setting == "elected");
         foreach (var (path, expected) in new[] { ("runtime", "8"), ("visit", "x"), ("protect", "secret"), ("cache", "otter"), ("watch", "300000"), ("health", "Healthy") })
             Assert.Equal(expected, await http.GetStringAsync(path));
         Assert.Equal(("false", "7"), (await http.GetStringAsync("update"), await http.GetStringAsync("sum")));

@@ -37,8 +37,10 @@ public sealed class S3BackupTests
         await writing.CancelAsync();
         var count = await written;
         var revision = (await cluster.Client.PutAsync("last", "otter")).Revision.Value;
-        await Poll.UntilAsync(async () => (await IntervalsAsync(variables)).Any(interval => (long)interval!["to"]!["revision"]! == revision), timeoutMinutes: 3);
-        await Poll.UntilAsync(async () => !(await LutraProcess.LineAsync("doctor", endpoints)).Contains("backup", StringComparison.Ordinal), timeoutMinutes: 3);
+        await Poll.UntilAsync(async () =>
+            (await IntervalsAsync(variables)).Any(interval => (long)interval!["to"]!["revision"]! == revision));
+        await Poll.UntilAsync(async () =>
+            !(await LutraProcess.LineAsync("doctor", endpoints)).Contains("backup", StringComparison.Ordinal));
         for (var node = 0; node < cluster.Nodes; node++)
             cluster.Process(node).Kill();
 
@@ -70,7 +72,7 @@ public sealed class S3BackupTests
         using var minio = await Minio.StartAsync(hasTls: true);
         var trust = $"AWS_CA_BUNDLE={minio.CaFile}";
         await using var cluster = await RealCluster.StartAsync(1, [.. minio.With(trust), .. LutraProcess.Program], $"--backup-to={Url}");
-        await Poll.UntilAsync(async () => (await IntervalsAsync(minio.With(trust))).Count == 1, timeoutMinutes: 3);
+        await Poll.UntilAsync(async () => (await IntervalsAsync(minio.With(trust))).Count == 1);
 
         await FailsAsync("set AWS_CA_BUNDLE", Url);
         await FailsAsync("The bucket does not exist", "s3://missing", trust);
@@ -101,6 +103,6 @@ public sealed class S3BackupTests
     }
 
     private static Task UntilAsync(string text, params string[] command) => Poll.UntilAsync(
-        async () => string.Join(' ', (await LutraProcess.LineAsync(command)).Split(default(char[]), StringSplitOptions.RemoveEmptyEntries)).Contains(text, StringComparison.Ordinal),
-        timeoutMinutes: 3);
+        async () => string.Join(' ', (await LutraProcess.LineAsync(command)).Split(default(char[]), StringSplitOptions.RemoveEmptyEntries))
+            .Contains(text, StringComparison.Ordinal));
 }

@@ -51,8 +51,7 @@ public sealed class SeaweedTests : IDisposable
             await export.ExitedAsync(TimeSpan.FromMinutes(3));
             Assert.DoesNotContain("in order", export.Output, StringComparison.Ordinal);
             return export.ExitCode == 0 && export.Output.Contains(value, StringComparison.Ordinal);
-        },
-        timeoutMinutes: 3);
+        });
 
     private async Task<Uri> StartAsync(ProcessFolder folder)
     {

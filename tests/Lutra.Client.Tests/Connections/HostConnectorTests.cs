@@ -50,8 +50,7 @@ public sealed class HostConnectorTests
     {
         using var stop = new CancellationTokenSource();
         var race = RaceAsync(TimeSpan.FromMilliseconds(1), stop.Token, (First, Outcome.Silent), (Second, Outcome.Silent));
-        while (made.Count < 2)
-            await Task.Yield();
+        await Poll.UntilAsync(() => made.Count >= 2);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => race);
     }

@@ -23,7 +23,7 @@ public sealed class OperatingTests
         Assert.NotEqual(0, await client.SnapshotAsync().CountAsync());
         using var http = new HttpClient { BaseAddress = new Uri($"http://{addresses[0]}") };
         Assert.Contains("<html", await http.GetStringAsync("/console"), StringComparison.Ordinal);
-        var cluster = await UntilAsync(
+        var cluster = await Poll.ValueAsync(
             () => http.GetFromJsonAsync<JsonElement>("/doctor/cluster"),
             report => report.GetProperty("members").EnumerateArray().Count(member => member.TryGetProperty("report", out _)) == 3);
 
@@ -69,15 +69,7 @@ public sealed class OperatingTests
         await HealthAsync(hosts[0], HealthStatus.Unhealthy);
     }
 
-    private static Task<HealthReportEntry> HealthAsync(IHost host, HealthStatus expected) =>
-        UntilAsync(async () => (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["lutra"], entry => entry.Status == expected);
-
-    private static async Task<T> UntilAsync<T>(Func<Task<T>> read, Func<T, bool> holds)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        T value;
-        while (!holds(value = await read()))
-            await Task.Delay(50, timeout.Token);
-        return value;
-    }
+    private static Task<HealthReportEntry> HealthAsync(IHost host, HealthStatus expected) => Poll.ValueAsync(
+        async () => (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["lutra"],
+        entry => entry.Status == expected);
 }

@@ -107,8 +107,8 @@ public sealed class DamagedTableTests : IDisposable
         await using var node = await StartAsync(segmentBytes);
         for (var key = 0; key < Keys; key++)
             await node.PutAsync($"key {key:000}", Incompressible.Text(1000));
-        while (untilLogIsCut && (await node.ReportAsync(TimeSpan.FromMinutes(1))).State is not { LogStartIndex: > 0 })
-            await Task.Yield();
+        if (untilLogIsCut)
+            await Poll.UntilAsync(async () => (await node.ReportAsync(TimeSpan.FromMinutes(1))).State is { LogStartIndex: > 0 });
     }
 
     private async Task DamageTablesAsync()

@@ -39,8 +39,6 @@ public sealed class ScalingTests : IAsyncLifetime
             Assert.Equal("otter"u8.ToArray(), (await node!.GetAsync("name"))!.Value.ToArray());
     }
 
-    private static Task UntilAsync(Func<Task<bool>> condition) => Poll.UntilAsync(condition, timeoutMinutes: 2);
-
     private async Task DeployAsync(int replicas, string secret)
     {
         var surplus = StopFromAsync(replicas);
@@ -48,7 +46,7 @@ public sealed class ScalingTests : IAsyncLifetime
         {
             await (nodes[index]?.StopAsync() ?? Task.CompletedTask);
             var node = await StartAsync(index, replicas, secret);
-            await UntilAsync(() => Task.FromResult(node.Standing is { Role: NodeRole.Follower or NodeRole.Leader, LeaderMember: not 0 }));
+            await Poll.UntilAsync(() => node.Standing is { Role: NodeRole.Follower or NodeRole.Leader, LeaderMember: not 0 });
         }
 
         await surplus;
@@ -57,8 +55,9 @@ public sealed class ScalingTests : IAsyncLifetime
 
     private Task StopFromAsync(int index) => Task.WhenAll(nodes.Skip(index).Select(node => node?.StopAsync() ?? Task.CompletedTask));
 
-    private Task UntilVotersAsync(int count) =>
-        UntilAsync(async () => (await nodes[0]!.MembersAsync()).Members is var members && members.Length == count && !members.Any(member => member.IsLearner) && members.Any(member => member.IsLeader));
+    private Task UntilVotersAsync(int count) => Poll.ValueAsync(
+        async () => (await nodes[0]!.MembersAsync()).Members,
+        members => members.Length == count && !members.Any(member => member.IsLearner) && members.Any(member => member.IsLeader));
 
     private async Task<LutraNode> StartAsync(int index, int replicas, string secret) => nodes[index] = await LutraNode.StartAsync(new LutraNodeOptions
     {

@@ -103,8 +103,7 @@ public sealed class RestartTests : IDisposable
         Assert.Contains("secret", await client.Http.GetStringAsync("/snapshot?consistency=local"), StringComparison.Ordinal);
 
         client.Http.DefaultRequestHeaders.Authorization = null;
-        while (first.Node.TimeWithoutLeader.TotalMilliseconds < 5 * first.Node.Options.ElectionTimeoutMillis)
-            await Task.Yield();
+        await Poll.UntilAsync(() => first.Node.TimeWithoutLeader.TotalMilliseconds >= 5 * first.Node.Options.ElectionTimeoutMillis);
         const string Login = "/etcdserverpb.Auth/Authenticate";
         Assert.Equal(3, (await client.TryAsync(Login, new Pb.AuthenticateRequest { Name = "root", Password = "wrong" })).Status);
         var login = await client.CallAsync<Pb.AuthenticateResponse>(
@@ -138,11 +137,7 @@ public sealed class RestartTests : IDisposable
     }
 
     // A node answers nobody before it has opened its folder.
-    private static async Task OpenedAsync(ServedNode node)
-    {
-        while (node.Node.Standing is null)
-            await Task.Yield();
-    }
+    private static Task OpenedAsync(ServedNode node) => Poll.UntilAsync(() => node.Node.Standing is not null);
 
     // A slow machine may change its leader meanwhile, so requests with an unknown outcome are repeated.
     private static async Task SurelyAsync(Func<Task> write)

@@ -194,7 +194,6 @@ public sealed class CoordinationTests : IAsyncLifetime
     private async Task CountAsync(string prefix, int expected)
     {
         var count = new RangeOperation(KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)), CountOnly: true);
-        while ((await Client.RangeAsync(count, cancellationToken: Stop)).Count != expected)
-            await Task.Yield();
+        await Poll.UntilAsync(async () => (await Client.RangeAsync(count, cancellationToken: Stop)).Count == expected);
     }
 }

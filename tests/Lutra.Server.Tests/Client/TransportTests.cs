@@ -201,8 +201,7 @@ public sealed class TransportTests : IAsyncLifetime
             Assert.Equal(1, await WatchesAsync());
         }
 
-        while (await WatchesAsync() > 0)
-            await Task.Yield();
+        await Poll.ValueAsync(WatchesAsync, watches => watches == 0);
         using var mine = CancellationTokenSource.CreateLinkedTokenSource(Stop);
         await using var other = client.WatchAsync(new WatchOperation(KeyRange.All), mine.Token).GetAsyncEnumerator(mine.Token);
         Assert.True(await other.MoveNextAsync());

@@ -93,8 +93,7 @@ public sealed class ConnectionTests : IAsyncLifetime
                 Assert.Equal(put.Header.Revision, (await stream.ReadAsync<Pb.WatchResponse>())!.Events.Single().Kv.ModRevision);
             foreach (var stream in opened)
                 stream.Dispose();
-            while ((await Served.Node.ReportAsync(TimeSpan.FromMinutes(2))).State!.Watches > 0)
-                await Task.Yield();
+            await Poll.UntilAsync(async () => (await Served.Node.ReportAsync(TimeSpan.FromMinutes(2))).State!.Watches == 0);
         }
 
         static async Task<GrpcStream> WatchAsync(GrpcClient client)

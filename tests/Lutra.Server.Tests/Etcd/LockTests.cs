@@ -31,8 +31,8 @@ public sealed class LockTests(EtcdNode node) : IClassFixture<EtcdNode>
 
         async Task WaitersAsync(int count)
         {
-            while ((await node.Node.RangeAsync(new RangeOperation(KeyRange.Prefix(name.Memory), CountOnly: true))).Count < count)
-                await Task.Yield();
+            await Poll.UntilAsync(async () =>
+                (await node.Node.RangeAsync(new RangeOperation(KeyRange.Prefix(name.Memory), CountOnly: true))).Count >= count);
         }
     }
 
@@ -44,8 +44,8 @@ public sealed class LockTests(EtcdNode node) : IClassFixture<EtcdNode>
         var lease = await GrantAsync();
         var holder = await node.Node.RangeAsync(new RangeOperation(KeyRange.Prefix(name.Memory)));
         var waiting = node.Client.TryAsync("/v3lockpb.Lock/Lock", new Pb.LockRequest { Name = name, Lease = lease });
-        while ((await node.Node.RangeAsync(new RangeOperation(KeyRange.Prefix(name.Memory), CountOnly: true))).Count < 2)
-            await Task.Yield();
+        await Poll.UntilAsync(async () =>
+            (await node.Node.RangeAsync(new RangeOperation(KeyRange.Prefix(name.Memory), CountOnly: true))).Count >= 2);
         await node.Node.RevokeLeaseAsync(lease);
         await node.DeleteAsync(System.Text.Encoding.UTF8.GetString(holder.KeyValues[0].Key.Span));
         Assert.Equal((2, "mutex: session is expired"), ((await waiting).Status, (await waiting).Message));

@@ -255,8 +255,7 @@ public sealed class WatchTests(EtcdNode node) : IClassFixture<EtcdNode>
         stream.Dispose();
 
         // Watches of earlier tests may still be ending.
-        while (await CountAsync() > 0)
-            await Task.Yield();
+        await Poll.ValueAsync(CountAsync, watches => watches == 0);
 
         async Task<int> CountAsync() => (await node.Node.ReportAsync(TimeSpan.FromMinutes(2))).State!.Watches;
     }

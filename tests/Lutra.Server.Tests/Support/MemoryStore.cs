@@ -19,11 +19,7 @@ internal sealed class MemoryStore : ILutraClient
     public Task Gate { get; set; } = Task.CompletedTask;
 
     /// <summary>Completes when this many reads wait for <see cref="Gate"/>.</summary>
-    public async Task Waiting(int reads)
-    {
-        while (Volatile.Read(ref arrived) < reads)
-            await Task.Yield();
-    }
+    public Task Waiting(int reads) => Poll.UntilAsync(() => Volatile.Read(ref arrived) >= reads);
 
     public NodeStatus Status { get; set; } = new(
         "1", "00000000000000aa", "00000000000000cc", "lutra", NodeRole.Leader, 3, "1", "localhost:2379", 9, 8, 10, new Revision(1), default, 1, "0.1.0",

@@ -132,16 +132,7 @@ internal sealed class EtcdSite : IDisposable
         UntilAsync($"{method} succeeds at {url}", async () => await CallAsync(url, method, request) is not null);
 
     /// <summary>Fails with the output of all programs.</summary>
-    public async Task UntilAsync(string expected, Func<Task<bool>> holds)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(TimeoutMinutes));
-        while (!await holds())
-        {
-            if (timeout.IsCancellationRequested)
-                Assert.Fail($"Timed out waiting until {expected}.\n{folder.Story}");
-            await Task.Delay(100, CancellationToken.None);
-        }
-    }
+    public Task UntilAsync(string expected, Func<Task<bool>> holds) => Poll.UntilAsync(holds, () => folder.Story, expected);
 
     public void Dispose()
     {
