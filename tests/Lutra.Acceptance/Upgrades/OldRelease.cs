@@ -110,11 +110,11 @@ internal sealed class OldRelease
     private static async Task<string?> RunAsync(string program, params string[] arguments)
     {
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
-        // The build must not inherit the settings of a surrounding "dotnet test", nor leave build servers that keep the output open.
+        // The build must not inherit the settings of a surrounding "dotnet test", nor leave MSBuild nodes that keep the output open.
         foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("MSBuild", StringComparison.OrdinalIgnoreCase)).ToArray())
             start.Environment.Remove(name);
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
-        start.Environment["UseSharedCompilation"] = "false";
+        start.Environment["DOTNET_TieredPGO"] = "0"; // The compiler ends before profiling it pays off.
         using var process = Process.Start(start)!;
         var errors = process.StandardError.ReadToEndAsync();
         var output = await process.StandardOutput.ReadToEndAsync();
