@@ -8,6 +8,7 @@ public sealed class ReleaseScriptTests : IDisposable
     public ReleaseScriptTests()
     {
         checkout.Fake("bin/dotnet", "echo 1.1.0");
+        checkout.Fake("bin/apt-get");
         checkout.Fake("bin/tar", ": >$2");
         checkout.Fake("pack", "mkdir -p $2/lutra-lab-1.1.0; : >$2/SHA256SUMS; : >$2/Lutra.nupkg");
         Tag("# Changes\n\n## 1.1.0\nNew.\n\n## 1.0.0\nOld.\n");
@@ -30,6 +31,9 @@ public sealed class ReleaseScriptTests : IDisposable
     public async Task What_is_not_ready_is_refused()
     {
         await AssertRefusedAsync("v1.2.0", "has version 1.1.0");
+        checkout.Fake("bin/apt-get", "echo 'Inst libssl-dev [3.0.1] (3.0.2 Debian)'; echo 'Conf libssl-dev (3.0.2 Debian)'");
+        Tag("## 1.1.0\nNew.\n");
+        await AssertRefusedAsync("v1.1.0", "newest versions first: apt-get install libssl-dev");
         checkout.Write("new", "");
         await AssertRefusedAsync("v1.1.0", "not committed");
         Tag("## 1.1.0\nNot released yet.\n");
