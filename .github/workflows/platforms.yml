@@ -33,7 +33,7 @@ jobs:
       - name: Start three nodes, write and read
         run: |
           printf 'put name otter\nget name\nexit\n' | ${{ matrix.lutra }} dev | tee dev.log
-          grep -q '^otter' dev.log
+          grep -q '^name = otter' dev.log
       - name: Install the tool
         if: ${{ !cancelled() }}
         run: |
