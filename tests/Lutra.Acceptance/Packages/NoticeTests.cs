@@ -26,10 +26,12 @@ public sealed class NoticeTests
     }
 
     [Fact]
-    public async Task The_site_has_the_notices_of_its_template() => Assert.Contains(
-        "Permission is hereby granted",
-        await LutraProcess.SucceedAsync("tar", "-xzOf", PackageFolder.File("lutra-*-site.tar.gz"), "./notices.txt"),
-        StringComparison.Ordinal);
+    public async Task The_site_has_the_notices_of_its_scripts_and_styles()
+    {
+        var notices = await LutraProcess.SucceedAsync("tar", "-xzOf", PackageFolder.File("lutra-*-site.tar.gz"), "./notices.txt");
+        foreach (var text in (string[])["lunr/lunr.js", "Bootstrap Icons", "Permission is hereby granted"])
+            Assert.Contains(text, notices, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void The_SBOM_names_the_packages_of_the_program_the_runtime_and_the_system_libraries()
