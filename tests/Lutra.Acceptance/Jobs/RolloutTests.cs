@@ -134,6 +134,16 @@ public sealed class RolloutTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_program_that_cannot_be_started_again_fails_the_change()
+    {
+        var replica = (await StartAsync(1))[0];
+        await site.RunAsync("chmod -x server");
+        await SetAsync("new");
+        await EndsAsync(replica, 126);
+        Assert.Contains("could not be started: Permission denied", await StatusAsync(3), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_replica_that_never_became_ready_fails_the_rollout_and_takes_the_correction()
     {
         Start(1, "--check '[ $V = new ]' --check-timeout 3");
