@@ -68,13 +68,7 @@ public sealed partial class TutorialTests : IDisposable
 
             // Lines about the state of the nodes come in between.
             int Find() => Array.IndexOf(dev.ArrivedLines, line, devLinesRead);
-            var started = Stopwatch.GetTimestamp();
-            while (Find() < 0)
-            {
-                Assert.True(Stopwatch.GetElapsedTime(started) < Timeout, $"The page shows \"{line}\". The output was:\n{dev.Output}");
-                await Task.Delay(20);
-            }
-
+            await Poll.UntilAsync(() => Find() >= 0, () => $"The page shows \"{line}\". The output was:\n{dev.Output}");
             devLinesRead = Find() + 1;
         }
     }

@@ -212,8 +212,7 @@ public sealed class EverydayCommandTests : IAsyncLifetime
 
         Environment.SetEnvironmentVariable("VISUAL", $"echo open > '{file}'; while [ -e '{file}' ]; do sleep 0.02; done; echo mine >");
         var editing = RunAsync(4, "edit a");
-        while (new FileInfo(file).Length == 0 && !editing.IsCompleted)
-            await Task.Delay(10);
+        await Poll.UntilAsync(() => new FileInfo(file).Length > 0 || editing.IsCompleted);
         await Node.PutAsync("a", "theirs");
         File.Delete(file);
         var kept = (await editing).Split("kept in ")[1];

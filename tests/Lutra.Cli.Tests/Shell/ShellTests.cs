@@ -147,9 +147,7 @@ public sealed class ShellTests : IAsyncLifetime
         await node.PutAsync("b", "0");
         await node.PutAsync("an", "otter");
         await node.DeleteAsync("an");
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(120));
-        while (said.All.Length < 3)
-            await Task.Delay(5, limit.Token);
+        await Poll.UntilAsync(() => said.All.Length >= 3, () => string.Join('\n', said.All));
         Assert.Equal(["[1] an = otter (revision 3)", "[1] an deleted (revision 4)"], said.All[1..]);
         Assert.Equal(ExitCode.Ok, await interpreter.RunAsync("unwatch 1", CancellationToken.None));
         Assert.Equal(ExitCode.NotFound, await interpreter.RunAsync("unwatch 1", CancellationToken.None));

@@ -114,9 +114,7 @@ public sealed class RestUsersTests(AuthNode node) : IClassFixture<AuthNode>
     {
         const string Largest = "\"name\":\"Largest\",\"text\":\"m/ 100 %.\"";
         await node.Node.PutAsync(new PutOperation("m/1"u8.ToArray(), new byte[1000]));
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (!(await ReportAsync("root")).Contains(Largest, StringComparison.Ordinal))
-            await Task.Delay(100, patience.Token);
+        await Poll.ValueAsync(() => ReportAsync("root"), report => report.Contains(Largest, StringComparison.Ordinal));
         Assert.Contains(Largest, await ReportAsync("reader"), StringComparison.Ordinal);
         Assert.DoesNotContain("m/", await ReportAsync("writer"), StringComparison.Ordinal);
 
