@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using Lutra.Client;
 using Lutra.Server;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
@@ -95,7 +94,7 @@ public sealed class CacheBudgetTests : IAsyncLifetime
     public async Task Metrics_show_lookups_size_and_a_limit_that_follows_the_quota_of_a_server()
     {
         await using var server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = address });
-        await using var client = LutraClient.Connect(address);
+        await using var client = PatientClient.Connect(address);
         await using var replica = new CacheReplica(client, options => options.Prefix = "measured/");
         var seen = new ConcurrentDictionary<string, long>();
         using var listener = new MeterListener();

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Lutra.Client;
 using Lutra.Extensions.Tests.Support;
 using Lutra.Server;
 
@@ -38,7 +37,7 @@ public sealed class LayeredCacheTests
         var address = $"localhost:{LoopbackPorts.Next()}";
         await using var node = await LutraNode.StartInMemoryAsync();
         await using var server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = address });
-        await using var remote = LutraClient.Connect(address);
+        await using var remote = PatientClient.Connect(address);
         var client = new LaggingClient(isRemote ? remote : node);
         await using var replica = new CacheReplica(client);
         await using var view = await client.ViewAsync("prices/");

@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using System.Text.Json;
-using Lutra.Client;
 using Lutra.Extensions.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -18,7 +17,7 @@ public sealed class OperatingTests
         var hosts = await replicas.StartAsync((at, builder) => builder.Configuration["Lutra:ClientAddress"] = addresses[at]);
         await HealthAsync(hosts[0], HealthStatus.Healthy);
 
-        await using var client = LutraClient.Connect(addresses[0]!);
+        await using var client = PatientClient.Connect(addresses[0]!);
         await client.PutAsync("name", "otter");
         Assert.NotEqual(0, await client.SnapshotAsync().CountAsync());
         using var http = new HttpClient { BaseAddress = new Uri($"http://{addresses[0]}") };

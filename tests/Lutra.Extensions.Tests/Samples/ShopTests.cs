@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Lutra.Client;
 
 namespace Lutra.Extensions.Tests.Samples;
 
@@ -205,10 +204,14 @@ public sealed class ShopTests : IDisposable
 
     private async Task VotersAsync(int voters, int members)
     {
-        await using var client = LutraClient.Connect(clients[0]);
-        using var timeout = new CancellationTokenSource(Patience);
-        while ((await client.MembersAsync()).Members is var all && (all.Count(member => !member.IsLearner), all.Length) != (voters, members))
-            await Task.Delay(100, timeout.Token);
+        await using var client = PatientClient.Connect(clients[0]);
+        await Poll.ValueAsync(CountAsync, counts => counts == (voters, members));
+
+        async Task<(int Voters, int Members)> CountAsync()
+        {
+            var all = (await client.MembersAsync()).Members;
+            return (all.Count(member => !member.IsLearner), all.Length);
+        }
     }
 
     // An order in flight to the killed replica has an unknown outcome. It can be repeated, because it only sets a key.

@@ -24,8 +24,7 @@ public sealed class RunningStore : IAsyncLifetime
         server = await LutraServer.StartAsync(Node, new LutraServerOptions { Address = "localhost:0" });
     }
 
-    public LutraClient Connect(LutraTransport transport = LutraTransport.Grpc) =>
-        new(new LutraClientOptions { Endpoints = Endpoints.ParseList(Address), Transport = transport });
+    public LutraClient Connect(LutraTransport transport = LutraTransport.Grpc) => PatientClient.Connect(Address, transport);
 
     public async ValueTask DisposeAsync()
     {

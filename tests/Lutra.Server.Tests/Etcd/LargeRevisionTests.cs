@@ -58,7 +58,7 @@ public sealed class LargeRevisionTests(EtcdNode node) : IClassFixture<EtcdNode>
     public async Task In_a_program_it_is_one_batch_unless_parts_are_allowed(LutraTransport? transport, bool allowsPartial)
     {
         var watch = await DeleteAsync() with { AllowPartialRevisions = allowsPartial };
-        await using var remote = new LutraClient(new LutraClientOptions { Endpoints = [new Uri($"http://{node.Served.Address}")], Transport = transport ?? default });
+        await using var remote = PatientClient.Connect(node.Served.Address, transport ?? default);
         ILutraClient store = transport is null ? node.Node : remote;
 
         var batches = await store.WatchAsync(watch).Where(batch => !batch.Events.IsEmpty).TakeWhile(batch => batch.Events[0].IsDelete).ToListAsync();

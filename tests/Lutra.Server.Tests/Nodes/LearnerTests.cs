@@ -64,7 +64,7 @@ public sealed class LearnerTests : IAsyncLifetime
             Assert.Equal((LutraError.Unavailable, new LeaderHint("1", leader.Address)), (refused.Error, refused.Leader));
         }
 
-        await using var client = LutraClient.Connect($"{learner.Address},{leader.Address}");
+        await using var client = PatientClient.Connect($"{learner.Address},{leader.Address}");
         Assert.Equal(new Revision(2), (await client.PutAsync("name", "otter", cancellationToken: Stop)).Revision);
     }
 }

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
-using Lutra.Client;
 using Lutra.Server.Tests.Support;
 
 namespace Lutra.Server.Tests.Nodes;
@@ -144,7 +143,7 @@ public sealed class LeaseAndWatchTests : IAsyncLifetime
     [Fact]
     public async Task The_client_watches_and_renews_leases_like_the_node()
     {
-        await using var client = LutraClient.Connect(node!.Address);
+        await using var client = PatientClient.Connect(node!.Address);
         var granted = await client.GrantLeaseAsync(60, cancellationToken: Stop);
         await using var watch = client.WatchAsync(new WatchOperation(KeyRange.All, ReturnPrevious: true), Stop).GetAsyncEnumerator(Stop);
         Assert.True(await watch.MoveNextAsync());
