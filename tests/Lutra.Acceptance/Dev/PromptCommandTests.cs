@@ -35,6 +35,19 @@ public sealed class PromptCommandTests
     }
 
     [Fact]
+    public async Task The_shell_works_in_a_terminal_without_a_writable_home_directory()
+    {
+        Tools.Require("script");
+        await using var cluster = await RealCluster.StartAsync(1);
+        var command = $"'{string.Join("' '", LutraProcess.Program)}' shell {cluster.Address(0)}";
+        using var shell = LutraProcess.Run(
+            ["env", "-u", "XDG_DATA_HOME", "-u", "LUTRA_HISTORY", "HOME=/dev/null", "TERM=xterm", "script", "-qec", command, "/dev/null"]);
+        await shell.WriteAsync("put name otter\nexit\n");
+        await shell.ExitedAsync(TimeSpan.FromMinutes(2));
+        Assert.Equal((0, "otter"), (shell.ExitCode, (await cluster.Client.GetAsync("name"))?.Text()));
+    }
+
+    [Fact]
     public async Task Commands_run_as_the_user_of_the_shell_unless_they_name_servers()
     {
         await using var cluster = await RealCluster.StartAsync(1, "--bcrypt-cost=4");

@@ -46,7 +46,7 @@ internal sealed class History
     {
         if (Environment.GetEnvironmentVariable("LUTRA_HISTORY") is { } chosen)
             return chosen.Length == 0 ? null : chosen;
-        var folder = Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.Create);
+        var folder = Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify);
         return folder.Length == 0 ? null : Path.Combine(folder, "lutra", "history");
     }
 
