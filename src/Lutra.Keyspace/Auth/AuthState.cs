@@ -78,7 +78,8 @@ public sealed class AuthState
             return null;
         if (caller.AuthRevision < Revision || PasswordStamp.Is(caller.AuthRevision))
             return new Refusal(LutraError.AuthRevisionOld, "Users or roles were changed since this user logged in. Nothing was changed: log in again.");
-        return Users.ContainsKey(caller.Name!) ? null : Denied("The authenticated user no longer exists.");
+        return Users.ContainsKey(caller.Name!) ? null : Denied(
+            $"There is no user {caller.Name}. If that is the common name of a client certificate, add the user, or log in as another.");
     }
 
     /// <summary>Null if <paramref name="caller"/> may do everything.</summary>

@@ -50,6 +50,8 @@ public sealed class CertificateTests : IAsyncLifetime
         Assert.Equal((0, ""), await PutAsync(robot, "other", ("token", await node.Users.LoginAsync("root", "rootpw"))));
         using var stranger = Http(server, "stranger");
         Assert.Equal((7, "etcdserver: permission denied"), await PutAsync(stranger, "mine"));
+        using var refusal = await stranger.GetAsync("/key/mine");
+        Assert.Contains("There is no user stranger.", await refusal.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
