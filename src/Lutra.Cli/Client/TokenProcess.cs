@@ -26,7 +26,7 @@ internal sealed class TokenProcess(string command)
         using var writeEnd = pipe.ClientSafePipeHandle;
         using var reader = new StreamReader(pipe);
         var variables = new Dictionary<string, string> { [Variable] = "" };
-        var group = PosixSpawn.Start("/bin/sh", ["sh", "-c", Script, "sh", command], variables, writeEnd);
+        var group = PosixSpawn.Start(PosixSpawn.Shell, ["sh", "-c", Script, "sh", command], variables, writeEnd);
         pipe.DisposeLocalCopyOfClientHandle();
         try
         {

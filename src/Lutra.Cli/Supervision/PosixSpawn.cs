@@ -7,6 +7,8 @@ namespace Lutra.Cli.Supervision;
 /// <summary>Starts a program in a new process group, which <see cref="System.Diagnostics.Process"/> cannot do on Unix.</summary>
 internal static unsafe partial class PosixSpawn
 {
+    public const string Shell = "/bin/sh";
+
     private const short SetsGroup = 2;
     private const short ResetsSignals = 4;
     private const int UnknownFormat = 8;
@@ -35,8 +37,10 @@ internal static unsafe partial class PosixSpawn
             var error = Spawn(out var id, path, actions, attributes, arguments, environment);
 
             // A script without #!, which execvp gives to the shell too.
-            if (error == UnknownFormat && path != "/bin/sh")
-                return Start("/bin/sh", ["sh", path, .. words[1..]], variables, input);
+            if (error == UnknownFormat && path != Shell)
+                return Start(Shell, ["sh", path, .. words[1..]], variables, input);
+            if (error == Executable.NotFound && path == Shell)
+                throw new Win32Exception(error, $"There is no {Shell}.");
             Check(error);
             return new ProcessGroup(id);
         }

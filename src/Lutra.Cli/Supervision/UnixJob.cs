@@ -98,7 +98,7 @@ internal sealed class UnixJob : IJob
     {
         var succeeded = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (gate)
-            check = (PosixSpawn.Start("/bin/sh", ["sh", "-c", $"exec </dev/null >/dev/null; {line}"], variables, null), succeeded);
+            check = (PosixSpawn.Start(PosixSpawn.Shell, ["sh", "-c", $"exec </dev/null >/dev/null; {line}"], variables, null), succeeded);
         await ((Task)Task.WhenAny(succeeded.Task, Exited)).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         check.Group.Send(Signals.Kill);
         return succeeded.Task.IsCompleted && await succeeded.Task;

@@ -41,10 +41,13 @@ internal static class OsErrors
 
     private static bool IsNoSpace(int error) => OperatingSystem.IsWindows() ? WindowsCalls.IsNoSpace(error) : UnixCalls.IsNoSpace(error);
 
+    // In a container, the user often has no passwd entry.
+    private static string UserName() => Environment.UserName is "" ? $"{UnixCalls.UserId()}" : $"'{Environment.UserName}'";
+
     private static DiskException NoPermission(string path, string operation, Exception? inner) => new(
         path,
         operation,
-        $"permission denied for user '{Environment.UserName}', who needs read and write access to the directory and its contents",
+        $"permission denied for user {UserName()}, who needs read and write access to the directory and its contents",
         inner)
     {
         IsRefusal = true,

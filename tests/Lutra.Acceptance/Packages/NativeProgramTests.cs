@@ -81,6 +81,21 @@ public sealed class NativeProgramTests : IDisposable
     }
 
     [Fact]
+    public async Task Errors_name_the_missing_shell_and_the_user_id()
+    {
+        root.Copy(PackageFolder.File("lutra-*-linux-x64-static"), "lutra");
+        root.Write("etc/hosts", "127.0.0.1 localhost\n");
+        await root.PrepareAsync();
+        await folder.Add(root.Start("/lutra", "serve")).UntilOutputAsync("is the leader in term");
+
+        var withToken = await root.TryAsync("/lutra", "get", "name", "--token-command=true");
+        Assert.Contains("There is no /bin/sh", withToken.Output, StringComparison.Ordinal);
+        await LutraProcess.SucceedAsync("install", "-d", "-m", "755", $"{root.Volume}/foreign");
+        var refused = await root.TryAsync("/lutra", "serve", "--addr=localhost:2479", "--dir=foreign");
+        Assert.Contains("permission denied for user 54321,", refused.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_other_program_says_that_OpenSSL_is_missing_when_it_needs_it()
     {
         var program = PackageFolder.File("lutra-*-linux-x64");

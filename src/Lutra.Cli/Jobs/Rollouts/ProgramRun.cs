@@ -71,7 +71,7 @@ internal sealed class ProgramRun : IAsyncDisposable
         }
         catch (Win32Exception failure)
         {
-            return $"The program, or the shell for its check, could not be started: {failure.Message.TrimEnd('.')}.";
+            return $"The program or its check could not be started: {failure.Message.TrimEnd('.')}.";
         }
     }
 }
