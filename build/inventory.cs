@@ -81,11 +81,15 @@ internal sealed record Package(string Id, string Version, string Copyright, stri
                            || id.StartsWith("Microsoft.AspNetCore.App.Runtime.", StringComparison.Ordinal)
                        select $"{id}/{((string)download["version"]!).Split('[', ',')[1]}";
         var caches = assets["packageFolders"]!.AsObject().Select(folder => folder.Key).ToArray();
-        return
-        [
-            .. from path in libraries.Concat(runtimes).Order(StringComparer.Ordinal)
-               select Read(caches.Select(cache => Path.Combine(cache, path.ToLowerInvariant())).First(Directory.Exists)),
-        ];
+        var shipped = libraries.Where(library => !runtimes.Any(runtime => Replaces(runtime, library))).Concat(runtimes);
+        return [.. shipped.Order(StringComparer.Ordinal).Select(path => Read(FolderOf(path)))];
+
+        string FolderOf(string path) => caches.Select(cache => Path.Combine(cache, path.ToLowerInvariant())).First(Directory.Exists);
+
+        // The SDK leaves out a library of which the runtime has a newer version. Both are given as ID/VERSION.
+        bool Replaces(string runtime, string library) =>
+            Directory.EnumerateFiles(FolderOf(runtime), $"{library.Split('/')[0]}.dll", SearchOption.AllDirectories).Any()
+            && Version.Parse(library.Split('/', '-')[1]) < Version.Parse(runtime.Split('/')[^1]);
     }
 
     private static Package Read(string folder)

@@ -29,7 +29,7 @@ public sealed class NoticeTests
     public async Task The_site_has_the_notices_of_its_scripts_and_styles()
     {
         var notices = await LutraProcess.SucceedAsync("tar", "-xzOf", PackageFolder.File("lutra-*-site.tar.gz"), "./notices.txt");
-        foreach (var text in (string[])["lunr/lunr.js", "Bootstrap Icons", "Permission is hereby granted"])
+        foreach (var text in (string[])["highlight.js", "Permission is hereby granted", "Apache License", "MOZILLA PUBLIC LICENSE"])
             Assert.Contains(text, notices, StringComparison.Ordinal);
     }
 
@@ -45,5 +45,6 @@ public sealed class NoticeTests
         ];
         Assert.Empty(expected.Except(names));
         Assert.DoesNotContain("Grpc.Tools", names);
+        Assert.DoesNotContain("Microsoft.Extensions.Logging.Abstractions", names); // The runtime has a newer one.
     }
 }
