@@ -89,7 +89,7 @@ internal sealed record Package(string Id, string Version, string Copyright, stri
         // The SDK leaves out a library of which the runtime has a newer version. Both are given as ID/VERSION.
         bool Replaces(string runtime, string library) =>
             Directory.EnumerateFiles(FolderOf(runtime), $"{library.Split('/')[0]}.dll", SearchOption.AllDirectories).Any()
-            && Version.Parse(library.Split('/', '-')[1]) < Version.Parse(runtime.Split('/')[^1]);
+            && System.Version.Parse(library.Split('/', '-')[1]) < System.Version.Parse(runtime.Split('/')[^1]);
     }
 
     private static Package Read(string folder)
