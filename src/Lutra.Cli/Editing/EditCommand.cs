@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.ComponentModel;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -45,6 +46,10 @@ internal sealed class EditCommand : ClientCommand
                 return Fail(ExitCode.CompareFailed, "The key was changed or deleted while you were editing, so nothing was saved.");
             hasUnsavedText = false;
             return Report(writer, revision, hasChanged: true);
+        }
+        catch (Win32Exception fault)
+        {
+            return Fail(ExitCode.Error, $"The editor needs a shell. {fault.Message}");
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {

@@ -1,6 +1,6 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Lutra.Cli.Supervision;
 
 namespace Lutra.Cli.Editing;
 
@@ -22,21 +22,15 @@ internal sealed record Editor(string Command)
     }
 
     /// <returns>Whether the editor started and ended without an error.</returns>
+    /// <exception cref="System.ComponentModel.Win32Exception">The shell did not start.</exception>
     public async Task<bool> EditAsync(string path)
     {
         // Ctrl+C belongs to the editor.
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => signal.Cancel = true);
-        try
-        {
-            using var process = OperatingSystem.IsWindows()
-                ? Process.Start("cmd.exe", $"/d /s /c \"{Command} \"{path}\"\"")
-                : Process.Start("/bin/sh", ["-c", $"trap : INT; {Command} \"$1\"", "sh", path]);
-            await process.WaitForExitAsync();
-            return process.ExitCode == 0;
-        }
-        catch (Win32Exception)
-        {
-            return false;
-        }
+        using var process = OperatingSystem.IsWindows()
+            ? Process.Start("cmd.exe", $"/d /s /c \"{Command} \"{path}\"\"")
+            : Process.Start(PosixSpawn.Shell, ["-c", $"trap : INT; {Command} \"$1\"", "sh", path]);
+        await process.WaitForExitAsync();
+        return process.ExitCode == 0;
     }
 }

@@ -68,10 +68,7 @@ public sealed class NativeProgramTests : IDisposable
     [Fact]
     public async Task The_static_program_runs_programs_under_a_lock_and_with_settings()
     {
-        root.Copy(PackageFolder.File("lutra-*-linux-x64-static"), "lutra");
-        root.Write("etc/hosts", "127.0.0.1 localhost\n");
-        await root.PrepareAsync();
-        await folder.Add(root.Start("/lutra", "serve")).UntilOutputAsync("is the leader in term");
+        await ServeStaticAsync();
 
         await root.RunAsync("/lutra", "lock", "job", "--", "/lutra", "put", "app/Name", "otter");
         Assert.Equal(3, (await root.TryAsync("/lutra", "lock", "job", "--", "/lutra", "get", "missing")).ExitCode);
@@ -83,13 +80,13 @@ public sealed class NativeProgramTests : IDisposable
     [Fact]
     public async Task Errors_name_the_missing_shell_and_the_user_id()
     {
-        root.Copy(PackageFolder.File("lutra-*-linux-x64-static"), "lutra");
-        root.Write("etc/hosts", "127.0.0.1 localhost\n");
-        await root.PrepareAsync();
-        await folder.Add(root.Start("/lutra", "serve")).UntilOutputAsync("is the leader in term");
+        await ServeStaticAsync();
 
         var withToken = await root.TryAsync("/lutra", "get", "name", "--token-command=true");
         Assert.Contains("There is no /bin/sh", withToken.Output, StringComparison.Ordinal);
+        var edited = await (root with { Variables = ["EDITOR=vi", "TMPDIR=/data"] }).TryAsync("/lutra", "edit", "name");
+        Assert.Matches("The editor needs a shell.*/bin/sh", edited.Output);
+
         await LutraProcess.SucceedAsync("install", "-d", "-m", "755", $"{root.Volume}/foreign");
         var refused = await root.TryAsync("/lutra", "serve", "--addr=localhost:2479", "--dir=foreign");
         Assert.Contains("permission denied for user 54321,", refused.Output, StringComparison.Ordinal);
@@ -112,5 +109,13 @@ public sealed class NativeProgramTests : IDisposable
             Assert.Equal(1, exitCode);
             Assert.Matches(@"lutra: OpenSSL .* is not installed.*-static\.$", output);
         }
+    }
+
+    private async Task ServeStaticAsync()
+    {
+        root.Copy(PackageFolder.File("lutra-*-linux-x64-static"), "lutra");
+        root.Write("etc/hosts", "127.0.0.1 localhost\n");
+        await root.PrepareAsync();
+        await folder.Add(root.Start("/lutra", "serve")).UntilOutputAsync("is the leader in term");
     }
 }
