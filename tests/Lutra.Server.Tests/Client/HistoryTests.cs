@@ -188,12 +188,6 @@ public sealed class HistoryTests(AuthNode node) : IClassFixture<AuthNode>
 
     private DeleteOperation Delete(string name) => new(KeyRange.Single(Encoding.UTF8.GetBytes(prefix + name)));
 
-    private LutraClient Connect(string user, LutraTransport transport = LutraTransport.Grpc) => new(new LutraClientOptions
-    {
-        Endpoints = Endpoints.ParseList(node.Served.Address),
-        Transport = transport,
-        Credentials = new ClientCredentials(user, AuthNode.Password),
-        Timeout = TimeSpan.FromMinutes(2),
-        AttemptTimeout = TimeSpan.FromMinutes(2),
-    });
+    private LutraClient Connect(string user, LutraTransport transport = LutraTransport.Grpc) =>
+        PatientClient.Connect(node.Served.Address, transport, new ClientCredentials(user, AuthNode.Password));
 }

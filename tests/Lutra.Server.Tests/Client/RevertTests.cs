@@ -121,12 +121,6 @@ public sealed class RevertTests(AuthNode node) : IClassFixture<AuthNode>
     private PutOperation Put(string write) =>
         new(Encoding.UTF8.GetBytes(prefix + write.Split('=')[0]), Encoding.UTF8.GetBytes(write.Split('=')[1]));
 
-    private LutraClient Connect(string user, LutraTransport transport = LutraTransport.Grpc) => new(new LutraClientOptions
-    {
-        Endpoints = Endpoints.ParseList(node.Served.Address),
-        Transport = transport,
-        Credentials = new ClientCredentials(user, AuthNode.Password),
-        Timeout = TimeSpan.FromMinutes(2),
-        AttemptTimeout = TimeSpan.FromMinutes(2),
-    });
+    private LutraClient Connect(string user, LutraTransport transport = LutraTransport.Grpc) =>
+        PatientClient.Connect(node.Served.Address, transport, new ClientCredentials(user, AuthNode.Password));
 }
