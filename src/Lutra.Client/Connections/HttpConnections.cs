@@ -21,11 +21,11 @@ internal static class HttpConnections
     /// <param name="tls">TLS settings for https:// endpoints; null: the system's defaults.</param>
     /// <param name="isSingle">At the server's limit of streams, calls wait instead of opening another connection, so watches can block them.</param>
     /// <exception cref="TlsException">A certificate or key file is invalid.</exception>
-    public static SocketsHttpHandler Handler(ClientTlsOptions? tls, TlsOptionNames names, bool isSingle = false)
+    public static HttpMessageHandler Handler(ClientTlsOptions? tls, TlsOptionNames names, bool isSingle = false)
     {
         tls ??= new ClientTlsOptions();
         var credentials = tls.Open();
-        return new SocketsHttpHandler
+        var connections = new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
             UseCookies = false,
@@ -43,6 +43,7 @@ internal static class HttpConnections
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             EnableMultipleHttp2Connections = !isSingle,
         };
+        return new EarlyEndHandler(connections, url => ReasonOfEnd(url, tls, names));
     }
 
     /// <summary>Whether the request certainly was not sent, or was refused unprocessed (RFC 9113, section 8.7).</summary>

@@ -162,12 +162,6 @@ public sealed class GrpcChannel : IDisposable
         {
             throw Broken(new ConnectionRejectedException("it does not use HTTP/2 without TLS; if it uses TLS, write https://"));
         }
-        catch (HttpRequestException early) when (early is { HttpRequestError: HttpRequestError.Unknown, InnerException: null })
-        {
-            // The handler drops the cause if a new connection ends before it has taken its first request.
-            var advice = IsCleartext ? "if it uses TLS, write https://" : "check the client certificate";
-            throw Broken(new ConnectionRejectedException($"it closed the connection during the HTTP/2 handshake; {advice}"));
-        }
         catch (Exception broken) when (IsBroken(broken, cancellationToken))
         {
             throw Broken(broken);

@@ -10,7 +10,7 @@ public sealed class RestTransport : IClientTransport
     // Limits the memory that a server can make the client allocate. Calls with larger answers fail.
     private const int AnswerSizeBytesMax = 512 * 1024 * 1024;
 
-    private readonly SocketsHttpHandler connections;
+    private readonly HttpMessageHandler connections;
     private readonly LoginSession? session;
 
     /// <summary>Creates the transport without connecting yet.</summary>

@@ -1,3 +1,4 @@
+using Lutra.Client.Connections;
 using Lutra.Client.Grpc;
 using Lutra.Protocol.Etcd;
 
@@ -37,14 +38,20 @@ public sealed class GrpcChannelTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => channel.CallAsync("etcdserverpb.KV/Put", new PutRequest(), PutResponse.Parser, cancelled).AsTask());
     }
 
-    [Fact]
-    public async Task A_connection_that_ends_before_its_first_request_suggests_TLS()
+    [Theory]
+    [InlineData("http://otter", false)]
+    [InlineData("https://otter", true)]
+    public async Task A_connection_that_ends_before_its_first_request_is_reported_as_rejected(string endpoint, bool isTlsRefusal)
     {
-        using var handler = new SocketsHttpHandler { UseProxy = false, ConnectCallback = (_, _) => new(Stream.Null) };
-        using var channel = new GrpcChannel(handler, new Uri("http://localhost"), sendsLutraHeaders: true);
+        // With TLS the real handler would need a server, so its failure is imitated.
+        using HttpMessageHandler ending = isTlsRefusal
+            ? new FailingHandler(new HttpRequestException())
+            : new SocketsHttpHandler { UseProxy = false, ConnectCallback = (_, _) => new(Stream.Null) };
+        var handler = new EarlyEndHandler(ending, url => $"{url.Host} closed it");
+        using var channel = new GrpcChannel(handler, new Uri(endpoint), sendsLutraHeaders: true);
         var failure = await Assert.ThrowsAsync<GrpcException>(
             () => channel.CallAsync("etcdserverpb.KV/Put", new PutRequest(), PutResponse.Parser, CancellationToken.None).AsTask());
-        Assert.EndsWith("during the HTTP/2 handshake; if it uses TLS, write https://", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(("otter closed it", isTlsRefusal), (failure.Message, HttpConnections.IsTlsRefusal(failure)));
     }
 
     private static GrpcChannel Channel(Exception failure) => new(new HttpMessageInvoker(new FailingHandler(failure)), new Uri("http://otter"), sendsLutraHeaders: true);
