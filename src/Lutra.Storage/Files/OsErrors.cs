@@ -41,8 +41,18 @@ internal static class OsErrors
 
     private static bool IsNoSpace(int error) => OperatingSystem.IsWindows() ? WindowsCalls.IsNoSpace(error) : UnixCalls.IsNoSpace(error);
 
-    // In a container, the user often has no passwd entry.
-    private static string UserName() => Environment.UserName is "" ? $"{UnixCalls.UserId()}" : $"'{Environment.UserName}'";
+    // In a container, the user often has no passwd entry. The lookup throws if there is no passwd file at all.
+    private static string UserName()
+    {
+        try
+        {
+            return Environment.UserName is { Length: > 0 } name ? $"'{name}'" : $"{UnixCalls.UserId()}";
+        }
+        catch (IOException)
+        {
+            return $"{UnixCalls.UserId()}";
+        }
+    }
 
     private static DiskException NoPermission(string path, string operation, Exception? inner) => new(
         path,
