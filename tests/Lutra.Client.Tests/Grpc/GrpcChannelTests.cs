@@ -38,6 +38,19 @@ public sealed class GrpcChannelTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => channel.CallAsync("etcdserverpb.KV/Put", new PutRequest(), PutResponse.Parser, cancelled).AsTask());
     }
 
+    [Fact]
+    public async Task A_connection_that_ends_before_its_first_request_suggests_TLS()
+    {
+        var handler = (DelegatingHandler)HttpConnections.Handler(null, TlsOptionNames.Library);
+        var connections = (SocketsHttpHandler)handler.InnerHandler!;
+        connections.ConnectCallback = (_, _) => new(Stream.Null);
+        connections.PlaintextStreamFilter = null;
+        using var channel = new GrpcChannel(handler, new Uri("http://localhost"), sendsLutraHeaders: true);
+        var failure = await Assert.ThrowsAsync<GrpcException>(
+            () => channel.CallAsync("etcdserverpb.KV/Put", new PutRequest(), PutResponse.Parser, CancellationToken.None).AsTask());
+        Assert.EndsWith("at its connection limit; if it uses TLS, write https://", failure.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("http://otter", false)]
     [InlineData("https://otter", true)]
