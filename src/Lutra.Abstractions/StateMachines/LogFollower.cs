@@ -160,7 +160,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
     private async Task<string?> FollowAsync(CancellationToken ending)
     {
         var at = status.Current.Cursor!;
-        if (await stored.ReadTailAsync(ending).ConfigureAwait(false) < at.TailRevision)
+        if (!await stored.HasPassedAsync(at, ending).ConfigureAwait(false))
         {
             Unload();
             return null;

@@ -34,6 +34,10 @@ internal sealed class StoredMachine
     public async ValueTask<Revision> ReadTailAsync(CancellationToken cancellationToken) =>
         (await client.GetAsync(tailKey, default(ReadOptions), cancellationToken).ConfigureAwait(false))?.ModRevision ?? default;
 
+    /// <summary>Whether the store's history passes through the cursor, which that of a restored store may not.</summary>
+    public async ValueTask<bool> HasPassedAsync(LogCursor at, CancellationToken cancellationToken) =>
+        (await ReadEndAsync(at.Revision, cancellationToken).ConfigureAwait(false)).End == at;
+
     public IAsyncEnumerable<WatchBatch> WatchLogAsync(Revision after, CancellationToken cancellationToken) =>
         client.WatchAsync(new WatchOperation(Do.GetPrefix($"{Prefix}log/").Range, after.Next) { ContinuesRead = true }, cancellationToken);
 

@@ -162,6 +162,50 @@ public sealed class ChangeTests(RunningStore running) : JournalTest(running)
     }
 
     [Fact]
+    public async Task A_copy_that_was_not_watching_when_its_keys_were_deleted_names_the_revision_to_revert_to()
+    {
+        var node = Keep(await LutraNode.StartInMemoryAsync());
+        var client = new CuttableClient(node);
+        var copy = await OpenAsync(client);
+        await copy.SubmitAsync("a");
+        var good = node.Revision;
+        client.IsCut = true;
+        await node.DeletePrefixAsync(Prefix);
+        await Poll.UntilAsync(() => client.HasBrokenWatch);
+        client.IsCut = false;
+
+        Assert.Contains($"with revision {good} ", await FailureAsync(() => EntriesAsync(copy)));
+    }
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("a b c")]
+    public async Task A_copy_loads_again_if_its_store_is_replaced_by_one_with_another_history(string entries)
+    {
+        var (node, restored) = (Keep(await LutraNode.StartInMemoryAsync()), Keep(await LutraNode.StartInMemoryAsync()));
+        var (client, writer) = (new CuttableClient(node), await OpenAsync(restored));
+        var copy = await OpenAsync(client);
+        foreach (var entry in "x y".Split(' '))
+        {
+            await node.PutAsync("other", "");
+            await copy.SubmitAsync(entry);
+        }
+
+        // By its position and revision, "c" could follow "y".
+        foreach (var entry in entries.Split(' '))
+        {
+            await writer.SubmitAsync(entry);
+            await restored.PutAsync("other", "");
+        }
+
+        client.IsCut = true;
+        await node.DeletePrefixAsync(Prefix);
+        await Poll.UntilAsync(() => client.HasBrokenWatch);
+        (client.Replacement, client.IsCut) = (restored, false);
+        Assert.Equal(entries, await EntriesAsync(copy));
+    }
+
+    [Fact]
     public async Task Running_copies_follow_a_revert_of_the_state_machine_and_take_snapshots_after_it()
     {
         var copy = await OpenAsync(snapshotAfterBytes: Often);

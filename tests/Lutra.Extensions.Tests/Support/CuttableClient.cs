@@ -11,7 +11,7 @@ internal sealed class CuttableClient(ILutraClient store) : OlderClient(store)
 
     public bool HasBrokenWatch { get; private set; }
 
-    /// <summary>Takes the reads and watches from now on.</summary>
+    /// <summary>Takes the reads, transactions and watches from now on.</summary>
     public ILutraClient? Replacement { get; set; }
 
     /// <summary>How many watches were started.</summary>
@@ -28,7 +28,10 @@ internal sealed class CuttableClient(ILutraClient store) : OlderClient(store)
 
     public override ValueTask<TransactionResult> TransactAsync(
         TransactionOperation transaction, WriteOptions options = default, CancellationToken cancellationToken = default) =>
-        IsCut ? ValueTask.FromException<TransactionResult>(Unavailable()) : base.TransactAsync(transaction, options, cancellationToken);
+        IsCut
+            ? ValueTask.FromException<TransactionResult>(Unavailable())
+            : Replacement?.TransactAsync(transaction, options, cancellationToken)
+                ?? base.TransactAsync(transaction, options, cancellationToken);
 
     public override async IAsyncEnumerable<WatchBatch> WatchAsync(
         WatchOperation watch, [EnumeratorCancellation] CancellationToken cancellationToken = default)
