@@ -55,8 +55,6 @@ public sealed class GrpcChannel : IDisposable
     /// <inheritdoc cref="IPingable.IsDegraded"/>
     internal bool IsDegraded { get; private set; }
 
-    private bool IsCleartext => address.StartsWith("http://", StringComparison.Ordinal);
-
     /// <summary>Calls a unary method. Throws <see cref="GrpcException"/> if it fails.</summary>
     /// <param name="method">Such as "etcdserverpb.KV/Put".</param>
     public ValueTask<TReply> CallAsync<TReply>(string method, IMessage request, MessageParser<TReply> parser, CancellationToken cancellationToken)
@@ -169,5 +167,6 @@ public sealed class GrpcChannel : IDisposable
     }
 
     private bool IsOtherProtocol(HttpRequestException failure) =>
-        IsCleartext && failure.HttpRequestError is HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse;
+        address.StartsWith("http://", StringComparison.Ordinal)
+        && failure.HttpRequestError is HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse;
 }
