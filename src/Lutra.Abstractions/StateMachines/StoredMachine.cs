@@ -34,7 +34,7 @@ internal sealed class StoredMachine
     public async ValueTask<Revision> ReadTailAsync(CancellationToken cancellationToken) =>
         (await client.GetAsync(tailKey, default(ReadOptions), cancellationToken).ConfigureAwait(false))?.ModRevision ?? default;
 
-    /// <summary>Whether the store's history passes through the cursor, which that of a restored store may not.</summary>
+    /// <summary>Whether the store has the cursor's head and tail at the cursor's revision.</summary>
     public async ValueTask<bool> HasPassedAsync(LogCursor at, CancellationToken cancellationToken) =>
         (await ReadEndAsync(at.Revision, cancellationToken).ConfigureAwait(false)).End == at;
 

@@ -171,7 +171,7 @@ public sealed class ChangeTests(RunningStore running) : JournalTest(running)
         var good = node.Revision;
         client.IsCut = true;
         await node.DeletePrefixAsync(Prefix);
-        await Poll.UntilAsync(() => client.HasBrokenWatch);
+        await Poll.UntilAsync(() => copy.Status.LastOutage is not null);
         client.IsCut = false;
 
         Assert.Contains($"with revision {good} ", await FailureAsync(() => EntriesAsync(copy)));
@@ -200,7 +200,7 @@ public sealed class ChangeTests(RunningStore running) : JournalTest(running)
 
         client.IsCut = true;
         await node.DeletePrefixAsync(Prefix);
-        await Poll.UntilAsync(() => client.HasBrokenWatch);
+        await Poll.UntilAsync(() => copy.Status.LastOutage is not null);
         (client.Replacement, client.IsCut) = (restored, false);
         Assert.Equal(entries, await EntriesAsync(copy));
     }
