@@ -52,6 +52,26 @@ public sealed class GatewayTests(EtcdNode node) : IClassFixture<EtcdNode>
         Assert.Equal(Lease, (await PostAsync("/v3/lease/timetolive", $$"""{"ID": {{Lease}}, "keys":true}""")).GetProperty("ID").GetString());
     }
 
+    // The gateway always has the whole request before the call begins. Over gRPC, that depends on when its frames arrive.
+    [Fact]
+    public async Task A_call_whose_deadline_has_already_expired_is_not_executed()
+    {
+        var key = Base64(node.Name());
+        var (put, read) = ($$"""{"key":"{{key}}","prev_kv":true}""", $$"""{"key":"{{key}}","serializable":true}""");
+
+        HttpStatusCode[] statuses = [await PostExpiredAsync("/v3/kv/put", put), await PostExpiredAsync("/v3/kv/range", read)];
+
+        Assert.False((await PostAsync("/v3/kv/put", put)).TryGetProperty("prev_kv", out _), "The expired call has written the key.");
+        Assert.All(statuses, status => Assert.Equal(HttpStatusCode.GatewayTimeout, status));
+
+        async Task<HttpStatusCode> PostExpiredAsync(string path, string body)
+        {
+            using var content = new StringContent(body) { Headers = { { "Grpc-Timeout", "1n" } } };
+            using var response = await node.Client.Http.PostAsync(path, content);
+            return response.StatusCode;
+        }
+    }
+
     [Fact]
     public async Task The_gateway_writes_compact_json()
     {
