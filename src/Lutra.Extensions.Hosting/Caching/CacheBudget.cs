@@ -110,6 +110,9 @@ internal sealed class CacheBudget
         using var untraced = StoreDiagnostics.Suppress();
         measuring.Request();
         reclaiming.Request();
+
+        // The limit depends on the store's capacity.
+        await measuring.FirstRun.ConfigureAwait(false);
         var (limitBytes, missing, debt) = (LimitBytes, wantedBytes - balance, Math.Max(0, -balance));
 
         // Portions grow, because what a process has left at its end counts as used until the next compaction.

@@ -50,6 +50,20 @@ public sealed class CacheBudgetTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_quota_of_a_server_already_limits_the_first_value()
+    {
+        await using var small = await LutraNode.StartAsync(new LutraNodeOptions { InMemory = true, QuotaBytes = 4 * value.Length });
+        await small.WaitUntilReadyAsync();
+        await using var server = await LutraServer.StartAsync(small, new LutraServerOptions { Address = address });
+        await using var client = PatientClient.Connect(address);
+        await using var replica = new CacheReplica(client);
+
+        await replica.Values.SetAsync("first", value);
+
+        Assert.False(await small.ExistsAsync("hybrid-cache/e/first"));
+    }
+
+    [Fact]
     public async Task History_counts_until_it_is_compacted_and_live_entries_after_that()
     {
         await using var replica = new CacheReplica(node);
