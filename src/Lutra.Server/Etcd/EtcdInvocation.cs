@@ -50,7 +50,7 @@ internal sealed class EtcdInvocation(
             switch (method)
             {
                 case SingleRequestMethod single:
-                    // A read that does not have to wait would never notice that its deadline has expired.
+                    // A call that does not have to wait would never notice that its deadline has expired.
                     call.Deadline.ThrowIfCancellationRequested();
                     await single.Handle(call, requests.Message);
                     break;
