@@ -109,7 +109,7 @@ public sealed class HostedBackupTests : IDisposable
     public void Errors_name_the_setting() => Assert.StartsWith(
         "Backup.Retention is", Assert.Single(new LutraNodeSettings { Backup = { Destination = folder, Retention = TimeSpan.Zero } }.ToOptions().Errors()), StringComparison.Ordinal);
 
-    /// <summary>Returns a time at which the key still existed. The node uploads the rest of its log when it stops.</summary>
+    /// <summary>Returns a time at which the key still existed.</summary>
     private async Task<DateTimeOffset> BackUpDeletionAsync()
     {
         await File.WriteAllTextAsync($"{folder}/key", new string('k', 44));
@@ -120,6 +120,10 @@ public sealed class HostedBackupTests : IDisposable
         var before = DateTimeOffset.UtcNow;
         await Poll.UntilAsync(() => DateTimeOffset.UtcNow > before.AddMilliseconds(1));
         await node.DeleteAsync("name");
+
+        // A node that stops waits only briefly for its backup.
+        var sinceDeletion = System.Diagnostics.Stopwatch.StartNew();
+        await Poll.UntilAsync(async () => sinceDeletion.Elapsed > (await node.ReportAsync(TimeSpan.FromMinutes(1))).Backup!.Age);
         return before;
     }
 }

@@ -18,17 +18,15 @@ public sealed class DirectoryBackupTests : IDisposable
     public async Task A_restore_has_the_last_write_before_a_stop_with_leases_and_users_and_may_exceed_its_memtables()
     {
         var value = Incompressible.Bytes(1_000_000);
+        var patient = new NodeTuning { BackupFinishTimeout = TimeSpan.FromMinutes(2) };
         long lease;
-        await using (var node = await StartAsync("old", new BackupOptions(Destination)))
+        await using (var node = await StartAsync("old", new BackupOptions(Destination), patient))
         {
             await Poll.UntilAsync(async () => (await StatusAsync(node)).Oldest is not null);
             lease = (await node.GrantLeaseAsync(600)).Lease;
             await node.Users.ChangeAsync(new AddRole("reader"));
             for (var key = 0; key < 30; key++)
                 await node.PutAsync(new PutOperation(new[] { (byte)key }, value));
-
-            // A node that stops waits only briefly for its backup.
-            await Poll.UntilAsync(() => Tools.List(null) is [{ Intervals: [.., var last] }] && last.End.Revision == node.Revision.Value);
             await node.PutAsync(new PutOperation("last"u8.ToArray(), "1"u8.ToArray(), lease));
         }
 
@@ -174,9 +172,15 @@ public sealed class DirectoryBackupTests : IDisposable
 
     private static async Task<BackupStatus> StatusAsync(LutraNode node) => (await node.ReportAsync(TimeSpan.FromMinutes(1))).Backup!;
 
-    private async Task<LutraNode> StartAsync(string directory, BackupOptions? backup)
+    private async Task<LutraNode> StartAsync(string directory, BackupOptions? backup, NodeTuning? tuning = null)
     {
-        var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = Path.Combine(root, directory), Backup = backup, RequestTimeoutMillis = 60_000 });
+        var node = await LutraNode.StartAsync(new LutraNodeOptions
+        {
+            Directory = Path.Combine(root, directory),
+            Backup = backup,
+            RequestTimeoutMillis = 60_000,
+            Tuning = tuning ?? new(),
+        });
         await node.WaitUntilReadyAsync();
         return node;
     }

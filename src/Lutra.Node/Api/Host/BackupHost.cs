@@ -11,7 +11,6 @@ namespace Lutra.Node.Api;
 /// </summary>
 internal sealed class BackupHost : IDisposable
 {
-    private static readonly TimeSpan FinishTimeout = TimeSpan.FromSeconds(1.4);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ReplicaPollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -44,7 +43,7 @@ internal sealed class BackupHost : IDisposable
     public async Task FinishAsync()
     {
         await finishing.CancelAsync().ConfigureAwait(false);
-        await finished.Task.WaitAsync(FinishTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await finished.Task.WaitAsync(host.Options.Tuning.BackupFinishTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (backup is { IsBehind: true } behind)
         {
             log(new NodeEvent(

@@ -49,6 +49,9 @@ internal sealed record NodeTuning
     /// <summary>The log objects of a backup are merged into one for each period of this length.</summary>
     public int BackupMergeMillis { get; init; } = 300_000;
 
+    /// <summary>How long a node that stops waits for the upload of its last writes.</summary>
+    public TimeSpan BackupFinishTimeout { get; init; } = TimeSpan.FromSeconds(1.4);
+
     /// <summary>The approximate number of keys per counted bucket, from 1.</summary>
     public int CountBucketKeys { get; init; } = 512;
 
