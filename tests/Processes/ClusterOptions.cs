@@ -10,6 +10,9 @@ internal enum MutualTls
 /// <summary>How a <see cref="RealCluster"/> is started.</summary>
 internal sealed record ClusterOptions(int Nodes)
 {
+    /// <summary>An option of Lutra and etcd for tests that expect no election, although a busy machine may stall the leader.</summary>
+    public const string StableLeader = "--election-timeout=3000";
+
     /// <summary>The command that runs Lutra or, with <see cref="HasEtcdFlags"/>, etcd or <c>lutra etcd</c>.</summary>
     public string[] Program { get; init; } = LutraProcess.Program;
 

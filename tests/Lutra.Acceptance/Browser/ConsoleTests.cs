@@ -184,7 +184,7 @@ public sealed class ConsoleTests
     public async Task A_node_that_was_killed_is_named_with_what_to_do()
     {
         Tools.Require("chromium");
-        await using var cluster = await RealCluster.StartAsync(3);
+        await using var cluster = await RealCluster.StartAsync(3, ClusterOptions.StableLeader);
         var leader = await cluster.LeaderAsync();
         var victim = (leader + 1) % 3;
         await using var console = await ConsolePage.OpenAsync(cluster.Urls[leader], "cluster");

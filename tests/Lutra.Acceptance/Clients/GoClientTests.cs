@@ -16,7 +16,7 @@ public sealed class GoClientTests(ITestOutputHelper output)
         var program = Build();
 
         // A busy machine must not cause elections of its own.
-        await using var cluster = await RealCluster.StartAsync(3, "--election-timeout=3000");
+        await using var cluster = await RealCluster.StartAsync(3, ClusterOptions.StableLeader);
         using var go = await StartAsync(program, cluster);
         using var stop = new CancellationTokenSource();
         var writers = (from transport in Enum.GetValues<LutraTransport>()

@@ -23,7 +23,7 @@ internal static class FailingRequests
 
     public static async Task UnknownOutcomeAsync()
     {
-        await using var cluster = await DoctorCluster.StartAsync(3, "--election-timeout=3000");
+        await using var cluster = await DoctorCluster.StartAsync(3, ClusterOptions.StableLeader);
         await using var hasty = new LutraClient(new() { Endpoints = [cluster.Url(1)], Timeout = TimeSpan.FromSeconds(2) });
         await Poll.UntilAsync(async () => await hasty.GetAsync("healthy") is not null);
         var (put, once) = (new PutOperation("key"u8.ToArray(), "value"u8.ToArray()), new WriteOptions("once"));

@@ -7,9 +7,6 @@ public sealed class HealthyClusterTests
 {
     private const int Writers = 48;
 
-    // The machine that runs the tests can stand still for seconds, and an election would be a true finding.
-    private const string Calm = "--election-timeout=3000";
-
     public enum Layout
     {
         SharedPort,
@@ -30,7 +27,7 @@ public sealed class HealthyClusterTests
     {
         await using var cluster = new DoctorCluster();
         await ArrangeAsync(cluster, layout);
-        await cluster.StartAllAsync(Calm);
+        await cluster.StartAllAsync(ClusterOptions.StableLeader);
 
         using var done = new CancellationTokenSource();
         var writes = 0;

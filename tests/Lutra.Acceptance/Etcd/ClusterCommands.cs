@@ -46,13 +46,14 @@ public abstract class ClusterCommands
         var id = added.GetProperty("member").GetProperty("ID").GetUInt64().ToString("x", CultureInfo.InvariantCulture);
         Assert.True(added.GetProperty("member").GetProperty("isLearner").GetBoolean());
         Assert.Equal(4, added.GetProperty("members").GetArrayLength());
+        await EveryMemberListsAsync(4);
         Assert.Contains($"{id}, unstarted, , http://127.0.0.1:1, , true", await etcdctl.PrintAsync("member", "list"), StringComparison.Ordinal);
         Assert.Equal(
             "Error: etcdserver: can only promote a learner member which is in sync with leader", await etcdctl.RefusedAsync("member", "promote", id));
         Assert.StartsWith($"Member {id,16} removed from cluster", await etcdctl.PrintAsync("member", "remove", id), StringComparison.Ordinal);
+        await EveryMemberListsAsync(3);
         Assert.Equal("Error: etcdserver: member not found", await etcdctl.RefusedAsync("member", "remove", id));
         Assert.Equal("Error: etcdserver: member not found", await etcdctl.RefusedAsync("member", "promote", "1234"));
-        Assert.Equal(3, (await etcdctl.PrintAsync("member", "list")).Split('\n').Length);
     }
 
     [Fact]
@@ -71,9 +72,9 @@ public abstract class ClusterCommands
     [Fact]
     public async Task Every_endpoint_says_how_it_is_and_one_of_them_leads()
     {
-        var states = (await etcdctl.JsonAsync("endpoint", "status")).EnumerateArray().Select(one => one.GetProperty("Status")).ToArray();
+        var states = await StatesAsync();
         Assert.Equal(3, states.Length);
-        var leader = Assert.Single(states.Select(state => state.GetProperty("leader").GetUInt64()).Distinct());
+        var leader = Assert.Single(states.Select(LeaderOf).Distinct());
         Assert.Single(states, state => MemberOf(state) == leader);
         foreach (var state in states)
         {
@@ -90,10 +91,9 @@ public abstract class ClusterCommands
     [Fact]
     public async Task Leadership_is_moved_to_a_member_and_to_no_other()
     {
-        var (leader, members) = await LeaderAsync();
-        var to = members.First(member => member != leader).ToString("x", CultureInfo.InvariantCulture);
-        Assert.StartsWith("Leadership transferred from", await etcdctl.PrintAsync("move-leader", to), StringComparison.Ordinal);
-        Assert.Equal(to, (await LeaderAsync()).Leader.ToString("x", CultureInfo.InvariantCulture));
+        var to = MemberOf((await StatesAsync()).First(state => MemberOf(state) != LeaderOf(state)));
+        Assert.StartsWith("Leadership transferred from", await etcdctl.PrintAsync("move-leader", $"{to:x}"), StringComparison.Ordinal);
+        await Poll.UntilAsync(async () => (await StatesAsync()).All(state => LeaderOf(state) == to));
         Assert.Equal("Error: etcdserver: bad leader transferee", await etcdctl.RefusedAsync("move-leader", "1234"));
     }
 
@@ -135,11 +135,18 @@ public abstract class ClusterCommands
         }
     }
 
-    private async Task<(ulong Leader, ulong[] Members)> LeaderAsync()
+    // A member answers from its own configuration, which may lag behind the leader's.
+    private async Task EveryMemberListsAsync(int members)
     {
-        var states = (await etcdctl.JsonAsync("endpoint", "status")).EnumerateArray().Select(one => one.GetProperty("Status")).ToArray();
-        return (states[0].GetProperty("leader").GetUInt64(), [.. states.Select(MemberOf)]);
+        foreach (var member in target.Endpoints.Select(endpoint => new Etcdctl(target, endpoint)))
+            await Poll.UntilAsync(async () => (await member.PrintAsync("member", "list")).Split('\n').Length == members);
     }
+
+    private async Task<JsonElement[]> StatesAsync() =>
+        [.. (await etcdctl.JsonAsync("endpoint", "status")).EnumerateArray().Select(one => one.GetProperty("Status"))];
+
+    // The field is missing while the member knows no leader.
+    private static ulong LeaderOf(JsonElement status) => status.TryGetProperty("leader", out var leader) ? leader.GetUInt64() : 0;
 
     private static ulong MemberOf(JsonElement status) => status.GetProperty("header").GetProperty("member_id").GetUInt64();
 }

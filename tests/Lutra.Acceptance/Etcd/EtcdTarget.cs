@@ -8,7 +8,7 @@ public abstract class EtcdTarget : IAsyncLifetime
     private RealCluster? cluster;
 
     private protected EtcdTarget(ClusterOptions options, params string[] tools) =>
-        (this.options, this.tools) = (options with { More = ["--bcrypt-cost=4"] }, ["etcdctl", .. tools]);
+        (this.options, this.tools) = (options with { More = [.. options.More, "--bcrypt-cost=4"] }, ["etcdctl", .. tools]);
 
     /// <summary>The host:port of every member.</summary>
     public IReadOnlyList<string> Endpoints => cluster?.Addresses ?? [];
@@ -33,11 +33,11 @@ public abstract class EtcdTarget : IAsyncLifetime
 
 public sealed class OneLutra() : EtcdTarget(new ClusterOptions(1));
 
-public sealed class ThreeLutras() : EtcdTarget(new ClusterOptions(3));
+public sealed class ThreeLutras() : EtcdTarget(new ClusterOptions(3) { More = [ClusterOptions.StableLeader] });
 
 public sealed class OneEtcd() : EtcdTarget(ClusterOptions.Etcd(1, "etcd"), "etcd");
 
-public sealed class ThreeEtcds() : EtcdTarget(ClusterOptions.Etcd(3, "etcd"), "etcd");
+public sealed class ThreeEtcds() : EtcdTarget(ClusterOptions.Etcd(3, "etcd") with { More = [ClusterOptions.StableLeader] }, "etcd");
 
 [CollectionDefinition(Name)]
 public sealed class OnLutra : ICollectionFixture<OneLutra>

@@ -58,9 +58,9 @@ public abstract class LeaseCommands
     {
         Assert.Contains("granted with TTL(2s)", await etcdctl.PrintAsync("lease", "grant", "1"), StringComparison.Ordinal);
         Assert.Contains("granted with TTL(2s)", await etcdctl.PrintAsync("lease", "grant", "0"), StringComparison.Ordinal);
-        var lease = await GrantAsync(2);
-        await etcdctl.PrintAsync("put", "short/a", "x", $"--lease={lease}");
-        using var watch = etcdctl.Follow("watch", "short/a", $"--rev={await etcdctl.RevisionAsync()}");
+        var lease = await GrantAsync(10);
+        var put = await etcdctl.JsonAsync("put", "short/a", "x", $"--lease={lease}");
+        using var watch = etcdctl.Follow("watch", "short/a", $"--rev={put.GetProperty("header").GetProperty("revision")}");
         Assert.Equal(["PUT", "short/a", "x", "DELETE", "short/a"], await watch.LinesAsync(5));
     }
 

@@ -67,10 +67,5 @@ internal sealed class FakeCheckout : IDisposable
 
     public void Dispose() => folder.Dispose();
 
-    private void WriteProgram(string name, string text)
-    {
-        // If this process wrote the program, a concurrent fork could hold it open, and its start would fail with "Text file busy".
-        Write("tmp/program", text);
-        Assert.Equal(0, Tool.Run("install", "-D", PathOf("tmp/program"), PathOf(name)).ExitCode);
-    }
+    private void WriteProgram(string name, string text) => Tool.Install(PathOf(name), text);
 }

@@ -75,7 +75,7 @@ public sealed class GracefulStopTests(JobNode node) : IClassFixture<JobNode>, ID
     {
         site.Script("daemon", "echo daemon >>log; timeout 200 cat go >>log");
         site.Script("job", "mkfifo go; setsid daemon >/dev/null 2>&1 & timeout 200 alone stubborn; true");
-        var run = site.Start($"lutra lock step{signal} --ttl 6 -- job");
+        var run = site.Start($"lutra lock step{signal} --ttl 15 -- job");
         await site.LogsAsync(run, "started");
         await site.LogsAsync(run, "daemon");
         Signal(run, signal);

@@ -37,13 +37,7 @@ internal sealed class JobSite : IDisposable
         return process.Output;
     }
 
-    public void Script(string name, string code)
-    {
-        File.WriteAllText(PathOf("source"), $"#!/bin/sh\n{code}\n");
-
-        // A file that this process has written could still be open in a concurrent fork, and could then not be executed.
-        Assert.Equal(0, Tool.Run("install", PathOf("source"), PathOf(name)).ExitCode);
-    }
+    public void Script(string name, string code) => Tool.Install(PathOf(name), $"#!/bin/sh\n{code}\n");
 
     /// <summary>The process is the command's own, not a shell around it.</summary>
     public LutraProcess Start(string command) => folder.Add(LutraProcess.Run(

@@ -61,7 +61,7 @@ public sealed class LockCommandTests(JobNode node) : IClassFixture<JobNode>, IDi
     [InlineData("STOP", 76)]
     public async Task The_job_of_a_killed_or_stopped_wrapper_ends_before_the_next_one(string signal, int code)
     {
-        var first = site.Start($"lutra lock {signal} --ttl 6 -- alone stubborn");
+        var first = site.Start($"lutra lock {signal} --ttl 15 -- alone stubborn");
         await site.LogsAsync(first, "started");
         Signal(first, signal);
         await site.RunAsync($"lutra lock {signal} -- alone true");

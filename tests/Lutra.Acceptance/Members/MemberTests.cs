@@ -38,6 +38,7 @@ public sealed class MemberTests
             await LutraProcess.ShellAsync(cluster.Address(0), $"add 0 {fourth.Address(0)}"), StringComparison.Ordinal);
         Assert.StartsWith("Node added successfully\n",
             await LutraProcess.ShellAsync(cluster.Address(0), $"add 4 {fourth.Address(0)}"), StringComparison.Ordinal);
+        await cluster.ReadyAsync(1);
         Assert.Contains("learner, to be a voter, never started", await LutraProcess.LineAsync("member", "list", "--server", cluster.Address(1)), StringComparison.Ordinal);
         fourth.Start(0, "--join", cluster.Peers);
         await VotesAsync(fourth.Client, "4", fourth.Address(0));

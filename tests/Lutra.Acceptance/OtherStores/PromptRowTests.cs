@@ -73,8 +73,8 @@ public sealed class PromptRowTests : IDisposable
     {
         int[] ports = [LoopbackPorts.Next(), LoopbackPorts.Next()];
         var peers = $"--peers=1=localhost:{ports[0]},2=localhost:{ports[1]}";
-        Serve("--id=1", $"--addr=localhost:{ports[0]}", peers, "--interactive=false");
-        var node = Serve("--id=2", $"--addr=localhost:{ports[1]}", peers, "--interactive");
+        Serve("--id=1", $"--addr=localhost:{ports[0]}", peers, ClusterOptions.StableLeader, "--interactive=false");
+        var node = Serve("--id=2", $"--addr=localhost:{ports[1]}", peers, ClusterOptions.StableLeader, "--interactive");
         await node.UntilAsync(() => nodes.Started.Any(each => each.Output.Contains("This node is the leader", StringComparison.Ordinal)));
         await LutraProcess.RunAsync("leader", "transfer", "1", "--server", $"localhost:{ports[0]}");
         await node.WriteAsync("PUT name KnociDB\nget name\nget nothing\nleader\nmembers\nfrobnicate\nput name\n\ndelete name\nget name\nhelp\nexit\n");

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.OtherStores;
 
@@ -72,9 +73,6 @@ public sealed class ScriptRowTests : IDisposable
         Directory.CreateDirectory(Path.Combine(folder, "scripts"));
         foreach (var name in (string[])["start-cluster.sh", "test-cluster.sh"])
             File.Copy(Path.Combine(scripts, name), Path.Combine(folder, "scripts", name));
-        var program = Path.Combine(folder, "lutra");
-        File.WriteAllText(program, $"#!/bin/sh\nexec '{string.Join("' '", LutraProcess.Program)}' \"$@\"\n");
-        if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        Tool.Install(Path.Combine(folder, "lutra"), $"#!/bin/sh\nexec '{string.Join("' '", LutraProcess.Program)}' \"$@\"\n");
     }
 }

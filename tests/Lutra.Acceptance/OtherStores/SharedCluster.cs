@@ -10,7 +10,7 @@ public sealed class SharedCluster : IAsyncLifetime
 
     internal RealCluster Nodes { get; private set; } = null!;
 
-    public async ValueTask InitializeAsync() => Nodes = await RealCluster.StartAsync(3);
+    public async ValueTask InitializeAsync() => Nodes = await RealCluster.StartAsync(3, ClusterOptions.StableLeader);
 
     public async ValueTask DisposeAsync()
     {

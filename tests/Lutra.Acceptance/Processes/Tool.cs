@@ -21,4 +21,17 @@ internal static class Tool
             return (127, missing.Message);
         }
     }
+
+    /// <summary>
+    /// Creates an executable file through another process. If this one wrote it, a concurrent fork could hold it open, and its start would
+    /// fail with "Text file busy".
+    /// </summary>
+    public static void Install(string path, string text)
+    {
+        var source = Path.GetTempFileName();
+        File.WriteAllText(source, text);
+        var (exitCode, output) = Run("install", "-D", source, path);
+        File.Delete(source);
+        Assert.True(exitCode == 0, output);
+    }
 }

@@ -77,7 +77,7 @@ await holds('leases keep keys, and take them with them', async () => {
   assert.equal(await client.get(`${root}leased`).string(), 'held');
   await lease.revoke();
   assert.equal(await client.get(`${root}leased`).string(), null);
-  const short = client.lease(2, { autoKeepAlive: false });
+  const short = client.lease(6, { autoKeepAlive: false });
   const lost = new Promise((resolve) => short.on('lost', resolve));
   await short.put(`${root}short`).value('x');
   while ((await client.get(`${root}short`).string()) !== null) await new Promise((next) => setTimeout(next, 50));

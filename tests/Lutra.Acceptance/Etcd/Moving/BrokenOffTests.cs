@@ -85,14 +85,17 @@ public sealed class BrokenOffTests : IAsyncLifetime
     [Fact]
     public async Task A_restore_that_is_killed_leaves_a_folder_that_says_so_and_can_be_restored_into_again()
     {
+        Tools.Require("strace");
         await Ours.PrintAsync("snapshot", "save", FilePath);
         var node = Path.Combine(folder.Path, "1");
         string[] restore = ["snapshot", "restore", FilePath, $"--dir={folder.Path}", "--revision-jump=0"];
-        var first = folder.Add(LutraProcess.Start(restore));
-        while (!first.HasExited && !File.Exists(Path.Combine(node, "unfinished-restore")))
-            await Task.Delay(1);
-        Assert.False(first.HasExited, first.Output);
-        first.Kill();
+
+        // The first rename commits files that the restore has written.
+        const string Calls = "?rename,?renameat,renameat2";
+        string[] strace = ["strace", "-f", "-o", "/dev/null", "-e", $"trace={Calls}", "-e", $"inject={Calls}:error=EIO:signal=KILL"];
+        var first = folder.Add(LutraProcess.Under(strace, restore));
+        await Poll.UntilAsync(() => first.HasExited);
+        Assert.True(File.Exists(Path.Combine(node, "unfinished-restore")), first.Output);
 
         var (code, said) = await LutraProcess.RunAsync("serve", $"--addr=localhost:{LoopbackPorts.Next()}", $"--dir={folder.Path}");
         Assert.True(code != 0 && said.Contains("was interrupted", StringComparison.Ordinal), said);
