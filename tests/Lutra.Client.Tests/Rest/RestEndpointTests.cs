@@ -17,9 +17,7 @@ public sealed class RestEndpointTests
     public async Task Where_nobody_listens_it_is_certain_that_nothing_was_done()
     {
         await using var transport = new RestTransport();
-        var gone = new ScriptedSocket();
-        var endpoint = gone.Endpoint;
-        await gone.DisposeAsync();
+        var endpoint = new Uri($"http://127.0.0.1:{LoopbackPorts.Next()}");
         var client = transport.Open(endpoint);
         foreach (var failure in new[]
                  {

@@ -1,8 +1,8 @@
 using System.Buffers;
-using System.Text;
 using Lutra.Extensions.Tests.Support;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Lutra.Extensions.Tests.Caching;
 
@@ -61,11 +61,13 @@ public sealed class CacheTests(RunningStore store)
     [Fact]
     public async Task The_store_deletes_expired_entries()
     {
-        var cache = Create();
-        var gone = GoneAsync("cache/short");
+        var storeTime = new FakeTimeProvider();
+        await using var node = await LutraNode.StartInMemoryAsync(storeTime);
+        var cache = Create(node);
         await cache.SetStringAsync("short", "lived", new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromSeconds(1) });
         Assert.Equal("lived", await cache.GetStringAsync("short"));
-        await gone.WaitAsync(TimeSpan.FromMinutes(1));
+        storeTime.Advance(TimeSpan.FromSeconds(2));
+        Assert.Null(await node.GetAsync("cache/short"));
         Assert.Null(await cache.GetStringAsync("short"));
     }
 
@@ -173,16 +175,6 @@ public sealed class CacheTests(RunningStore store)
 
     private IDistributedCache Create(ILutraClient? client = null) => new ServiceCollection()
         .AddSingleton(client ?? store.Node).AddSingleton<TimeProvider>(time).AddLutraCache().BuildServiceProvider().GetRequiredService<IDistributedCache>();
-
-    private async Task GoneAsync(string key)
-    {
-        var watch = new WatchOperation(KeyRange.Single(Encoding.UTF8.GetBytes(key)), store.Node.Revision.Next, NoPuts: true);
-        await foreach (var batch in store.Node.WatchAsync(watch))
-        {
-            if (!batch.Events.IsEmpty)
-                return;
-        }
-    }
 
     /// <summary>Repeats the result of its first read, so that later readers get as far as the rewrite synchronously.</summary>
     private sealed class DelayedTransactions(ILutraClient store, Task proceed) : OlderClient(store)

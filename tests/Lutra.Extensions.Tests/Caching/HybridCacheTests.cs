@@ -222,6 +222,7 @@ public sealed class HybridCacheTests(RunningStore store) : IClassFixture<Running
         var client = new CuttableClient(store.Node);
         var (one, other) = (Replica(store.Node), Replica(client));
         await GetAsync(other, "old");
+        await Poll.UntilAsync(() => client.HasDelivered);
 
         client.IsCut = true;
         await one.RemoveAsync("key");

@@ -79,7 +79,7 @@ public sealed class LeaderServiceTests(RunningStore store)
         if (fails)
             builder.Services.AddLeaderService<Failing>(name, options => options.RestartDelay = TimeSpan.Zero);
         else
-            builder.Services.AddLeaderService<Working>(name, options => (options.TimeToLive, options.RestartDelay) = (TimeSpan.FromSeconds(3), TimeSpan.Zero));
+            builder.Services.AddLeaderService<Working>(name, options => options.RestartDelay = TimeSpan.Zero);
         return builder.Build();
     }
 

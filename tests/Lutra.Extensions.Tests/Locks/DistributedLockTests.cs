@@ -7,7 +7,7 @@ public sealed class DistributedLockTests(RunningStore store)
     [Fact]
     public async Task The_handle_tells_that_the_lock_was_lost()
     {
-        var locks = new LutraDistributedLockProvider(store.Node, new HoldOptions { TimeToLive = TimeSpan.FromSeconds(3) });
+        var locks = new LutraDistributedLockProvider(store.Node, new HoldOptions { TimeToLive = TimeSpan.FromHours(1) });
         var handle = await locks.CreateLock("locks/lost").AcquireAsync();
         var lost = new TaskCompletionSource();
         var token = handle.HandleLostToken;

@@ -67,6 +67,8 @@ public sealed class HostFeatureTests : IDisposable
         });
         await Task.WhenAll(hosts.Select(host => NodeOf(host).WaitUntilReadyAsync()));
         await hosts[2].StopAsync();
+        await Poll.UntilAsync(async () =>
+            (await NodeOf(hosts[1]).StatusAsync()).Warnings.Any(warning => warning.Contains("is unreachable", StringComparison.Ordinal)));
         replicas.Log.Lines.Clear();
 
         using var timeout = new CancellationTokenSource();

@@ -30,7 +30,7 @@ public sealed class HostedStateMachineTests(RunningStore running) : JournalTest(
             await SnapshotAsync(other, store);
         await Poll.UntilAsync(async () => (await HealthAsync()).Status == HealthStatus.Degraded);
         Assert.Contains("has diverged", (await HealthAsync()).Description);
-        Assert.Contains(log.Lines, line => line.Contains("has diverged", StringComparison.Ordinal));
+        await Poll.UntilAsync(() => log.Lines.Any(line => line.Contains("has diverged", StringComparison.Ordinal)));
 
         await store.DeletePrefixAsync("second/");
         await Poll.UntilAsync(async () => (await HealthAsync()).Status == HealthStatus.Unhealthy);

@@ -9,6 +9,9 @@ internal sealed class CuttableClient(ILutraClient store) : OlderClient(store)
 
     public bool IsCut { get; set; }
 
+    /// <summary>Whether a watch has delivered a batch, which shows that the store has accepted it.</summary>
+    public bool HasDelivered { get; private set; }
+
     public bool HasBrokenWatch { get; private set; }
 
     /// <summary>Takes the reads, transactions and watches from now on.</summary>
@@ -46,6 +49,7 @@ internal sealed class CuttableClient(ILutraClient store) : OlderClient(store)
                 throw Unavailable();
             }
 
+            HasDelivered = true;
             yield return batch;
         }
     }

@@ -39,8 +39,8 @@ public sealed class SharingTests(AuthNode auth) : IClassFixture<AuthNode>
         Assert.Equal(8, status);
         Assert.Contains(prefix, message, StringComparison.Ordinal);
 
-        var findings = await GetAsync("reader", "/doctor");
-        Assert.Contains($"The prefix {prefix} uses", findings, StringComparison.Ordinal);
+        var findings = await Poll.ValueAsync(
+            () => GetAsync("reader", "/doctor"), text => text.Contains($"The prefix {prefix} uses", StringComparison.Ordinal));
         Assert.Contains("quota_history", findings, StringComparison.Ordinal);
         Assert.DoesNotContain(prefix, await GetAsync("nothing", "/doctor"), StringComparison.Ordinal);
         Assert.Contains(

@@ -109,7 +109,7 @@ public sealed class CoordinationTests : IAsyncLifetime
     [Fact]
     public async Task K04_a_lost_lock_reports_it_and_its_writes_are_refused()
     {
-        var held = await Client.Locks.AcquireAsync("door", new HoldOptions { TimeToLive = TimeSpan.FromSeconds(3) }, Stop);
+        var held = await Client.Locks.AcquireAsync("door", Hold, Stop);
         var write = Client.Transaction().If(held.IsHeld).Then(Do.Put("state", "mine"));
         Assert.True((await write.RunAsync(cancellationToken: Stop)).Succeeded);
         var lost = new TaskCompletionSource();

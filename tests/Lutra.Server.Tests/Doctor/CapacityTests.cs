@@ -20,7 +20,7 @@ public sealed class CapacityTests : IDisposable
             Assert.Single(await node.LeasesAsync());
             await Poll.UntilAsync(async () => (await node.StatusAsync()).Warnings.Length > 0);
             Assert.Single(log, line => line.Contains("Set HistoryRetention", StringComparison.Ordinal));
-            Assert.Contains("Node 1: Old versions of keys", await DoctorAsync(node), StringComparison.Ordinal);
+            await DoctorFindsAsync(node, "Node 1: Old versions of keys");
             Assert.Equal(Revision.None, node.CompactRevision);
         }
 
@@ -35,8 +35,7 @@ public sealed class CapacityTests : IDisposable
         await using var node = await StartAsync(new LutraNodeOptions { WatchesMax = 5 });
         var watches = Enumerable.Range(0, 4).Select(_ => node.OpenWatch(new WatchOperation(KeyRange.All), () => { })).ToList();
         await Poll.UntilAsync(async () => (await node.StatusAsync()).Warnings.Length > 0);
-        var findings = await DoctorAsync(node);
-        Assert.Contains("4 watches, and the limit is 5", findings, StringComparison.Ordinal);
+        var findings = await DoctorFindsAsync(node, "4 watches, and the limit is 5");
         Assert.Contains("client connections, and the limit is 1", findings, StringComparison.Ordinal);
         watches[0].Dispose();
         await Poll.UntilAsync(async () => (await node.StatusAsync()).Warnings.IsEmpty);
@@ -51,11 +50,13 @@ public sealed class CapacityTests : IDisposable
         Assert.Single(new LutraNodeOptions { HistoryRetention = seconds * TimeSpan.FromSeconds(1), HistoryRetentionRevisions = revisions }.Errors()),
         StringComparison.Ordinal);
 
-    private static async Task<string> DoctorAsync(LutraNode node)
+    /// <summary>Returns the first report with the finding. A report lacks it if the node was slow to answer.</summary>
+    private static async Task<string> DoctorFindsAsync(LutraNode node, string finding)
     {
         await using var server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = "127.0.0.1:0", ConnectionsMax = 1 });
         using var http = new HttpClient();
-        return await http.GetStringAsync(new Uri($"http://127.0.0.1:{server.Address.Port}/doctor"));
+        var doctor = new Uri($"http://127.0.0.1:{server.Address.Port}/doctor");
+        return await Poll.ValueAsync(() => http.GetStringAsync(doctor), report => report.Contains(finding, StringComparison.Ordinal));
     }
 
     private async Task<LutraNode> StartAsync(LutraNodeOptions options)

@@ -70,7 +70,7 @@ public sealed class ChannelTests : IAsyncDisposable
     {
         node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = folder.FullName, SegmentSizeBytes = 4 * 1024 * 1024, RequestTimeoutMillis = 120_000 });
         await node.WaitUntilReadyAsync();
-        server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = "localhost:0" });
+        server = await LutraServer.StartAsync(node, new LutraServerOptions { Address = $"localhost:{LoopbackPorts.Next()}" });
         return new GrpcChannel(new Uri($"http://localhost:{server.Address.Port}"));
     }
 }

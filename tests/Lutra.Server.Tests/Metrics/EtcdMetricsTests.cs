@@ -20,10 +20,13 @@ public sealed class EtcdMetricsTests(EtcdNode node) : IClassFixture<EtcdNode>
         using var watch = await node.Client.OpenAsync("/etcdserverpb.Watch/Watch");
         await watch.SendAsync(new Pb.WatchRequest { CreateRequest = new Pb.WatchCreateRequest { Key = ByteString.CopyFromUtf8("a") } });
         Assert.True((await watch.ReadAsync<Pb.WatchResponse>())!.Created);
-        var lines = await ScrapeAsync();
+
+        // A call is counted as handled after its response was sent.
+        const string succeeded = "grpc_server_handled_total{grpc_code=\"OK\"," + put;
+        const string refused = "grpc_server_handled_total{grpc_code=\"InvalidArgument\"," + put;
+        var lines = await Poll.ValueAsync(ScrapeAsync, now => now[succeeded] > before[succeeded] && now[refused] > before[refused]);
         Assert.Equal((2, 1, 1, 2), (
-            Since("grpc_server_started_total{" + put), Since("grpc_server_handled_total{grpc_code=\"OK\"," + put),
-            Since("grpc_server_handled_total{grpc_code=\"InvalidArgument\"," + put), Since("grpc_server_msg_received_total{" + put)));
+            Since("grpc_server_started_total{" + put), Since(succeeded), Since(refused), Since("grpc_server_msg_received_total{" + put)));
         Assert.Equal((1, 0, 1, 1), (
             lines["grpc_server_started_total{" + watching], lines["grpc_server_handled_total{grpc_code=\"OK\"," + watching],
             lines["grpc_server_msg_sent_total{" + watching], lines["etcd_debugging_mvcc_watch_stream_total"]));
@@ -108,7 +111,12 @@ public sealed class EtcdMetricsTests(EtcdNode node) : IClassFixture<EtcdNode>
     private async Task<Dictionary<string, double>> ScrapeAsync()
     {
         using var http = new HttpClient();
-        return (await http.GetStringAsync($"http://{node.Served.Address}/metrics")).Split('\n').Where(line => line.Length > 0 && line[0] != '#')
+
+        // A scrape lacks the metrics of consensus if the loop was slow to answer.
+        var scraped = await Poll.ValueAsync(
+            () => http.GetStringAsync($"http://{node.Served.Address}/metrics"),
+            text => text.Contains("\nlutra_loop_up 1\n", StringComparison.Ordinal));
+        return scraped.Split('\n').Where(line => line.Length > 0 && line[0] != '#')
             .ToDictionary(line => line[..line.LastIndexOf(' ')], line => double.Parse(line[(line.LastIndexOf(' ') + 1)..], System.Globalization.CultureInfo.InvariantCulture));
     }
 }

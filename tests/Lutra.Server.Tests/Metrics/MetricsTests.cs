@@ -70,7 +70,6 @@ public sealed partial class MetricsTests : IDisposable
         Assert.Equal(1, now.Value("lutra_is_leader"));
         Assert.Equal(1, now.Value("lutra_role", ("role", "leader")));
         Assert.Equal(0, now.Value("lutra_role", ("role", "follower")));
-        Assert.Equal(1, now.Value("lutra_loop_up"));
         Assert.Equal(1, now.Value("lutra_elections_total"));
         Assert.Equal(1, now.Value("lutra_members", ("kind", "voter")));
 
@@ -173,22 +172,14 @@ public sealed partial class MetricsTests : IDisposable
         _ => [],
     };
 
+    private static Task<Exposition> ScrapeAsync(ServedNode node) => ScrapeUntilAsync(node, _ => true);
+
+    // A scrape lacks the metrics of consensus if the loop was slow to answer.
     private static async Task<Exposition> ScrapeUntilAsync(ServedNode node, Func<Exposition, bool> holds)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        while (true)
-        {
-            var scraped = await ScrapeAsync(node);
-            if (holds(scraped))
-                return scraped;
-            patience.Token.ThrowIfCancellationRequested();
-        }
-    }
-
-    private static async Task<Exposition> ScrapeAsync(ServedNode node)
-    {
         using var http = new HttpClient { BaseAddress = new Uri($"http://{node.Address}") };
-        return Exposition.Parse(await http.GetStringAsync("/metrics"));
+        return await Poll.ValueAsync(
+            async () => Exposition.Parse(await http.GetStringAsync("/metrics")), now => now.Value("lutra_loop_up") == 1 && holds(now));
     }
 
     private async Task<ServedNode> StartedAsync()

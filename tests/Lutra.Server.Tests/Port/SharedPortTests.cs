@@ -141,27 +141,14 @@ public sealed class SharedPortTests
         await using var server = await RunningServer.StartAsync(options => options with { UnclassifiedMax = 2 });
         using var first = await server.DialAsync();
         using var second = await server.DialAsync();
+        var (firstRead, secondRead) = (ReadToEndAsync(first), ReadToEndAsync(second));
 
-        // Both are certainly counted once a third is refused. A client that sends something is still served.
-        while (true)
-        {
-            try
-            {
-                using var third = await server.DialAsync();
-                await ReadToEndAsync(third, TimeSpan.FromMilliseconds(200));
-                break;
-            }
-            catch (SocketException reset) when (reset.SocketErrorCode == SocketError.ConnectionReset)
-            {
-                break;
-            }
-            catch (TimeoutException)
-            {
-            }
-        }
-
-        await first.SendAsync("GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"u8.ToArray());
-        Assert.StartsWith("HTTP/1.1 200 ", await ReadToEndAsync(first), StringComparison.Ordinal);
+        // The server counts connections in any order, so it may refuse any of the three. It still serves the others.
+        var refused = await Task.WhenAny(firstRead, secondRead, DialAndReadToEndAsync(server));
+        Assert.Equal("", await refused);
+        var (accepted, response) = refused == firstRead ? (second, secondRead) : (first, firstRead);
+        await accepted.SendAsync("GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"u8.ToArray());
+        Assert.StartsWith("HTTP/1.1 200 ", await response, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -171,15 +158,7 @@ public sealed class SharedPortTests
         using var first = await server.DialAsync();
         await first.SendAsync("GET /livez HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());
         await ReadExactlyAsync(first, new byte[12]);
-        try
-        {
-            using var second = await server.DialAsync();
-            Assert.Equal("", await ReadToEndAsync(second));
-        }
-        catch (SocketException reset) when (reset.SocketErrorCode == SocketError.ConnectionReset)
-        {
-            // The reset arrived before the client had noticed that it was connected.
-        }
+        Assert.Equal("", await DialAndReadToEndAsync(server));
     }
 
     [Fact]
@@ -251,13 +230,27 @@ public sealed class SharedPortTests
         await stream.ReadExactlyAsync(target).AsTask().WaitAsync(TimeSpan.FromSeconds(120));
     }
 
-    private static async Task<string> ReadToEndAsync(Socket socket, TimeSpan? within = null)
+    private static async Task<string> DialAndReadToEndAsync(RunningServer server)
+    {
+        try
+        {
+            using var socket = await server.DialAsync();
+            return await ReadToEndAsync(socket);
+        }
+        catch (SocketException reset) when (reset.SocketErrorCode == SocketError.ConnectionReset)
+        {
+            // The reset arrived before the client had noticed that it was connected.
+            return "";
+        }
+    }
+
+    private static async Task<string> ReadToEndAsync(Socket socket)
     {
         await using var stream = new NetworkStream(socket);
         using var all = new MemoryStream();
         try
         {
-            await stream.CopyToAsync(all).WaitAsync(within ?? TimeSpan.FromSeconds(120));
+            await stream.CopyToAsync(all).WaitAsync(TimeSpan.FromSeconds(120));
         }
         catch (IOException)
         {
