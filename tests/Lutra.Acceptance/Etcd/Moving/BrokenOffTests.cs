@@ -95,6 +95,7 @@ public sealed class BrokenOffTests : IAsyncLifetime
         string[] strace = ["strace", "-f", "-o", "/dev/null", "-e", $"trace={Calls}", "-e", $"inject={Calls}:error=EIO:signal=KILL"];
         var first = folder.Add(LutraProcess.Under(strace, restore));
         await Poll.UntilAsync(() => first.HasExited);
+        Assert.True(first.ExitCode == 137, first.Output);
         Assert.True(File.Exists(Path.Combine(node, "unfinished-restore")), first.Output);
 
         var (code, said) = await LutraProcess.RunAsync("serve", $"--addr=localhost:{LoopbackPorts.Next()}", $"--dir={folder.Path}");
