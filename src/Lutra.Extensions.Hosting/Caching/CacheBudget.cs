@@ -17,6 +17,7 @@ internal sealed class CacheBudget
     private readonly ILutraClient store;
     private readonly string prefix;
     private readonly Func<long?, long> limit;
+    private readonly TimeSpan timeout;
     private readonly ILogger logger;
     private readonly CacheLedger ledger;
     private readonly Throttled reclaiming;
@@ -31,9 +32,10 @@ internal sealed class CacheBudget
     private bool isOverdrawn;
 
     /// <param name="limit">Gets a safe share of the store's capacity, or null if that is unknown.</param>
-    public CacheBudget(ILutraClient store, CacheKeys keys, Func<long?, long> limit, ILogger logger)
+    /// <param name="timeout">The timeout of the writes that wait for a reservation.</param>
+    public CacheBudget(ILutraClient store, CacheKeys keys, Func<long?, long> limit, TimeSpan timeout, ILogger logger)
     {
-        (this.store, prefix, this.limit, this.logger) = (store, keys.Prefix, limit, logger);
+        (this.store, prefix, this.limit, this.timeout, this.logger) = (store, keys.Prefix, limit, timeout, logger);
         ledger = new CacheLedger(store, keys);
         reclaiming = new Throttled(ledger.ReclaimAsync);
         measuring = new Throttled(MeasureCapacityAsync);
@@ -111,8 +113,8 @@ internal sealed class CacheBudget
         measuring.Request();
         reclaiming.Request();
 
-        // The limit depends on the store's capacity.
-        await measuring.FirstRun.ConfigureAwait(false);
+        // The limit depends on the store's capacity. A slow status call must not make the write time out, which counts as an outage.
+        await measuring.FirstRun.WaitAsync(timeout / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var (limitBytes, missing, debt) = (LimitBytes, wantedBytes - balance, Math.Max(0, -balance));
 
         // Portions grow, because what a process has left at its end counts as used until the next compaction.

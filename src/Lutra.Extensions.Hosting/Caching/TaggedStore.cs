@@ -25,7 +25,7 @@ internal sealed class TaggedStore
     public TaggedStore(CacheConnection connection, string prefix, Func<long?, long> limit, TimeSpan timeout, TimeProvider time)
     {
         (Connection, store, Keys, Timeout, this.time) = (connection, connection.Store, new CacheKeys(prefix), timeout, time);
-        Budget = new CacheBudget(store, Keys, limit, connection.Logger);
+        Budget = new CacheBudget(store, Keys, limit, timeout, connection.Logger);
         Leases = new SharedLeases(store, time);
         connection.Add(Keys);
     }

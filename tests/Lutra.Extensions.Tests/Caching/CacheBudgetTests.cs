@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Lutra.Extensions.Tests.Support;
 using Lutra.Server;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
@@ -61,6 +62,17 @@ public sealed class CacheBudgetTests : IAsyncLifetime
         await replica.Values.SetAsync("first", value);
 
         Assert.False(await small.ExistsAsync("hybrid-cache/e/first"));
+    }
+
+    [Fact]
+    public async Task Values_are_stored_although_the_status_call_hangs()
+    {
+        await using var replica = new CacheReplica(new HangingStatus(node), options => options.StoreTimeout = TimeSpan.FromSeconds(1));
+        await Poll.UntilAsync(async () =>
+        {
+            await replica.Values.SetAsync("key", value);
+            return await node.ExistsAsync("hybrid-cache/e/key");
+        });
     }
 
     [Fact]
@@ -161,4 +173,10 @@ public sealed class CacheBudgetTests : IAsyncLifetime
     }
 
     private ValueTask<long> BytesAsync(string prefix) => node.ListAsync(prefix).Select(found => (long)found.Value.Length).SumAsync();
+
+    private sealed class HangingStatus(ILutraClient store) : OlderClient(store)
+    {
+        public override ValueTask<NodeStatus> StatusAsync(CancellationToken cancellationToken = default) =>
+            new(new TaskCompletionSource<NodeStatus>().Task);
+    }
 }

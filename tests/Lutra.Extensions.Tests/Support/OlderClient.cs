@@ -37,7 +37,7 @@ internal class OlderClient(ILutraClient store) : ILutraClient
     public IAsyncEnumerable<ReadOnlyMemory<byte>> SnapshotAsync(ReadOptions options = default, CancellationToken cancellationToken = default) =>
         store.SnapshotAsync(options, cancellationToken);
 
-    public ValueTask<NodeStatus> StatusAsync(CancellationToken cancellationToken = default) => store.StatusAsync(cancellationToken);
+    public virtual ValueTask<NodeStatus> StatusAsync(CancellationToken cancellationToken = default) => store.StatusAsync(cancellationToken);
 
     public ValueTask<MemberList> MembersAsync(CancellationToken cancellationToken = default) => store.MembersAsync(cancellationToken);
 
