@@ -15,7 +15,6 @@ public sealed class GoClientTests(ITestOutputHelper output)
     {
         var program = Build();
 
-        // A busy machine must not cause elections of its own.
         await using var cluster = await RealCluster.StartAsync(3, ClusterOptions.StableLeader);
         using var go = await StartAsync(program, cluster);
         using var stop = new CancellationTokenSource();

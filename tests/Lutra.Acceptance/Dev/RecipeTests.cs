@@ -122,9 +122,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
             .Replace("/etc/nginx", folder.Path, StringComparison.Ordinal);
     }
 
-    // Not written by this process: a child that another test starts meanwhile could keep the file open, and it could not be executed.
-    private void Save(string name, string text) => Assert.Equal(
-        0, Tool.Run("sh", "-c", """printf %s "$1" > "$0" && chmod +x -- "$0";""", Path.Combine(folder.Path, name), text).ExitCode);
+    private void Save(string name, string text) => Tool.Install(Path.Combine(folder.Path, name), text);
 
     private LutraProcess Start(string command) => folder.Add(LutraProcess.Run(
     [
