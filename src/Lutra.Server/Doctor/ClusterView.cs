@@ -27,8 +27,10 @@ internal sealed record ClusterView(MemberReport Own, IReadOnlyList<ReportedMembe
     public MemberReport? Leader => Reports.FirstOrDefault(report => report.Name == Own.Leader);
 
     /// <summary>"node 1" or "nodes 1, 2".</summary>
-    public static string Nodes(IEnumerable<MemberReport> reports) =>
-        $"node{(reports.Skip(1).Any() ? "s" : "")} {string.Join(", ", reports.Select(report => report.Name))}";
+    public static string Nodes(IEnumerable<string> names) => $"node{(names.Skip(1).Any() ? "s" : "")} {string.Join(", ", names)}";
+
+    /// <inheritdoc cref="Nodes(IEnumerable{string})"/>
+    public static string Nodes(IEnumerable<MemberReport> reports) => Nodes(reports.Select(report => report.Name));
 
     /// <summary>Says which nodes have which value, such as "5 on node 1; 7 on nodes 2, 3". Null if all have the same.</summary>
     public static string? Differences<T>(IEnumerable<MemberReport> reports, Func<MemberReport, T> key, Func<MemberReport, string> shown) =>
