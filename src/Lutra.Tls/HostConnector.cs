@@ -18,7 +18,7 @@ internal static class HostConnector
     /// </exception>
     public static async Task<Socket> ConnectAsync(string host, int port, Action<Socket> configure, CancellationToken cancellationToken)
     {
-        IPAddress[] addresses = IPAddress.TryParse(host, out var literal) ? [literal] : Interleave(await Dns.GetHostAddressesAsync(host, cancellationToken).ConfigureAwait(false));
+        var addresses = await ResolveAsync(host, cancellationToken).ConfigureAwait(false);
         return await RaceAsync(addresses, (address, stop) => ConnectAsync(new IPEndPoint(address, port), configure, stop), AttemptDelay, cancellationToken).ConfigureAwait(false);
     }
 
@@ -27,7 +27,7 @@ internal static class HostConnector
     /// <returns>A non-blocking socket.</returns>
     public static Socket Connect(string host, int port, Action<Socket> configure, long deadlineMillis, CancellationToken cancellationToken)
     {
-        var untried = new Queue<IPAddress>(IPAddress.TryParse(host, out var literal) ? [literal] : Interleave(Dns.GetHostAddresses(host)));
+        var untried = new Queue<IPAddress>(Resolve(host));
         List<Socket> attempts = [];
         Exception? worst = null;
         try
@@ -77,6 +77,37 @@ internal static class HostConnector
         return await StaggeredAttempts.FirstAsync(addresses, connect, delay, failure => worst = Worse(worst, failure), cancellationToken).ConfigureAwait(false)
             ?? throw worst ?? new SocketException((int)SocketError.HostNotFound);
     }
+
+    private static async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return IPAddress.TryParse(host, out var literal)
+                ? [literal]
+                : Interleave(await Dns.GetHostAddressesAsync(host, cancellationToken).ConfigureAwait(false));
+        }
+        catch (SocketException failure)
+        {
+            throw Unresolved(host, failure);
+        }
+    }
+
+    private static IPAddress[] Resolve(string host)
+    {
+        try
+        {
+            return IPAddress.TryParse(host, out var literal) ? [literal] : Interleave(Dns.GetHostAddresses(host));
+        }
+        catch (SocketException failure)
+        {
+            throw Unresolved(host, failure);
+        }
+    }
+
+    /// <summary>The system's own texts, such as "Resource temporarily unavailable", do not say that a name was looked up.</summary>
+    private static SocketException Unresolved(string host, SocketException failure) => new(
+        (int)failure.SocketErrorCode,
+        $"the name {host} cannot be resolved{(failure.SocketErrorCode == SocketError.TryAgain ? ", because DNS failed or timed out" : "")}");
 
     /// <summary>The more informative failure: "refused" says less than others, and a missing address family says nothing.</summary>
     private static Exception? Worse(Exception? one, Exception? other)

@@ -67,7 +67,10 @@ internal static class FormationText
             return $"Waiting for {name}, which itself waits for {string.Join(", ", waitsFor)}.";
 
         var theirs = peerView.Entries.Where(entry => entry.Node is not null).ToList();
-        var more = theirs.Where(entry => !view.Set.Contains(entry.Node!.Value)).Select(entry => $"{entry.Label} at {PrintableText.Of(entry.Address)}").ToList();
+
+        // A node that is unknown here may be at an address that has not responded yet.
+        var more = theirs.Where(entry => view.Unanswered.IsEmpty && !view.Set.Contains(entry.Node!.Value))
+            .Select(entry => $"{entry.Label} at {PrintableText.Of(entry.Address)}").ToList();
         var less = view.Nodes.Where(mine => !theirs.Exists(entry => entry.Node == mine.Node)).Select(mine => $"{mine.Label} at {PrintableText.Of(mine.PeerAddress)}").ToList();
         if (more.Count > 0 || less.Count > 0)
         {

@@ -41,12 +41,15 @@ internal static class OsErrors
 
     private static bool IsNoSpace(int error) => OperatingSystem.IsWindows() ? WindowsCalls.IsNoSpace(error) : UnixCalls.IsNoSpace(error);
 
-    // In a container, the user often has no passwd entry. The lookup throws if there is no passwd file at all.
+    // The host of a container knows its user only by number. The user often has no passwd entry, and the lookup throws if there is no
+    // passwd file at all.
     private static string UserName()
     {
+        if (OperatingSystem.IsWindows())
+            return $"'{Environment.UserName}'";
         try
         {
-            return Environment.UserName is { Length: > 0 } name ? $"'{name}'" : $"{UnixCalls.UserId()}";
+            return Environment.UserName is { Length: > 0 } name ? $"'{name}' ({UnixCalls.UserId()})" : $"{UnixCalls.UserId()}";
         }
         catch (IOException)
         {

@@ -62,6 +62,15 @@ public sealed class WaitingTests
     }
 
     [Fact]
+    public void An_equal_list_is_not_called_different_while_a_node_has_responded_only_to_the_other()
+    {
+        var one = new Subject(1, List);
+        one.Hears(2);
+        one.GetsPeerView(2, 1, 2, 3);
+        Assert.Equal("Waiting for 3=localhost:3003: it has not responded.", one.Waiting);
+    }
+
+    [Fact]
     public void It_says_which_two_nodes_claim_one_label()
     {
         var one = new Subject(1, "localhost:3001,localhost:3002,localhost:3003");

@@ -120,6 +120,7 @@ public sealed class OsFilesTests : FilesContract, IDisposable
     public void The_reason_of_an_error_number_is_in_the_message()
     {
         Assert.Contains("permission denied for user", OsErrors.Of("/data/a", "open", 13).Message, StringComparison.Ordinal);
+        Assert.Matches($@"for user ('.+' \()?{UnixCalls.UserId()}\)?,", OsErrors.Of("/data/a", "open", 13).Message);
         Assert.Contains("permission denied for user", OsErrors.Of("/data/a", "open", new UnauthorizedAccessException()).Message, StringComparison.Ordinal);
         Assert.IsType<DiskFullException>(OsErrors.Of("/data/a", "fdatasync", 28));
         Assert.Equal("fdatasync of /data/a failed: Input/output error (error 5)", OsErrors.Of("/data/a", "fdatasync", 5).Message);

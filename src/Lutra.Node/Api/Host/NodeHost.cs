@@ -48,13 +48,8 @@ internal sealed class NodeHost : IDisposable
         try
         {
             // Before anything is written, because a refused start must not leave a new cluster in the folder.
-            foreach (var url in PeerSecurity.ListenersOf(options))
-            {
-                listeners.Add(PeerListener.Start(
-                    url.Address, AcceptOnceMadeAsync, url.IsTls ? tls : null, Warn, reporter.OverHttp, CalledByUnidentified));
-            }
-
-            loop = OpenLoop(options, random, origin, repair, backupKey);
+            var listenWarning = ListenForPeers(reporter);
+            loop = OpenLoop(options, random, origin, repair, backupKey, listenWarning);
         }
         catch
         {
@@ -88,7 +83,29 @@ internal sealed class NodeHost : IDisposable
         EndAfter(failure);
     }
 
-    private NodeLoop OpenLoop(LutraNodeOptions options, SystemRandom random, ulong origin, RepairException? repair, BackupKey? backupKey)
+    /// <returns>Why other machines cannot connect, or null.</returns>
+    private string? ListenForPeers(MemberReporter reporter)
+    {
+        string? warning = null;
+        foreach (var url in PeerSecurity.ListenersOf(Options))
+        {
+            var listener = PeerListener.Start(
+                url.Address, AcceptOnceMadeAsync, url.IsTls ? tls : null, Warn, reporter.OverHttp, CalledByUnidentified);
+            listeners.Add(listener);
+
+            // Debian and Ubuntu map a machine's own name to 127.0.1.1. Binding more than the user named would be unsafe.
+            if (listener.LoopbackOfName is not { } loopback)
+                continue;
+            warning = $"The peer address {url.Address} resolves to {loopback} on this machine, so nodes on other machines cannot connect. "
+                + $"To let them, set {Options.Names[OptionTable.PeerListen]}=0.0.0.0:{listener.Port}.";
+            Warn(warning);
+        }
+
+        return warning;
+    }
+
+    private NodeLoop OpenLoop(
+        LutraNodeOptions options, SystemRandom random, ulong origin, RepairException? repair, BackupKey? backupKey, string? listenWarning)
     {
         var files = options.Tuning.Files
             ?? (options.InMemory ? new MemoryDirectory() : new OsFiles(Path.Combine(options.Directory, Label.Parse(options.Label).Text)));
@@ -97,6 +114,7 @@ internal sealed class NodeHost : IDisposable
         {
             Repair = repair,
             HistoryFile = history,
+            ListenWarning = listenWarning,
             Backup = BackupSettings.Of(options.Backup, backupKey?.Id),
             ReportReceived = (from, frame) => Reports.Receive(from, frame),
         };

@@ -14,7 +14,7 @@ internal sealed class PeerListenException(string address, SocketException fault)
         SocketError.AddressAlreadyInUse => "the port is in use by another process; choose another one or stop that process",
         SocketError.AccessDenied => "permission denied; ports below 1024 usually require privileges",
         SocketError.AddressNotAvailable => "this machine has no such address",
-        SocketError.HostNotFound or SocketError.NoData => "the host name cannot be resolved",
+        SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain => "the host name cannot be resolved",
         _ => fault.Message,
     };
 }

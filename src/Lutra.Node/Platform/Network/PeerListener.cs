@@ -16,6 +16,9 @@ internal sealed class PeerListener : IDisposable
     /// <summary>The bound port, which matters if port 0 was requested.</summary>
     public int Port { get; private set; }
 
+    /// <summary>The loopback address that was bound for a host name other than localhost, or null.</summary>
+    public IPAddress? LoopbackOfName { get; private set; }
+
     /// <summary>Binds the address and accepts connections.</summary>
     /// <param name="address">host:port; "localhost" means both loopback addresses, 0.0.0.0 and [::] all addresses.</param>
     /// <param name="accept">
@@ -69,9 +72,16 @@ internal sealed class PeerListener : IDisposable
                 BindWhereItExists(IPAddress.IPv6Loopback);
         }
         else if (IPAddress.TryParse(address.Host, out var literal))
+        {
             Bind(literal);
+        }
         else
-            Bind(Dns.GetHostAddresses(address.Host)[0]);
+        {
+            var resolved = Dns.GetHostAddresses(address.Host)[0];
+            Bind(resolved);
+            if (IPAddress.IsLoopback(resolved) && !address.Host.Split('.')[^1].Equals("localhost", StringComparison.OrdinalIgnoreCase))
+                LoopbackOfName = resolved;
+        }
     }
 
     private void BindWhereItExists(IPAddress ip)

@@ -27,6 +27,9 @@ public sealed record NodeContext(
     /// <summary>Null: the node has no continuous backup.</summary>
     internal BackupSettings? Backup { get; init; }
 
+    /// <summary>Why nodes on other machines cannot connect to this one, or null.</summary>
+    internal string? ListenWarning { get; init; }
+
     internal void Log(NodeEventLevel level, string message) => Tell(new NodeEvent(level, message));
 
     /// <summary>Takes status reports and requests for them, on the loop. Null: they are ignored.</summary>

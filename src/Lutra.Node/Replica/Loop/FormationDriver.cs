@@ -86,7 +86,9 @@ internal sealed class FormationDriver : IDisposable
     public ClusterFound? Begun => formation.Outcome as ClusterFound;
 
     /// <summary>What this node is waiting for, in words.</summary>
-    public ImmutableArray<string> Waiting => formation.Waiting;
+    public ImmutableArray<string> Waiting => formation.Waiting is { IsEmpty: false } waiting && context.ListenWarning is { } warning
+        ? waiting.Add(warning)
+        : formation.Waiting;
 
     /// <summary>Why requests cannot be served yet.</summary>
     public string NotReady => $"This node does not belong to a cluster yet. {string.Join(" ", Waiting)} Nothing was changed.";
