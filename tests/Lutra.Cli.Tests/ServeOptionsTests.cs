@@ -19,6 +19,13 @@ public sealed class ServeOptionsTests
     }
 
     [Fact]
+    public void A_host_name_as_the_address_is_refused_with_the_option_that_it_needs()
+    {
+        From(new() { ["addr"] = "db1:2479" }, []);
+        Assert.Contains("--listen=0.0.0.0:2479", Assert.Single(errors), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Flags_override_the_environment_which_overrides_the_file()
     {
         var file = FileOf("addr = localhost:1\ncluster = file\ndir = from-file");

@@ -73,6 +73,7 @@ internal static class EtcdCommand
         return options with
         {
             Notes = settings.Notes,
+            Warnings = IgnoredVariables.Of(options.Node, environment.GetValueOrDefault),
             Api = options.Api with { Etcd = options.Api.Etcd with { LearnersMax = settings.LearnersMax } },
         };
     }

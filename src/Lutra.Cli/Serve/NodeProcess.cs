@@ -56,6 +56,8 @@ internal static class NodeProcess
         var log = logging.CreateLogger("Lutra.Node");
         foreach (var note in options.Notes)
             log.Said(note);
+        foreach (var warning in options.Warnings)
+            log.Write(new NodeEvent(NodeEventLevel.Warning, warning));
         var audit = logging.CreateLogger(AuditLog.Category);
         await using var host = new LutraHost(
             AccessLogOutput.Attach(options.Node), happened => (happened.IsAudit ? audit : log).Write(happened));

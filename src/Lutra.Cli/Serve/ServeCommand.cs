@@ -33,7 +33,11 @@ internal static class ServeCommand
             var file = parsed.GetValue(config) is { } path ? SettingsFile.Read(path, ServeOptions.Names, errors) : null;
             var serve = Resolve(given, file, errors);
             if (errors.Count == 0)
-                return NodeProcess.RunAsync(serve with { Commands = commands }, parsed.GetValue(untilInputEnds), cancellationToken);
+            {
+                serve = serve with { Commands = commands, Warnings = IgnoredVariables.Of(serve.Node, Environment.GetEnvironmentVariable) };
+                return NodeProcess.RunAsync(serve, parsed.GetValue(untilInputEnds), cancellationToken);
+            }
+
             foreach (var error in errors)
                 ErrorOutput.Write(error);
             return Task.FromResult((int)ExitCode.Usage);

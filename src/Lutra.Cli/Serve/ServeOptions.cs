@@ -17,6 +17,9 @@ internal sealed record ServeOptions(LutraNodeOptions Node, LutraServerOptions Ap
     /// <summary>Lines for the log about settings without an effect.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
+    /// <summary>Like <see cref="Notes"/>, for settings that the user probably relies on.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>The commands that the node's prompt offers besides its own verbs.</summary>
     public ProgramCommands? Commands { get; init; }
 
@@ -53,11 +56,15 @@ internal sealed record ServeOptions(LutraNodeOptions Node, LutraServerOptions Ap
         };
         errors.AddRange(HostRules.Errors(node));
         if (errors.Count == 0 && HostRules.FaultOfListening(listen) is { } fault)
-            errors.Add($"{values.OriginOf(OptionTable.Listen) ?? address.Origin}: {fault}");
+            errors.Add(values.OriginOf(OptionTable.Listen) is { } origin ? $"{origin}: {fault}" : AdviseToListen(address));
         if (peerListen is not null)
             CheckPeerListener(node, peerListen, given.OriginOf(OptionTable.PeerListen), errors);
         return new ServeOptions(node, ServeApi.From(values, listen, tls, errors), tls, ServeLog.From(values, errors), address.Note);
     }
+
+    private static string AdviseToListen(ServeAddress address) =>
+        $"{address.Origin}: a node can advertise {address.Client}, but it listens only at localhost or an IP address. "
+        + $"Also set the option listen, as in --listen=0.0.0.0:{HostAndPort.Split(address.Client).Port} for all interfaces.";
 
     private static void CheckPeerListener(LutraNodeOptions node, string address, string origin, List<string> errors)
     {

@@ -406,11 +406,11 @@ internal static class OptionTable
     public static readonly TextOption InitialRootPassword = new(
         "initial-root-password", "PASSWORD",
         "If authentication is disabled at startup, give the user root this password and enable it before serving clients")
-    { Setting = "InitialRootPassword" };
+    { Setting = "InitialRootPassword", ExtendsEtcd = true };
 
     public static readonly TextOption InitialRootPasswordFile = new(
         "initial-root-password-file", "FILE", "Read --initial-root-password from this file")
-    { FileOf = InitialRootPassword };
+    { FileOf = InitialRootPassword, ExtendsEtcd = true };
 
     // Only the commands that restore a node have these.
     public static readonly SwitchOption SkipHashCheck = new(

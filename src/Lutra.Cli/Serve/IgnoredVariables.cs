@@ -1,0 +1,33 @@
+using Lutra.Node;
+
+namespace Lutra.Cli.Serve;
+
+/// <summary>Warns of variables for etcd's images that a node ignores, although whoever set them relies on their effect.</summary>
+internal static class IgnoredVariables
+{
+    // Other variables with this prefix say nothing: Kubernetes sets ETCD_PORT in every pod beside a service of that name.
+    private const string Listen = "ETCD_LISTEN_CLIENT_URLS";
+
+    // Only the start script of Bitnami's image reads these.
+    private static readonly string[] Passwords = ["ETCD_ROOT_PASSWORD", "ETCD_ROOT_PASSWORD_FILE"];
+
+    public static IReadOnlyList<string> Of(LutraNodeOptions node, Func<string, string?> environment)
+    {
+        List<string> warnings = [];
+        if (node.Mode == NodeMode.Serve && IsSet(Listen))
+        {
+            warnings.Add($"{Listen} is ignored, because 'lutra serve' does not read etcd's variables. "
+                + "To use them, run 'lutra etcd'; in a container, set the command to 'etcd'.");
+        }
+
+        if (node.Get(OptionTable.InitialRootPassword) is null)
+        {
+            warnings.AddRange(Passwords.Where(IsSet).Select(name => $"{name} is ignored and does not enable authentication. "
+                + $"To enable it before any client is served, set {name.Replace("ETCD_", "LUTRA_INITIAL_", StringComparison.Ordinal)}."));
+        }
+
+        return warnings;
+
+        bool IsSet(string name) => !string.IsNullOrEmpty(environment(name));
+    }
+}
