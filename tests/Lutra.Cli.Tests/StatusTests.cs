@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Tests.BadInput;
 
@@ -52,6 +54,16 @@ public sealed class StatusTests : IAsyncLifetime
         Assert.Equal("1", await RowsAsync(nodes[0]));
         var down = UnusedAddress();
         Assert.Matches($"^1 .*{down}", await RowsAsync($"{nodes[0].Address},{down}"));
+    }
+
+    [Fact]
+    public async Task A_node_that_has_responded_is_not_awaited_at_its_advertised_address()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        nodes.Add(await ServedNode.StartAsync(options => options with { Address = $"{silent.LocalEndpoint}" }));
+        var run = await CommandRun.OfAsync(["status", "-s", nodes[0].Address, "--timeout", "3600"]).WaitAsync(TimeSpan.FromMinutes(2));
+        Assert.True(run.Exit == 0, run.Errors);
     }
 
     private static string UnusedAddress() => $"127.0.0.1:{LoopbackPorts.Next()}";

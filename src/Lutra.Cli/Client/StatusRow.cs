@@ -17,6 +17,8 @@ internal sealed record StatusRow(string Address, NodeStatus? Status, LutraExcept
 
     public static StatusRow Failed(string address, string reason) => new(address, null, new LutraException(LutraError.Unavailable, reason));
 
+    public bool IsOf(string? cluster, ClusterMember member) => Status?.Cluster == cluster && Status?.Label == member.Label;
+
     /// <summary>Takes the status of a missing member from a report, which the members collect over their own connections.</summary>
     public StatusRow CompletedBy(ClusterReply report)
     {

@@ -24,7 +24,7 @@ internal sealed class StatusSurvey(Func<Uri, ILutraClient> connect, TimeSpan? ti
         Uri[] given = [.. endpoints.Select(address => Ask(address, scheme, late.Token)).Distinct()];
         var clusters = new HashSet<string?>();
         var unread = asked.Values.ToList();
-        while (unread.Count > 0)
+        while (unread.Count > 0 && !IsComplete(given, [.. asked.Values.Except(unread).Select(read => read.Result)]))
         {
             var next = await Task.WhenAny(unread);
             unread.Remove(next);
@@ -42,8 +42,14 @@ internal sealed class StatusSurvey(Func<Uri, ILutraClient> connect, TimeSpan? ti
                 late.CancelAfter(timeout ?? Patience);
         }
 
+        await late.CancelAsync();
         return RowsOf(given, (await Task.WhenAll(asked.Values)).ToDictionary(answer => answer.Endpoint, answer => answer.Row));
     }
+
+    // The advertised address of a member that has responded elsewhere is not worth waiting for.
+    private bool IsComplete(Uri[] given, Answer[] answers) =>
+        given.All(endpoint => answers.Any(answer => answer.Endpoint == endpoint))
+        && members.All(known => answers.Any(answer => answer.Row.IsOf(known.Key.Cluster, known.Value.Member)));
 
     private StatusRow[] RowsOf(Uri[] given, Dictionary<Uri, StatusRow> answers)
     {
@@ -58,7 +64,7 @@ internal sealed class StatusSurvey(Func<Uri, ILutraClient> connect, TimeSpan? ti
             else if (!given.Contains(endpoint) || there.Status is { Cluster: not null })
                 rows.Add((IsOfAnother(there) ? Displaced(member) : there) with { Missing = new MissingMember(cluster, member) });
 
-            bool IsMember(StatusRow row) => row.Status is { } status && status.Cluster == cluster && status.Label == member.Label;
+            bool IsMember(StatusRow row) => row.IsOf(cluster, member);
 
             bool IsOfAnother(StatusRow row) => row.Status?.Cluster is { } other && (other != cluster || rows.Contains(row));
         }
