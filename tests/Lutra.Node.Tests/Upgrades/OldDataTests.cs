@@ -34,6 +34,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public async Task The_directory_of_a_killed_node_opens_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -45,6 +46,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public async Task History_roles_and_idempotency_keys_are_kept(string release)
     {
         await ExtractAsync(release);
@@ -86,6 +88,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public async Task Revisions_keep_their_times(string release)
     {
         await ExtractAsync(release);
@@ -101,6 +104,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public async Task A_snapshot_is_restored_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -114,6 +118,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public async Task A_killed_cluster_is_recovered_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -127,6 +132,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public async Task An_encrypted_backup_is_restored_with_all_its_data_but_only_with_its_key(string release)
     {
         await ExtractAsync(release);
@@ -146,6 +152,8 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.4.0", 1000)]
     [InlineData("0.5.0", 0.01)]
     [InlineData("0.5.0", 1000)]
+    [InlineData("0.6.0", 0.01)]
+    [InlineData("0.6.0", 1000)]
     public async Task A_node_continues_its_encrypted_backup(string release, double daysLater)
     {
         await ExtractAsync(release);
@@ -185,6 +193,8 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.4.0", "restored")]
     [InlineData("0.5.0", "unstarted")]
     [InlineData("0.5.0", "restored")]
+    [InlineData("0.6.0", "unstarted")]
+    [InlineData("0.6.0", "restored")]
     public async Task A_restored_node_has_all_its_data_and_its_revision_jumps_once(string release, string name)
     {
         await ExtractAsync(release);
@@ -204,6 +214,7 @@ public sealed class OldDataTests : IDisposable
     [Theory]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public async Task A_member_keeps_its_attributes(string release)
     {
         await ExtractAsync(release);
@@ -217,6 +228,7 @@ public sealed class OldDataTests : IDisposable
     [Theory]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public async Task A_standby_keeps_its_second_copy_and_stays_read_only(string release)
     {
         await ExtractAsync(release);
@@ -240,6 +252,8 @@ public sealed class OldDataTests : IDisposable
     [Theory]
     [InlineData("0.5.0", "")]
     [InlineData("0.5.0", "unstarted")]
+    [InlineData("0.6.0", "")]
+    [InlineData("0.6.0", "unstarted")]
     public async Task An_issuer_keeps_its_settings_and_bindings(string release, string name)
     {
         await ExtractAsync(release);
@@ -250,10 +264,23 @@ public sealed class OldDataTests : IDisposable
         Assert.True(issuer.Bindings is [{ Value: "shop", Roles: ["readers"] }]);
     }
 
+    [Theory]
+    [InlineData("0.6.0", "")]
+    [InlineData("0.6.0", "unstarted")]
+    public async Task A_quota_and_a_subject_claim_are_kept(string release, string name)
+    {
+        await ExtractAsync(release);
+        await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = Path.Combine(folder, name) });
+        await node.WaitUntilReadyAsync();
+        Assert.Equal("email", node.Host.Keyspace.Auth.Issuers["people"].Settings.SubjectClaim);
+        Assert.Equal(2L << 30, Assert.Single(node.Host.Keyspace.Auth.Quotas.Values).Bytes);
+    }
+
     // A node starts even if it cannot read these two files, so the other tests would not notice.
     [Theory]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public async Task The_evidence_and_the_state_of_the_backup_are_read(string release)
     {
         await ExtractAsync(release);
