@@ -9,6 +9,11 @@ x-node: &node
   read_only: true
   tmpfs: [/tmp]
   restart: unless-stopped
+  # A node is ready once the cluster serves requests. "docker compose up --wait" waits for that.
+  healthcheck:
+    test: [CMD, wget, -qO-, "http://127.0.0.1:2379/readyz"]
+    interval: 5s
+    start_period: 1m
 
 x-settings: &settings
   LUTRA_PEERS: 1=lutra-1:2379,2=lutra-2:2379,3=lutra-3:2379

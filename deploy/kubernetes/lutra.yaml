@@ -1,4 +1,5 @@
-# Three nodes with TLS. Create the certificates first (docs/getting-started/install.md). Rendered from deploy/helm (CONTRIBUTING.md).
+# Three nodes with TLS. Do not apply it as it is: name your own image, and create the certificates first
+# (docs/getting-started/install.md). Rendered from deploy/helm (CONTRIBUTING.md).
 ---
 # Source: lutra/templates/disruptionbudget.yaml
 apiVersion: policy/v1
@@ -23,7 +24,7 @@ data:
   members: "3"
   join: "false"
   acceptOlderCopy: "false"
-  pods: "d18aee164e1ae6c0"
+  pods: "712c5d82497b76b8"
 ---
 # Source: lutra/templates/services.yaml
 apiVersion: v1
@@ -81,7 +82,6 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       nodeSelector:
-        kubernetes.io/arch: amd64
         kubernetes.io/os: linux
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname

@@ -7,10 +7,12 @@ replicas: 3
 fullnameOverride: ""
 
 image:
+  # The default works only where the image was loaded on each node. Otherwise push it to your registry, and name it here.
   repository: lutra
   # Default: the chart's appVersion.
   tag: ""
-  pullPolicy: IfNotPresent
+  # Default: IfNotPresent, but Never for the default repository, because a public image of that name would be somebody else's.
+  pullPolicy: ""
 imagePullSecrets: []
 
 tls:
@@ -166,8 +168,8 @@ extraVolumes: []
 extraVolumeMounts: []
 podLabels: {}
 podAnnotations: {}
-# The Dockerfile builds an image for x64 only.
-nodeSelector: { kubernetes.io/os: linux, kubernetes.io/arch: amd64 }
+# The image is for x64 and ARM64. If you have pushed only one of them, add kubernetes.io/arch.
+nodeSelector: { kubernetes.io/os: linux }
 affinity: {}
 tolerations: []
 priorityClassName: ""

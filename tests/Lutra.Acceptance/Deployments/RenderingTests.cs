@@ -13,8 +13,8 @@ public sealed class RenderingTests
     public void The_manifest_is_current_and_has_no_secret()
     {
         var path = $"{Deploy}/kubernetes/lutra.yaml";
-        var rendered = "# Three nodes with TLS. Create the certificates first (docs/getting-started/install.md). "
-            + "Rendered from deploy/helm (CONTRIBUTING.md).\n"
+        var rendered = "# Three nodes with TLS. Do not apply it as it is: name your own image, and create the certificates first\n"
+            + "# (docs/getting-started/install.md). Rendered from deploy/helm (CONTRIBUTING.md).\n"
             + Render($"--values={Deploy}/helm/manifest-values.yaml");
         if (Environment.GetEnvironmentVariable("LUTRA_REWRITE") == "1")
             File.WriteAllText(path, rendered);
@@ -26,14 +26,26 @@ public sealed class RenderingTests
     [Theory]
     [InlineData(1, 0)]
     [InlineData(3, 30)]
-    public void Pods_run_on_x64_and_pace_a_rollout_themselves(int replicas, int delaySeconds)
+    public void Pods_run_on_any_processor_and_pace_a_rollout_themselves(int replicas, int delaySeconds)
     {
         var set = KubernetesYaml.LoadAllFromString(Render($"--set=replicas={replicas}")).OfType<V1StatefulSet>().Single().Spec;
         Assert.Equal(delaySeconds, set.Template.Spec.Containers[0].ReadinessProbe.InitialDelaySeconds);
-        Assert.Equal("amd64", set.Template.Spec.NodeSelector["kubernetes.io/arch"]);
+        Assert.Equal(["kubernetes.io/os"], set.Template.Spec.NodeSelector.Keys);
 
         // The API server adds both, and Argo CD would report the difference forever.
         Assert.True(set.VolumeClaimTemplates is [{ ApiVersion: "v1", Kind: "PersistentVolumeClaim" }]);
+    }
+
+    [Theory]
+    [InlineData("image.tag=1", "Never")]
+    [InlineData("image.repository=registry.example.org/lutra", "IfNotPresent")]
+    [InlineData("image.pullPolicy=Always", "Always")]
+    public void An_image_with_the_default_name_is_not_pulled_unless_the_user_says_so(string value, string policy)
+    {
+        var lines = Render($"--set={value},auth.prune=true,auth.accounts.roles[0].name=a").Split('\n').Select(line => line.Trim());
+        Assert.Equal(
+            [$"imagePullPolicy: {policy}", $"imagePullPolicy: {policy}"],
+            lines.Where(line => line.StartsWith("imagePullPolicy:", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -2,6 +2,15 @@
 {{ .Values.fullnameOverride | default (ternary .Release.Name (printf "%s-lutra" .Release.Name) (contains "lutra" .Release.Name)) }}
 {{- end }}
 
+{{- define "lutra.image" -}}
+{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- end }}
+
+{{/* A public image with the default name would be somebody else's. */}}
+{{- define "lutra.pullPolicy" -}}
+{{ .Values.image.pullPolicy | default (ternary "Never" "IfNotPresent" (eq .Values.image.repository "lutra")) }}
+{{- end }}
+
 {{/* Also the selector, which is immutable and must stay that of the manifest of 0.2.0. */}}
 {{- define "lutra.label" -}}
 app.kubernetes.io/name: {{ include "lutra.name" . }}

@@ -42,8 +42,8 @@ spec:
       {{- end }}
       containers:
         - name: apply
-          image: {{ printf "%s:%v" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          image: {{ include "lutra.image" . }}
+          imagePullPolicy: {{ include "lutra.pullPolicy" . }}
           args:
             - auth
             - apply

@@ -1,5 +1,6 @@
 {{- $name := include "lutra.name" . }}
-{{- $image := printf "%s:%v" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) }}
+{{- $image := include "lutra.image" . }}
+{{- $pullPolicy := include "lutra.pullPolicy" . }}
 {{- $mode := .Values.tls.mode }}
 {{- $address := printf "$(POD_NAME).%s:2379" (include "lutra.podDomain" .) }}
 {{- $interfaces := ternary "[::]" "0.0.0.0" .Values.ipv6 }}
@@ -57,7 +58,7 @@ spec:
       initContainers:
         - name: backup-owner
           image: {{ $image }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          imagePullPolicy: {{ $pullPolicy }}
           # A server that denies this to root must not keep the store from starting.
           command: [sh, -c, 'chown "$1" "$2" || true', sh, {{ int64 $security.runAsUser | quote }}, {{ quote $backup.destination }}]
           resources: {{- toYaml .Values.resources | nindent 12 }}
@@ -73,7 +74,7 @@ spec:
       containers:
         - name: lutra
           image: {{ $image }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          imagePullPolicy: {{ $pullPolicy }}
           args:
             - serve
             - --id=$(POD_NAME)
