@@ -11,7 +11,9 @@ public sealed class PageTests
     [
         ("docs/getting-started/tutorial.md", "", "TutorialTests runs them and compares their output."),
         ("docs/getting-started/recipes.md", "", "RecipeTests runs them with the programs of the page."),
-        ("docs/getting-started/install.md", "", "They change the machine. See the tests in Packages and Deployments."),
+        ("docs/getting-started/install.md", "", "They change the machine. See tests/hosts, and the tests in Packages."),
+        ("docs/etcd/containers.md", "", "They need Docker or a kubelet. tests/hosts runs them."),
+        ("docs/operating/two-sites.md", "lutra serve --id=3 --peer-addr", "ThirdVoterTests runs it beside embedded nodes."),
         ("docs/operating/kubernetes.md", "", "They need Kubernetes. The tests in Deployments run most of them."),
         ("docs/internals/testing.md", "", "They run the tests."),
         ("docs/formats.md", "", "Its blocks are layouts, not commands."),

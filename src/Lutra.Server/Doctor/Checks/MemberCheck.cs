@@ -30,7 +30,8 @@ internal static class MemberCheck
         {
             yield return new Finding(
                 "two_voters", null, FindingLevel.Note,
-                "With two voters, writes stop when either fails.", "Add a third member; see 'lutra member add --help'.");
+                "With two voters, writes stop when either fails.",
+                "Add a third member; see 'lutra member add --help'. With only two machines, see docs/operating/two-sites.md.");
         }
     }
 
