@@ -19,6 +19,7 @@ jobs:
           - format files tests determinism models
           - packages acceptance
           - packages faults simulation
+          - packages hosts
           - mutants
     uses: ./.github/workflows/check.yml
     with:

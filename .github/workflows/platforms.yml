@@ -10,6 +10,25 @@ permissions:
   contents: read
 
 jobs:
+  # The steps that the full tier runs in an emulated guest, here with the runner's own Docker and systemd.
+  hosts:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - name: Install the tools
+        run: |
+          sudo apt-get update -qq
+          sudo apt-get install -y -qq --no-install-recommends make cmake libssl-dev busybox-static etcd-client etcd-server
+          sudo systemctl disable --now etcd
+      - run: ./pack artifacts binary deb image
+      - run: for step in load docker compose copy-from etcd-compose deb; do sudo "tests/hosts/steps/$step"; done
+
   readme:
     strategy:
       fail-fast: false

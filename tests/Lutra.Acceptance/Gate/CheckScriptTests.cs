@@ -15,6 +15,7 @@ public sealed partial class CheckScriptTests : IDisposable
     {
         checkout.Fake("pack", "mkdir -p $1");
         checkout.Fake("build/files");
+        checkout.Fake("tests/hosts/run");
         checkout.Fake("tests/models/run");
         checkout.Fake("tests/mutants/run");
         for (var number = 1; number <= 9; number++)

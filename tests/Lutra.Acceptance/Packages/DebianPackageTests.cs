@@ -2,6 +2,7 @@ using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Packages;
 
+/// <summary>tests/hosts installs the package under systemd.</summary>
 public sealed class DebianPackageTests
 {
     [Fact]
@@ -26,20 +27,5 @@ public sealed class DebianPackageTests
         Assert.Equal(0, exitCode);
         foreach (var file in new[] { "./usr/bin/lutra", "./usr/lib/systemd/system/lutra.service", "./etc/lutra/lutra.conf" })
             Assert.Contains(file, output, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task The_package_installs_serves_upgrades_restores_and_is_purged()
-    {
-        Tools.Require("dpkg");
-        Tools.Require("systemctl");
-        Tools.Require("ip");
-        var scripts = Path.Combine(Repository.Root(), "tests", "Lutra.Acceptance", "Packages", "Debian");
-        using var folder = new ProcessFolder();
-        string[] isolated = [Path.Combine(scripts, "private-root"), folder.Path, PackageFolder.File("lutra_*.deb")];
-        if (Tool.Run(isolated[0], [.. isolated[1..], "true"]) is (not 0, var reason))
-            Tools.NotRun($"no private root can be mounted here: {reason.Trim()}");
-
-        await LutraProcess.SucceedAsync([.. isolated, "timeout", "600", "/test/lifecycle"]);
     }
 }

@@ -6,12 +6,15 @@ using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Packages;
 
-/// <summary>Unpacks the image with independent tools, and runs its own files as its user, without a container engine.</summary>
+/// <summary>
+/// Unpacks the image for both processors with independent tools, and runs the rarer commands with its files in a read-only root.
+/// tests/hosts runs it under container engines.
+/// </summary>
 [FullTier]
 [Collection(NamespaceNetwork.Collection)]
 public sealed class ImageTests : IDisposable
 {
-    private readonly NamespaceNetwork network = NamespaceNetwork.Create(3);
+    private readonly NamespaceNetwork network = NamespaceNetwork.Create(1);
     private readonly ProcessFolder folder = new();
 
     public void Dispose()
@@ -30,6 +33,7 @@ public sealed class ImageTests : IDisposable
         Assert.Contains(Container.Instruction("ENV"), root.Variables);
         Assert.Equal(Words(JsonNode.Parse(Container.Instruction("ENTRYPOINT"))), Words(config["Entrypoint"]));
         Assert.Equal(Words(JsonNode.Parse(Container.Instruction("CMD"))), Words(config["Cmd"]));
+        Assert.Equal(Container.Instruction("WORKDIR"), root.WorkingDirectory);
         Assert.Equal(Container.Instruction("VOLUME"), Assert.Single(config["Volumes"]!.AsObject()).Key);
         Assert.Equal($"{Container.Instruction("EXPOSE")}/tcp", Assert.Single(config["ExposedPorts"]!.AsObject()).Key);
 
@@ -89,43 +93,6 @@ public sealed class ImageTests : IDisposable
         await root.RunAsync("lutra", "backup", "restore", "/data/backup", "--id", "1", "--dir", "/data/from-backup");
     }
 
-    [Fact]
-    public async Task The_services_of_the_Compose_file_form_a_cluster()
-    {
-        Tools.Require("docker-compose");
-        var file = Path.Combine(Repository.Root(), "deploy/container/compose.yaml");
-        var resolved = await LutraProcess.SucceedAsync("docker-compose", "-f", file, "config", "--format=json");
-        var services = JsonNode.Parse(resolved)!["services"]!;
-        var (image, config) = await UnpackAsync("amd64");
-        string[] names = [.. services.AsObject().Select(service => service.Key)];
-        image.Write("etc/hosts", "127.0.0.1 localhost\n" + string.Concat(names.Select((name, at) => $"{network.HostOf(at)} {name}\n")));
-        Assert.Equal(3, names.Select(name => (string?)services[name]!["volumes"]![0]!["source"]).Distinct().Count());
-
-        foreach (var (at, name) in names.Index())
-        {
-            var service = services[name]!;
-            Assert.Equal($"lutra:{LutraVersion.Text}", (string?)service["image"]);
-            var root = image with
-            {
-                Network = network.EnterOf(at),
-                Volume = Path.Combine(folder.Path, name),
-                Variables = [.. image.Variables, .. service["environment"]!.AsObject().Select(each => $"{each.Key}={each.Value}")],
-            };
-            await root.PrepareAsync();
-            folder.Add(root.Start([.. Words(config["Entrypoint"]), .. Words(service["command"])]));
-        }
-
-        Assert.Equal("OK", await LutraProcess.LineAsync("put", "name", "otter", $"--endpoints={network.HostOf(0)}:2379", "--timeout=60"));
-
-        // Through a published port, a request names localhost and arrives at the container's address.
-        using var http = new HttpClient { DefaultRequestHeaders = { Host = "localhost:2479" } };
-        for (var at = 0; at < names.Length; at++)
-        {
-            Assert.Equal("otter", await LutraProcess.LineAsync("get", "name", $"--endpoints={network.HostOf(at)}:2379", "--timeout=60"));
-            Assert.Contains("otter", await http.GetStringAsync($"http://{network.HostOf(at)}:2379/key/name"), StringComparison.Ordinal);
-        }
-    }
-
     private static string[] Words(JsonNode? array) => array.Deserialize<string[]>()!;
 
     private async Task<(BareRoot Root, JsonNode Config)> UnpackAsync(string architecture)
@@ -144,7 +111,7 @@ public sealed class ImageTests : IDisposable
         {
             User = (string)config["User"]!,
             Variables = Words(config["Env"]),
-            WorkingDirectory = "/",
+            WorkingDirectory = (string)config["WorkingDir"]!,
         };
         root.Write("etc/hosts", "127.0.0.1 localhost\n");
         return (root, config);
