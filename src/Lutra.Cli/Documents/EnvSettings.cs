@@ -30,8 +30,8 @@ internal sealed partial class EnvSettings
     [GeneratedRegex(@"^(?:export\s+)?(?<name>[\w.:-]+)\s*=")]
     public static partial Regex Assignment();
 
-    // A shell reads these forms in the same way, except for a carriage return.
-    private static string Quote(string value)
+    /// <summary>A shell reads these forms in the same way, except for a carriage return.</summary>
+    public static string Quote(string value)
     {
         if (value.All(each => char.IsAsciiLetterOrDigit(each) || "_-.,:/@+%".Contains(each, StringComparison.Ordinal)))
             return value;

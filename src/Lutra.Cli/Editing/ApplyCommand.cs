@@ -4,7 +4,6 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Output;
 using Lutra.Documents;
-using Lutra.Secrets;
 
 namespace Lutra.Cli.Editing;
 
@@ -24,6 +23,10 @@ internal sealed class ApplyCommand : ClientCommand
 
     private readonly ApplyOptions options = new("Also delete the keys under the prefix that the file lacks, unless they have a lease");
     private readonly ShowValuesOption showValues = new();
+    private readonly Option<bool> checkSecrets = new("--check-secrets")
+    {
+        Description = "Fail, also in a dry run, if a plain value would replace a secret or a secret is malformed",
+    };
 
     public ApplyCommand()
         : base("apply", "Makes a prefix match a JSON, YAML or .env file")
@@ -33,6 +36,7 @@ internal sealed class ApplyCommand : ClientCommand
         Add(format);
         options.AddTo(this);
         Add(showValues);
+        Add(checkSecrets);
     }
 
     protected override async Task<ExitCode> RunAsync(
@@ -45,10 +49,19 @@ internal sealed class ApplyCommand : ClientCommand
         var document = await DocumentFile.ReadAsync(parsed.GetRequiredValue(file), parsed.GetValue(format), cancellationToken);
         var plan = await SettingsPreview.CreateAsync(client, given, document, options.Prunes(parsed), cancellationToken);
 
+        // This comes before the preview, which could show the plain value.
+        List<string> faults = [.. SecretCheck.FaultsOf(document, plan, SettingNames.Folder(given))];
+        if (faults.Count > 0 && parsed.GetValue(checkSecrets))
+        {
+            faults.ForEach(ErrorOutput.Write);
+            ErrorOutput.Hint("Nothing was written. Encrypt the plain values with: lutra secret encrypt");
+            return ExitCode.Usage;
+        }
+
         // Standard output has only JSON, if that was asked for.
         var text = writer.IsJson ? Console.Error : Console.Out;
         ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, isWhole: options.IsDryRun(parsed), showValues.Of(parsed));
-        foreach (var note in NotesOf(plan, document, CanUndo(client)))
+        foreach (var note in faults.Concat(NotesOf(plan, document, CanUndo(client))))
             ErrorOutput.Note(note);
 
         var writes = plan.Changes.Count > 0 && !options.IsDryRun(parsed);
@@ -97,9 +110,6 @@ internal sealed class ApplyCommand : ClientCommand
             yield return $"a / within a name is {SettingNames.EscapedSlash} in its key and in .NET's configuration: {escaped}.";
         if (document.IsEnvironment && Describe(puts.Where(each => each.Value.Span.IndexOf("${"u8) >= 0)) is { } literal)
             yield return $"${{NAME}} is stored as text, and is not expanded: {literal}.";
-        var overSecrets = plan.Changes.Where(each => each.Before is { } old && SecretValue.IsMarked(old.Text())).Select(each => each.After);
-        if (Describe(overSecrets.OfType<KeyValue>().Where(each => !SecretValue.IsMarked(each.Text()))) is { } exposed)
-            yield return $"encrypted in the store, but plain text in the file: {exposed}.";
         if (Describe(plan.Kept.Where(each => each.Lease == 0)) is { } others)
             yield return $"not in the file, and deleted only with --prune: {others}.";
         if (Describe(plan.Kept.Where(each => each.Lease != 0)) is { } leased)

@@ -78,7 +78,7 @@ internal static class HelpTopics
         ["apply"] = new(
             [
                 "lutra apply appsettings.json --prefix shop/      shows the difference and asks",
-                "lutra apply shop.yaml --prefix shop/ --prune --yes",
+                "lutra apply shop.yaml --prefix shop/ --prune --check-secrets --yes",
                 "lutra apply .env --prefix shop/ --dry-run",
                 "lutra get --prefix shop/ --format json | lutra apply - --prefix test/ --yes",
             ],
@@ -274,6 +274,10 @@ internal static class HelpTopics
             "0; 1 the file cannot be written; 2 invalid command line, key or file, or no such setting.",
             "A file keeps its comments and layout, and values that are already encrypted stay as they are. Without a file, it prints "
             + "the encrypted value as one line. run, watch and get --decrypt decrypt it with --secret-key-file."),
+        ["secret decrypt"] = new(
+            ["lutra secret decrypt shop.yaml --secret-key-file shop.key", "lutra secret decrypt .env TOKEN --secret-key-file shop.key"],
+            "0; 2 invalid command line, key or file, no such setting, or a secret cannot be decrypted.",
+            "It needs no store, and does not change the file."),
         ["secret rotate"] = new(
             ["lutra secret rotate .env --secret-key-file old.key --public-key-file new.pub"],
             "0; 1 the file cannot be written; 2 invalid command line, key or file, or a secret cannot be decrypted.",

@@ -1,6 +1,9 @@
 using System.CommandLine;
 using System.Text;
+using Lutra.Cli.Documents;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Documents;
 
 namespace Lutra.Cli.Secrets;
 
@@ -10,14 +13,29 @@ internal abstract class SecretCommand : Command
     protected SecretCommand(string name, string description)
         : base(name, description) => SetAction(GuardAsync);
 
+    /// <summary>For the commands that read a settings file.</summary>
+    protected Option<DocumentFormat?> Format { get; } = new("--format")
+    {
+        Description = "The format of the file [default: by its name, or else by its content]",
+    };
+
     public static Command Create() => new("secret", "Encrypts secrets before they reach the store")
     {
         new SecretKeygenCommand(),
         new SecretEncryptCommand(),
+        new SecretDecryptCommand(),
         new SecretRotateCommand(),
     };
 
     protected static LutraException Usage(string message) => new(LutraError.InvalidArgument, message);
+
+    protected static async Task<byte[]> ReadAsync(string path, CancellationToken cancellationToken)
+    {
+        await using var input = InputFile.Open(path);
+        return await InputFile.ReadAllAsync(input, "The input", cancellationToken);
+    }
+
+    protected static string Normalize(string name) => SettingNames.Configuration(SettingNames.PathOfVariable(name));
 
     protected abstract Task RunAsync(ParseResult parsed, CancellationToken cancellationToken);
 

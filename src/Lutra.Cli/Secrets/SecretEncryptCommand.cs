@@ -40,22 +40,37 @@ internal sealed class SecretEncryptCommand : SecretFileCommand
         Console.Out.WriteLine(SecretValue.Encrypt(value, key));
     }
 
-    protected override IEnumerable<Setting> Choose(IReadOnlyList<Setting> settings, string keyId, ParseResult parsed)
+    protected override IEnumerable<Setting> Choose(SettingsSource source, string keyId, ParseResult parsed)
     {
         var patterns = parsed.GetRequiredValue(names);
-        if (patterns.FirstOrDefault(pattern => !settings.Any(setting => Matches(pattern, setting))) is { } unknown)
+        if (patterns.FirstOrDefault(pattern => !source.Settings.Any(setting => Matches(pattern, setting))) is { } unknown)
             throw Usage($"The file has no setting {SettingNames.Quote(unknown)}. Nothing was encrypted.");
-        foreach (var setting in settings.Where(setting => patterns.Any(pattern => Matches(pattern, setting))))
+        foreach (var setting in source.Settings.Where(setting => patterns.Any(pattern => Matches(pattern, setting))))
         {
+            if (WarningOf(setting, source) is { } warning)
+                ErrorOutput.Note($"{SettingNames.Quote(setting.Path)} {warning}");
             if (setting.Value.Length == 0)
-                ErrorOutput.Note($"{SettingNames.Quote(setting.Path)} is empty, and is not encrypted.");
-            else if (!SecretValue.IsMarked(setting.Value))
+                continue;
+            if (!SecretValue.IsMarked(setting.Value))
                 yield return setting;
             else if (SecretValue.TryParse(setting.Value) is not { } secret)
                 throw SettingsDocument.Fault(setting.Line, $"the secret {SettingNames.Quote(setting.Path)} is damaged.");
             else if (secret.KeyId != keyId)
                 ErrorOutput.Note($"{SettingNames.Quote(setting.Path)} is encrypted for another key. See: lutra secret rotate --help");
         }
+    }
+
+    private static string? WarningOf(Setting setting, SettingsSource source)
+    {
+        if (source.MayBeMisread(setting))
+        {
+            return $"begins with # or &, which starts a comment or an anchor. That text on line {setting.Line} is not encrypted, and "
+                + "stays readable in the file. If it is a password, write it in quotes and encrypt again.";
+        }
+
+        if (source.IsEnvironment && setting.Value.Contains("${", StringComparison.Ordinal))
+            return "is encrypted as it is written: ${NAME} is not expanded.";
+        return setting.Value.Length == 0 ? "is empty, and is not encrypted." : null;
     }
 
     // The line break that echo adds is not part of a password, but the last one of a certificate is part of it.
@@ -67,10 +82,6 @@ internal sealed class SecretEncryptCommand : SecretFileCommand
         return line.Contains('\n', StringComparison.Ordinal) ? text : line;
     }
 
-    private static bool Matches(string pattern, Setting setting)
-    {
-        return FileSystemName.MatchesSimpleExpression($"{Normalize(pattern).TrimEnd(':')}:*", $"{Normalize(setting.Path)}:");
-
-        static string Normalize(string name) => SettingNames.Configuration(SettingNames.PathOfVariable(name));
-    }
+    private static bool Matches(string pattern, Setting setting) =>
+        FileSystemName.MatchesSimpleExpression($"{Normalize(pattern).TrimEnd(':')}:*", $"{Normalize(setting.Path)}:");
 }

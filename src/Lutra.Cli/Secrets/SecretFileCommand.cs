@@ -1,6 +1,4 @@
 using System.CommandLine;
-using Lutra.Cli.Documents;
-using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Documents;
 using Lutra.Secrets;
@@ -30,27 +28,16 @@ internal abstract class SecretFileCommand : SecretCommand
         Add(Format);
     }
 
-    protected Option<DocumentFormat?> Format { get; } = new("--format")
-    {
-        Description = "The format of the file [default: by its name, or else by its content]",
-    };
-
-    protected static async Task<byte[]> ReadAsync(string path, CancellationToken cancellationToken)
-    {
-        await using var input = InputFile.Open(path);
-        return await InputFile.ReadAllAsync(input, "The input", cancellationToken);
-    }
-
     protected RsaSecurityKey PublicKeyOf(ParseResult parsed) => SecretKeyFile.ReadPublic(parsed.GetRequiredValue(publicKey));
 
     /// <summary>Returns the settings to encrypt, with their plain values.</summary>
-    protected abstract IEnumerable<Setting> Choose(IReadOnlyList<Setting> settings, string keyId, ParseResult parsed);
+    protected abstract IEnumerable<Setting> Choose(SettingsSource source, string keyId, ParseResult parsed);
 
     protected async Task EncryptFileAsync(string path, ParseResult parsed, CancellationToken cancellationToken)
     {
         var key = PublicKeyOf(parsed);
         var source = new SettingsSource(path, await ReadAsync(path, cancellationToken), parsed.GetValue(Format));
-        Setting[] chosen = [.. Choose(source.Settings, key.KeyId, parsed).DistinctBy(each => each.Source)];
+        Setting[] chosen = [.. Choose(source, key.KeyId, parsed).DistinctBy(each => each.Source)];
         var secrets = chosen.ToDictionary(each => each.Source, each => SecretValue.Encrypt(each.Value, key));
         var content = source.Replace(secrets);
         if (OutputFile.IsStream(path))

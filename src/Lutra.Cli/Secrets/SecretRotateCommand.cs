@@ -20,10 +20,10 @@ internal sealed class SecretRotateCommand : SecretFileCommand
     protected override Task RunAsync(ParseResult parsed, CancellationToken cancellationToken) =>
         EncryptFileAsync(parsed.GetRequiredValue(file), parsed, cancellationToken);
 
-    protected override IEnumerable<Setting> Choose(IReadOnlyList<Setting> settings, string keyId, ParseResult parsed)
+    protected override IEnumerable<Setting> Choose(SettingsSource source, string keyId, ParseResult parsed)
     {
         var secrets = secretKey.Of(parsed);
-        return settings
+        return source.Settings
             .Where(each => SecretValue.IsMarked(each.Value) && SecretValue.TryParse(each.Value)?.KeyId != keyId)
             .Select(each => each with { Value = secrets.Decrypt(each.Path, each.Value) });
     }

@@ -13,6 +13,7 @@ internal sealed partial class SettingsSource
     private readonly Encoding encoding;
     private readonly byte[] byteOrderMark;
     private readonly byte[] utf8;
+    private string[]? lines;
 
     /// <param name="format">Null: by the file's name, or else by its first line.</param>
     public SettingsSource(string path, byte[] content, DocumentFormat? format)
@@ -26,22 +27,24 @@ internal sealed partial class SettingsSource
 
     public IReadOnlyList<Setting> Settings { get; }
 
+    public bool IsEnvironment => format == DocumentFormat.Env;
+
     // JSON's offsets count bytes, and its comments need not be UTF-8. Latin-1 has one character for each byte.
     private Encoding OffsetEncoding => format == DocumentFormat.Json ? Encoding.Latin1 : TextFormat.Utf8;
 
     /// <summary>Returns the new content of the file.</summary>
-    /// <param name="secrets">The new values by <see cref="Setting.Source"/>. They must need no escapes.</param>
-    public byte[] Replace(IReadOnlyDictionary<Range, string> secrets)
+    /// <param name="values">The new values by <see cref="Setting.Source"/>.</param>
+    public byte[] Replace(IReadOnlyDictionary<Range, string> values)
     {
         var (text, result, copied) = (OffsetEncoding.GetString(utf8), new StringBuilder(), 0);
-        foreach (var (source, secret) in secrets.OrderBy(each => each.Key.Start.Value))
+        foreach (var (source, value) in values.OrderBy(each => each.Key.Start.Value))
         {
-            result.Append(text[copied..source.Start]).Append(Spell(secret, text[source]));
+            result.Append(text[copied..source.Start]).Append(Spell(value, text[source]));
             copied = source.End.Value;
         }
 
         var replaced = OffsetEncoding.GetBytes(result.Append(text[copied..]).ToString());
-        var expected = Settings.Select(each => (each.Path, secrets.GetValueOrDefault(each.Source, each.Value)));
+        var expected = Settings.Select(each => (each.Path, values.GetValueOrDefault(each.Source, each.Value)));
         return DocumentFile.Read(replaced, format).Settings.Select(each => (each.Path, each.Value)).SequenceEqual(expected)
             ? [.. byteOrderMark, .. Transcode(replaced, TextFormat.Utf8, encoding)]
             : throw new LutraException(
@@ -51,19 +54,51 @@ internal sealed partial class SettingsSource
     /// <summary>Whether the content of a file in this encoding has the text anywhere, such as in a comment.</summary>
     public bool Contains(byte[] content, string text) => content.AsSpan().IndexOf(encoding.GetBytes(text)) >= 0;
 
+    /// <summary>Whether a comment or an unused anchor stands where the value should begin, as an unquoted password can.</summary>
+    public bool MayBeMisread(Setting setting)
+    {
+        if (format == DocumentFormat.Json)
+            return false;
+        lines ??= TextFormat.Utf8.GetString(utf8).ReplaceLineEndings("\n").Split('\n');
+        var line = lines.ElementAtOrDefault((int)setting.Line - 1) ?? "";
+        return setting.Value.Length == 0
+            ? CommentOrAnchor().IsMatch(line)
+            : !IsEnvironment && CommentOrAnchor().Match(line).Value.EndsWith('&') && Settings.Count(SharesValue) == 1;
+
+        bool SharesValue(Setting other) => other.Source.Equals(setting.Source);
+    }
+
+    [GeneratedRegex(@"[:=-][ \t]+[#&]")]
+    private static partial Regex CommentOrAnchor();
+
+    [GeneratedRegex(@"[""\\\p{Cc}\u2028\u2029\uFEFF\uFFFE\uFFFF]")]
+    private static partial Regex NeedsEscape();
+
+    // JSON and YAML share these escapes. A JSON writer would also escape surrogates, which YAML does not allow.
+    private static string Escape(string value) => NeedsEscape().Replace(value, found => found.Value switch
+    {
+        "\"" or "\\" => $"\\{found.Value}",
+        "\n" => "\\n",
+        _ => $"\\u{(int)found.Value[0]:x4}",
+    });
+
     private static byte[] Transcode(byte[] bytes, Encoding from, Encoding to) => from == to ? bytes : Encoding.Convert(from, to, bytes);
 
     // A YAML scalar may begin with an anchor and a tag. A block may have a comment on its first line, and ends with line breaks.
     [GeneratedRegex(@"^(?<properties>(?:[&!]\S*\s+)*)(?:[|>]\S*(?<comment>[ \t]+#[^\r\n]*))?")]
     private static partial Regex YamlStart();
 
-    private string Spell(string secret, string old)
+    private string Spell(string value, string old)
     {
         if (format == DocumentFormat.Json)
-            return $"\"{secret}\"";
-        if (format == DocumentFormat.Env)
-            return old is [('"' or '\'') and var quote, ..] ? $"{quote}{secret}{quote}" : secret;
+            return OffsetEncoding.GetString(TextFormat.Utf8.GetBytes($"\"{Escape(value)}\""));
+        if (IsEnvironment)
+        {
+            var quoted = EnvSettings.Quote(value);
+            return quoted == value && old is [('"' or '\'') and var quote, ..] ? $"{quote}{value}{quote}" : quoted;
+        }
+
         var kept = YamlStart().Match(old).Groups;
-        return $"{kept["properties"]}\"{secret}\"{kept["comment"]}{old[old.TrimEnd(' ', '\t', '\r', '\n').Length..]}";
+        return $"{kept["properties"]}\"{Escape(value)}\"{kept["comment"]}{old[old.TrimEnd(' ', '\t', '\r', '\n').Length..]}";
     }
 }

@@ -13,6 +13,10 @@ internal sealed class SecretValue
     private const string KeyAlgorithm = SecurityAlgorithms.RsaOAEP;
     private const string ContentAlgorithm = SecurityAlgorithms.Aes256CbcHmacSha512;
 
+    private const int BlockBytes = 16;
+    private const int TagBytes = 32;
+    private const int WrappedKeyBytesMin = 256;
+
     private readonly JsonWebToken token;
 
     private SecretValue(JsonWebToken token) => this.token = token;
@@ -20,6 +24,9 @@ internal sealed class SecretValue
     public string KeyId => token.Kid;
 
     public static bool IsMarked(string value) => value.StartsWith(Marker, StringComparison.Ordinal);
+
+    /// <summary>Whether a value is marked as a secret, but has damage that shows without the private key, such as a missing end.</summary>
+    public static bool IsMalformed(string value) => IsMarked(value) && TryParse(value)?.HasWholeParts() != true;
 
     /// <param name="text">Must not be empty.</param>
     public static string Encrypt(string text, RsaSecurityKey publicKey)
@@ -55,6 +62,14 @@ internal sealed class SecretValue
         {
             return null;
         }
+    }
+
+    private bool HasWholeParts()
+    {
+        return BytesOf(token.EncryptedKey) >= WrappedKeyBytesMin && BytesOf(token.InitializationVector) == BlockBytes
+            && BytesOf(token.Ciphertext) % BlockBytes == 0 && BytesOf(token.AuthenticationTag) == TagBytes;
+
+        static int BytesOf(string? base64) => (base64?.Length ?? 0) * 3 / 4;
     }
 
     private static bool IsDamage(Exception fault) =>

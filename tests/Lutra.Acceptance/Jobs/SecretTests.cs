@@ -46,6 +46,17 @@ public sealed class SecretTests(JobNode node) : IClassFixture<JobNode>, IDisposa
     }
 
     [Fact]
+    public async Task A_file_is_decrypted_without_a_store()
+    {
+        const string Decrypt = "env LUTRA_ENDPOINTS=, lutra secret decrypt shop.yaml";
+        await site.RunAsync($"echo 'Db: {{P: \"{await EncryptAsync("shop")}\"}} # c' >shop.yaml");
+        Assert.Equal("Db: {P: \"hunter2\"} # c", await site.RunAsync($"{Decrypt} --secret-key-file shop.key"));
+        Assert.Equal("hunter2", await site.RunAsync($"{Decrypt} DB__P --secret-key-file shop.key"));
+        Assert.Contains("no setting", await site.RunAsync($"{Decrypt} typo --secret-key-file shop.key", 2), StringComparison.Ordinal);
+        Assert.Contains("no private key", await site.RunAsync(Decrypt, 2), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Another_implementation_reads_and_writes_the_format()
     {
         if (!File.Exists("/usr/bin/python3") || Tool.Run("/usr/bin/python3", "-c", "import jwcrypto").ExitCode != 0)

@@ -1,6 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Lutra.Cli.Secrets;
 using Lutra.Cli.Tests.BadInput;
+using Lutra.Secrets;
 
 namespace Lutra.Cli.Tests.Secrets;
 
@@ -62,6 +64,65 @@ public sealed class SecretCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>
         var errors = await RunAsync(0, "encrypt @settings a b --public-key-file @old.pub");
         Assert.Contains("'a' also occurs", errors, StringComparison.Ordinal);
         Assert.DoesNotContain("'b' also occurs", errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("x: 1\r\na: #hunter2", true)]
+    [InlineData("a: &hunter2\nb: 1", true)]
+    [InlineData("a: &hunter2 more", true)]
+    [InlineData("a:\n  - #hunter2\n  - b", true)]
+    [InlineData("a: '#hunter2' # c", false)]
+    [InlineData("a: &p hunter2\nb: *p", false)]
+    [InlineData("a: '' # c", false)]
+    [InlineData("a:\n# c", false)]
+    public async Task A_password_that_is_read_as_a_comment_or_an_anchor_is_reported(string text, bool staysReadable)
+    {
+        await File.WriteAllTextAsync(keys.PathOf("settings"), text);
+        var errors = await RunAsync(0, "encrypt @settings a --public-key-file @old.pub");
+        Assert.Equal(staysReadable, errors.Contains("stays readable", StringComparison.Ordinal));
+        Assert.DoesNotContain("hunter2", errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("{\"a\": \"x\"}")]
+    [InlineData("a: x # c")]
+    [InlineData("a=x # c")]
+    public void A_decrypted_value_is_written_so_that_it_reads_back(string text)
+    {
+        var source = new SettingsSource("-", Encoding.UTF8.GetBytes(text), null);
+        foreach (var value in (string[])["#a b", "ü🦦\"'\\$x`", "a\r\n\tb\u0085\u2028\n"])
+        {
+            var content = source.Replace(new Dictionary<Range, string> { [source.Settings[0].Source] = value });
+            Assert.Equal(value, new SettingsSource("-", content, null).Settings[0].Value);
+        }
+    }
+
+    [Fact]
+    public async Task Apply_can_refuse_a_forgotten_encrypt_and_a_truncated_secret()
+    {
+        await using var served = await ServedNode.StartAsync();
+        var secret = keys.Encrypt("hunter1");
+        for (var length = SecretValue.Marker.Length; length < secret.Length; length++)
+            Assert.True(SecretValue.IsMalformed(secret[..length]));
+        await ApplyAsync(0, $"Db: {{P: '{keys.Encrypt("hunter0")}'}}", "--check-secrets --yes");
+        await ApplyAsync(0, $"Db: {{P: '{secret}', Host: a}}", "--check-secrets --yes");
+        foreach (var text in (string[])["Db: {P: hunter2}", "DB__P=hunter2", "Db:\n  P: #hunter2", $"New: {secret[..^4]}"])
+        {
+            foreach (var mode in (string[])["--dry-run --show-values", "--yes -o json"])
+                Assert.DoesNotContain("hunter2", await ApplyAsync(2, text, $"--check-secrets {mode}"), StringComparison.Ordinal);
+        }
+
+        Assert.Equal(secret, (await served.Node.GetAsync("shop/Db/P"))!.Text());
+        Assert.Contains("plain text in the file", await ApplyAsync(0, "Db: {P: hunter2}", "--yes"), StringComparison.Ordinal);
+
+        async Task<string> ApplyAsync(int exit, string text, string options)
+        {
+            var file = keys.PathOf("settings");
+            await File.WriteAllTextAsync(file, text);
+            var run = await CommandRun.OfAsync(["apply", file, .. $"--prefix shop -s {served.Address} --timeout 1m {options}".Split(' ')]);
+            Assert.True(run.Exit == exit, $"{text}: {run}");
+            return run.Output + run.Errors;
+        }
     }
 
     [Fact]
