@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Lutra.Cli.Input;
 using Lutra.Cli.Jobs.Rollouts;
 using Lutra.Cli.Output;
@@ -9,9 +10,17 @@ namespace Lutra.Cli.Jobs;
 /// <summary>Runs a program with stored settings as its environment.</summary>
 internal sealed class RunCommand : JobCommand
 {
+    // Without a rollout, settings count as good unless the program fails within this time.
+    private static readonly TimeSpan TrialTime = TimeSpan.FromSeconds(10);
+
     private readonly EnvironmentOptions settings = new();
     private readonly Option<bool> restart = new("--restart") { Description = "Restart the program when its variables change" };
     private readonly DurationOption grace = new("--grace", "The time between SIGTERM and SIGKILL [default: 10s]");
+    private readonly Option<string?> fallbackFile = new("--fallback-file")
+    {
+        Description = "Keep the last good settings in this file, and start from it when the store is unavailable",
+        HelpName = "FILE",
+    };
 
     private readonly RolloutFlags rollout = new();
 
@@ -20,6 +29,7 @@ internal sealed class RunCommand : JobCommand
     {
         Add(Words);
         settings.AddTo(this);
+        Add(fallbackFile);
         Add(restart);
         rollout.AddTo(this);
         Add(Graceful);
@@ -35,50 +45,76 @@ internal sealed class RunCommand : JobCommand
         var graceTime = parsed.GetValue(grace) ?? JobOptions.DefaultGrace;
         if (graceTime < TimeSpan.Zero)
             throw Usage("--grace must not be negative.");
+        var path = parsed.GetValue(fallbackFile);
+        if (path is not null && (path.Length == 0 || Directory.Exists(path) || OutputFile.IsStream(path)))
+            throw Usage("--fallback-file must name a regular file.");
+        var fallback = path is null ? null : new FallbackFile(path, environment);
         if (rollout.Of(parsed, environment.Ranges, graceTime) is { } plan)
         {
             if (!parsed.GetValue(restart))
                 throw Usage("--rollout needs --restart.");
-            return SuperviseAsync(parsed, "--prefix shop/", supervisor => Replica.RunAsync(client, environment, plan, supervisor));
+            return SuperviseAsync(parsed, "--prefix shop/", supervisor => Replica.RunAsync(client, environment, fallback, plan, supervisor));
         }
 
         return SuperviseAsync(parsed, "--prefix shop/", async supervisor =>
         {
-            var options = new JobOptions(await environment.ReadAsync(supervisor.Stopping), graceTime)
-            {
-                DrainTime = parsed.GetValue(Graceful) ? graceTime : null,
-            };
-            if (!parsed.GetValue(restart))
-                return (await supervisor.RunAsync(options))!.Value;
-            using var bursts = new ChangeBursts(client, environment.Ranges);
+            var first = await ReadFirstAsync(environment, fallback, supervisor.Stopping);
+            var options = new JobOptions(first.Variables, graceTime) { DrainTime = parsed.GetValue(Graceful) ? graceTime : null };
+
+            // Without --restart, nothing is watched, and so no change arrives.
+            using var bursts = new ChangeBursts(client, parsed.GetValue(restart) ? environment.Ranges : []);
             return await KeepCurrentAsync(
-                supervisor, options, stop => bursts.ReadNextAsync(environment.ReadAsync, Timeout.InfiniteTimeSpan, stop));
+                supervisor, options, first, fallback, stop => bursts.ReadNextAsync(environment.ReadAsync, Timeout.InfiniteTimeSpan, stop));
         });
+    }
+
+    private static async Task<EnvironmentState> ReadFirstAsync(
+        StoredEnvironment environment, FallbackFile? fallback, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await environment.ReadAsync(cancellationToken);
+        }
+        catch (LutraException failure) when (fallback is not null && FallbackFile.IsOutage(failure))
+        {
+            return fallback.Load(failure);
+        }
     }
 
     // The program is stopped only once its next environment is at hand, so an outage or a bad value never leaves it down.
     private static async Task<ExitCode> KeepCurrentAsync(
-        Supervisor supervisor, JobOptions options, Func<CancellationToken, Task<SortedDictionary<string, string>>> readNext)
+        Supervisor supervisor, JobOptions options, EnvironmentState state, FallbackFile? fallback,
+        Func<CancellationToken, Task<EnvironmentState>> readNext)
     {
         var next = readNext(supervisor.Stopping);
         while (true)
         {
+            supervisor.Stopping.ThrowIfCancellationRequested();
+            var undoSave = fallback?.PrepareUndo();
+            fallback?.Save(state.Layers);
             using var replaced = new CancellationTokenSource();
-            var job = supervisor.RunAsync(options with { Replaced = replaced.Token });
+            options = options with { Variables = state.Variables, Replaced = replaced.Token };
+            var (job, runTime) = (supervisor.RunAsync(options), Stopwatch.StartNew());
             while (await Task.WhenAny(job, next) == next && !supervisor.Stopping.IsCancellationRequested)
             {
-                var variables = await next;
-                if (!replaced.IsCancellationRequested && !variables.SequenceEqual(options.Variables))
+                (state, next) = (await next, readNext(supervisor.Stopping));
+                if (state.Variables.SequenceEqual(options.Variables))
+                {
+                    // The secrets may have been encrypted for a new key.
+                    fallback?.Save(state.Layers);
+                }
+                else if (!replaced.IsCancellationRequested)
                 {
                     ErrorOutput.Hint("The settings have changed. Restarting the program.");
                     await replaced.CancelAsync();
                 }
-
-                (options, next) = (options with { Variables = variables }, readNext(supervisor.Stopping));
             }
 
-            if (await job is { } code)
-                return code;
+            if (await job is not { } code)
+                continue;
+            if (code != ExitCode.Ok && runTime.Elapsed < TrialTime && !supervisor.Stopping.IsCancellationRequested)
+                undoSave?.Invoke();
+            return code;
         }
     }
 }

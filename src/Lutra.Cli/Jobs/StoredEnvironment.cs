@@ -7,7 +7,8 @@ namespace Lutra.Cli.Jobs;
 
 /// <param name="Revision">The revision at which all prefixes were read.</param>
 /// <param name="Variables">They include decrypted secrets, so neither they nor a hash of them may be stored or logged.</param>
-internal sealed record EnvironmentState(Revision Revision, SortedDictionary<string, string> Variables);
+/// <param name="Layers">The keys of each prefix, with secrets still encrypted.</param>
+internal sealed record EnvironmentState(Revision Revision, SortedDictionary<string, string> Variables, StoredSettings[] Layers);
 
 /// <summary>The environment variables that some prefixes give a program. A later prefix overrides an earlier one.</summary>
 /// <param name="overrides">Further prefixes, which come last and may have no keys.</param>
@@ -17,6 +18,8 @@ internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, 
     // Linux's limit for one variable, and half of its usual one for all. They are checked before the running program is stopped.
     private const int VariableBytesMax = 128 * 1024;
     private const int TotalBytesMax = 1024 * 1024;
+
+    private const int DecryptedMax = 1024;
 
     // Loaders, shells and runtimes take code, or the places where they look for it, from these.
     private static readonly string[] CodePrefixes = ["LD_", "DYLD_", "BASH_", "CORECLR_", "COR_", "COMPlus_", "DOTNET_ROOT", "GIT_CONFIG"];
@@ -32,18 +35,22 @@ internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, 
 
     private readonly HashSet<string> reported = [];
 
-    public IEnumerable<KeyRange> Ranges => prefixes.Concat(overrides).Select(prefix => new StoredSettings(prefix, default, []).Range);
+    // A rollout reads the same secrets at many revisions, and each decryption takes milliseconds.
+    private readonly Dictionary<KeyValue, KeyValue> decrypted = [];
+
+    public IEnumerable<string> Folders => prefixes.Concat(overrides).Select(SettingNames.Folder);
+
+    public IEnumerable<KeyRange> Ranges => Folders.Select(prefix => new StoredSettings(prefix, default, []).Range);
 
     /// <inheritdoc cref="ReadAtAsync"/>
-    public async Task<SortedDictionary<string, string>> ReadAsync(CancellationToken cancellationToken) =>
-        (await ReadAtAsync(Revision.None, cancellationToken)).Variables;
+    public Task<EnvironmentState> ReadAsync(CancellationToken cancellationToken) => ReadAtAsync(Revision.None, cancellationToken);
 
     /// <summary>Reads all prefixes at one revision.</summary>
     /// <param name="revision">None: the current revision.</param>
     /// <exception cref="LutraException">A prefix has no keys, or keys that cannot be variables or cannot be decrypted.</exception>
     public async Task<EnvironmentState> ReadAtAsync(Revision revision, CancellationToken cancellationToken)
     {
-        var sources = new Dictionary<string, KeyValue>(StringComparer.Ordinal);
+        List<StoredSettings> layers = [];
         foreach (var prefix in prefixes.Concat(overrides))
         {
             var stored = await StoredSettings.ReadAsync(client, prefix, default, revision, cancellationToken);
@@ -51,10 +58,19 @@ internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, 
                 throw new LutraException(LutraError.KeyNotFound, $"The prefix {SettingNames.Quote(stored.Prefix)} has no keys.");
             if (revision == Revision.None)
                 revision = stored.Revision;
-            AddLayer(stored, sources);
+            layers.Add(stored);
         }
 
-        return new EnvironmentState(revision, VariablesOf(sources));
+        return Combine(revision, [.. layers]);
+    }
+
+    /// <exception cref="LutraException">Keys cannot be variables or cannot be decrypted.</exception>
+    public EnvironmentState Combine(Revision revision, StoredSettings[] layers)
+    {
+        var sources = new Dictionary<string, KeyValue>(StringComparer.Ordinal);
+        foreach (var layer in layers)
+            AddLayer(layer, sources);
+        return new EnvironmentState(revision, VariablesOf(sources), layers);
     }
 
     // .NET ignores the case of names, and would choose at random between Db__Host and DB__HOST. Other programs need the exact name.
@@ -101,7 +117,7 @@ internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, 
             }
             else
             {
-                variables[name] = StoredSettings.VariableValueOf(secrets.Decrypt(key));
+                variables[name] = StoredSettings.VariableValueOf(Decrypt(key));
             }
         }
 
@@ -112,6 +128,15 @@ internal sealed class StoredEnvironment(ILutraClient client, string[] prefixes, 
         return variables.Sum(BytesOf) <= TotalBytesMax
             ? variables
             : throw new LutraException(LutraError.TooLarge, $"The variables have more than {TotalBytesMax >> 20} MiB in all.");
+    }
+
+    private KeyValue Decrypt(KeyValue key)
+    {
+        if (!SecretValue.IsMarked(key.Text()))
+            return key;
+        if (decrypted.Count > DecryptedMax)
+            decrypted.Clear();
+        return decrypted.GetValueOrDefault(key) ?? (decrypted[key] = secrets.Decrypt(key));
     }
 
     private static long BytesOf(KeyValuePair<string, string> variable) => Encoding.UTF8.GetByteCount($"{variable.Key}={variable.Value}\0");

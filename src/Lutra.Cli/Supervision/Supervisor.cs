@@ -4,7 +4,7 @@ using Lutra.Cli.Output;
 namespace Lutra.Cli.Supervision;
 
 /// <summary>Runs a command, one job at a time, and passes on the signals of this process.</summary>
-internal sealed class Supervisor : IDisposable
+internal sealed class Supervisor : ISupervisor, IDisposable
 {
     private const int PollMillis = 10;
     private const int RevokedGraceMillis = 1000;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Lutra.Client.Connections;
 using Lutra.Client.Login;
 
 namespace Lutra.Client.Retry;
@@ -31,6 +32,7 @@ internal sealed class CallLoop(
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken, life.Ended);
         var turns = new EndpointRotation(endpoints.Count, health.Preferred);
         LutraException? unknown = null;
+        LutraException? tlsRefusal = null;
         string? reason = null;
         var hasLoggedInAgain = false;
         var absent = 0;
@@ -76,6 +78,8 @@ internal sealed class CallLoop(
                 health.Answered(index);
             if (failure.Error == LutraError.OutcomeUnknown)
                 unknown = failure;
+            if (HttpConnections.IsTlsRefusal(failure))
+                tlsRefusal = failure;
 
             // The deadline may cut the last attempt short, which then says nothing about why the call failed.
             if (failure.InnerException is not OperationCanceledException)
@@ -87,7 +91,7 @@ internal sealed class CallLoop(
             if (wait is null || health.IsHopeless(absent, started) || life.HasEnded || !await WaitAsync(wait.Value, either.Token).ConfigureAwait(false))
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                throw Final(safety, failure, unknown);
+                throw Final(safety, WithRefusal(failure, tlsRefusal), unknown);
             }
         }
     }
@@ -138,6 +142,15 @@ internal sealed class CallLoop(
         {
             return false;
         }
+    }
+
+    // A server that is down must not hide that a certificate was refused at another.
+    private static LutraException WithRefusal(LutraException last, LutraException? tlsRefusal)
+    {
+        if (tlsRefusal is null || last.Error != LutraError.Unavailable || HttpConnections.IsTlsRefusal(last))
+            return last;
+        var isNamed = last.Message.Contains(tlsRefusal.Message, StringComparison.Ordinal);
+        return new(last.Error, isNamed ? last.Message : $"{last.Message} {tlsRefusal.Message}", tlsRefusal) { Leader = last.Leader };
     }
 
     // A rejection only proves that the last attempt did nothing. An earlier attempt that was not answered may still take effect.

@@ -80,8 +80,12 @@ public sealed class RolloutTests : IAsyncLifetime
         await CompactAsync();
         Assert.Contains("cannot be read", await EndsAsync(Start(2), 9), StringComparison.Ordinal);
         await site.RunAsync("rm bad.typo");
-        await StatusAsync(1);
+        var advice = await StatusAsync(1);
+        Assert.Contains("are compacted", advice, StringComparison.Ordinal);
+        Assert.DoesNotContain("undo", advice, StringComparison.Ordinal);
         await cluster.Client.DeleteAsync("roll/failure");
+
+        // The second replica never returns, so its hold expires.
         await StatusAsync(0);
         Assert.Equal(["old", "typo", "old", "typo", "typo"], site.Log);
     }
@@ -99,16 +103,78 @@ public sealed class RolloutTests : IAsyncLifetime
         Assert.Equal(["old", "new", "old", "new", "old", "old"], site.Log);
     }
 
-    [Fact]
-    public async Task A_replica_whose_last_good_settings_no_longer_work_tries_the_current_ones()
+    [Theory]
+    [InlineData("new", 0, "old new")]
+    [InlineData("typo", 1, "old typo old")]
+    public async Task A_stopped_service_tries_the_current_settings_first(string value, int code, string starts)
     {
         var replica = (await StartAsync(1))[0];
         replica.Terminate();
         await EndsAsync(replica, 0);
-        await site.RunAsync("touch bad.old");
+        await SetAsync(value);
+        Start(1);
+        await StatusAsync(code, "--replicas 1");
+        Assert.Equal(starts.Split(' '), site.Log);
+    }
+
+    [Fact]
+    public async Task A_new_version_gets_failed_settings_after_the_good_ones_and_does_not_release_the_old_version()
+    {
+        var old = (await StartAsync(1))[0];
+        await site.RunAsync("touch bad.new.1 bad.old.2");
         await SetAsync("new");
-        await StartAsync(1);
-        Assert.Equal(["old", "old", "new"], site.Log);
+        await StatusAsync(1);
+        Start(2);
+        await Poll.UntilAsync(async () => (await StatusAsync(1, "-o json")).Contains("\"ready\"", StringComparison.Ordinal));
+        old.Terminate();
+        await EndsAsync(old, 0);
+        await StatusAsync(0);
+        Assert.Equal(["old", "new", "old", "old", "new"], site.Log);
+    }
+
+    [Fact]
+    public async Task A_replica_that_cannot_return_is_named_and_holds_the_others_until_it_is_replaced()
+    {
+        var replicas = await StartAsync(2);
+        await BeginTurnAsync("typo");
+        var first = await HolderAsync(replicas);
+        await site.RunAsync("mv hold.typo bad.old");
+        await EndsAsync(first, 9);
+        await SetAsync("new");
+        var status = site.Start("lutra rollout status roll --replicas 2");
+        await SaysAsync(status, $":{first.Id} is down. The program exited with code 9.");
+        Start(3);
+        await EndsAsync(status, 0);
+        Assert.Equal(["old", "old", "typo", "old", "old", "new", "new"], site.Log);
+        Assert.Null(await cluster.Client.GetAsync("roll/down"));
+    }
+
+    [Fact]
+    public async Task A_replica_starts_from_its_file_which_never_decides_the_good_revision()
+    {
+        const string Options = $"{Check} --fallback-file saved";
+        var replica = (await StartAsync(1, Options))[0];
+        await SetAsync("typo");
+        await StatusAsync(1);
+        replica.Terminate();
+        await EndsAsync(replica, 0);
+
+        // The service moves on without this replica. The settings in its file become current again, but no replica accepts them.
+        await SetAsync("new");
+        replica = (await StartAsync(1))[0];
+        replica.Terminate();
+        await EndsAsync(replica, 0);
+        await SetAsync("old");
+        await SetAsync("typo");
+        var good = await cluster.Client.GetAsync("roll/good");
+        cluster.Kill(0);
+        await SaysAsync(Start(1, Options), "Starting with the settings in");
+        cluster.Start(0);
+        await cluster.ReadyAsync(0);
+        await StatusAsync(1, "--replicas 1");
+        Assert.Equal(["old", "typo", "old", "new", "old", "typo", "old", "new"], site.Log);
+        Assert.Equal(good, await cluster.Client.GetAsync("roll/good"));
+        await site.RunAsync("grep -q new saved");
     }
 
     [Fact]
@@ -190,7 +256,7 @@ public sealed class RolloutTests : IAsyncLifetime
         }
 
         Assert.Matches($"Revision {bad} failed .* repeatedly stopped", await StatusAsync(1, "--replicas 1 --wait 1m"));
-        Assert.Equal(["old", "hang", "old", "hang", "old", "hang", "old"], site.Log);
+        Assert.Equal(["old", "hang", "hang", "hang", "old"], site.Log);
         await site.RunAsync("rm hold.hang");
         await cluster.Client.DeleteAsync("roll/failure");
         await StatusAsync(0);
@@ -207,10 +273,13 @@ public sealed class RolloutTests : IAsyncLifetime
             var holder = await HolderAsync(replicas);
             holder.Terminate();
             await EndsAsync(holder, 143);
+
+            // This spares the wait for its hold to expire.
+            await cluster.Client.DeleteAsync("roll/down");
         }
 
         Array.ForEach([4, 5, 6], number => Start(number));
-        await HasStartedAsync("new", times: 4);
+        await HasStartedAsync("new", times: 6);
         await site.RunAsync("rm hold.new");
         await StatusAsync(0, "--replicas 3");
         Assert.DoesNotContain("attempts", await site.RunAsync("lutra get --prefix roll/"), StringComparison.Ordinal);
@@ -331,7 +400,7 @@ public sealed class RolloutTests : IAsyncLifetime
     }
 
     private LutraProcess Start(int number, string readiness = Check) =>
-        site.Start($"env N={number} lutra run {connection} --prefix app --restart --rollout roll {readiness} -- server");
+        site.Start($"env N={number} lutra run {connection} --prefix app --restart --rollout roll --min-serving 0 {readiness} -- server");
 
     private async Task<LutraProcess[]> StartAsync(int count, string readiness = Check)
     {

@@ -19,6 +19,8 @@ public sealed class JobUsageTests
     [InlineData("run --prefix a --restart --check true -- missing", 2, "--check needs --rollout")]
     [InlineData("run --prefix a --restart --rollout b --check-timeout 1 -- missing", 2, "--check-timeout needs --check")]
     [InlineData("run --prefix a --restart --rollout b --min-ready 0 -- missing", 2, "--min-ready must be from 1s")]
+    [InlineData("run --prefix a --restart --min-serving 1 -- missing", 2, "--min-serving needs --rollout")]
+    [InlineData("run --prefix a --fallback-file - -- missing", 2, "a regular file")]
     [InlineData("rollout status a --replicas 0", 2, "at least 1")]
     [InlineData("watch a --prev -- missing", 2, "--prev cannot")]
     [InlineData("watch a -o json -- missing", 2, "--output cannot")]

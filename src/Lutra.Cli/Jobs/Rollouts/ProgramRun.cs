@@ -14,8 +14,9 @@ internal sealed class ProgramRun : IAsyncDisposable
 
     private readonly CancellationTokenSource replaced = new();
     private readonly Task<bool> readiness;
+    private readonly Task<bool> steadiness;
 
-    public ProgramRun(Supervisor supervisor, RolloutOptions options, SettingsVersion settings)
+    public ProgramRun(ISupervisor supervisor, RolloutOptions options, SettingsVersion settings)
     {
         Settings = settings;
         IJob? job = null;
@@ -26,10 +27,12 @@ internal sealed class ProgramRun : IAsyncDisposable
             Started = started => job = started,
         });
         readiness = job is null ? Task.FromResult(false) : BecomesReadyAsync(job, options);
+        steadiness = StaysAsync(options.MinServing);
         Verdict = JudgeAsync(options);
     }
 
-    public SettingsVersion Settings { get; }
+    /// <summary>It may be replaced by a later reading of the same variables.</summary>
+    public SettingsVersion Settings { get; set; }
 
     /// <inheritdoc cref="Supervisor.RunAsync"/>
     public Task<ExitCode?> Exit { get; }
@@ -39,6 +42,9 @@ internal sealed class ProgramRun : IAsyncDisposable
 
     /// <summary>Checks go on after a bad verdict, so this can still become true.</summary>
     public bool IsReady => readiness is { IsCompletedSuccessfully: true, Result: true };
+
+    /// <summary>Whether the program went on running for <see cref="RolloutOptions.MinServing"/> after it became ready.</summary>
+    public bool IsSteady => steadiness is { IsCompletedSuccessfully: true, Result: true };
 
     public async ValueTask DisposeAsync()
     {
@@ -56,6 +62,14 @@ internal sealed class ProgramRun : IAsyncDisposable
             if (job.Exited.IsCompleted || options.Check is null || await job.CheckAsync(options.Check, options.CheckTimeout / AttemptsMin))
                 return !job.Exited.IsCompleted;
         }
+    }
+
+    private async Task<bool> StaysAsync(TimeSpan time)
+    {
+        if (!await readiness)
+            return false;
+        await ((Task)Exit).WaitAsync(time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !Exit.IsCompleted;
     }
 
     private async Task<string?> JudgeAsync(RolloutOptions options)

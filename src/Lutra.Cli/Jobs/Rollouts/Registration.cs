@@ -7,6 +7,7 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
 {
     private readonly PeriodicTimer timer = new(RolloutStore.RetryDelay);
     private readonly CancellationTokenSource ending = new();
+    private readonly SemaphoreSlim writing = new(1);
     private Task keeping = Task.CompletedTask;
     private HeldLease? lease;
     private ReplicaReport? written;
@@ -16,33 +17,63 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
 
     public ReplicaReport Report { get; set; } = new($"{Environment.MachineName}:{Environment.ProcessId}", ReplicaReport.Starting, 0, 0);
 
+    /// <summary>It is asked at every write, because it can become steady while the replica waits for the lock.</summary>
+    public ProgramRun? Program { get; set; }
+
+    /// <summary>If set, it is recorded in place of the report at the end.</summary>
+    public DownReplica? Down { get; set; }
+
     private string Key => $"{store.ReplicasPrefix}{Id}";
 
     public Task<List<ReplicaReport>> ReadOthersAsync(CancellationToken cancellationToken) =>
         store.ReadReplicasAsync(exceptKey: Key, cancellationToken);
 
-    /// <exception cref="LutraException">The permission is missing.</exception>
-    public async Task StartAsync(CancellationToken cancellationToken)
+    /// <exception cref="LutraException">The rollout's keys cannot be read, or the permission to write them is missing.</exception>
+    public async Task RegisterAsync(CancellationToken cancellationToken)
     {
+        var isReadable = false;
         try
         {
-            await WriteAsync(cancellationToken);
+            await store.ReadAsync(cancellationToken);
+            isReadable = true;
+            await PublishAsync(cancellationToken);
         }
-        catch (LutraException failure) when (failure.Error != LutraError.Denied)
+        catch (LutraException denied) when (denied.Error == LutraError.Denied)
+        {
+            throw store.ExplainDenial(denied);
+        }
+        catch (LutraException failure) when (isReadable)
         {
             // A store that is full or read-only can still give a program its settings.
             ErrorOutput.Note($"The replica is not registered for now. {failure.Message}");
         }
+    }
 
-        keeping = KeepAsync();
+    public void KeepPublishing() => keeping = KeepAsync();
+
+    /// <summary>Writes the report now, if it has changed.</summary>
+    public async Task PublishAsync(CancellationToken cancellationToken)
+    {
+        await writing.WaitAsync(cancellationToken);
+        try
+        {
+            await WriteAsync(cancellationToken);
+        }
+        finally
+        {
+            writing.Release();
+        }
     }
 
     public async ValueTask DisposeAsync()
     {
         await ending.CancelAsync();
         await keeping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (lease is not null)
+
+        // If the record cannot be written, the report stands in for it until it expires.
+        if (lease is not null && (Down is null || await store.TryRecordDownAsync(Down)))
             await RolloutStore.ReleaseAsync(lease);
+        writing.Dispose();
         timer.Dispose();
         ending.Dispose();
     }
@@ -51,7 +82,7 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
     private async Task KeepAsync()
     {
         while (await timer.WaitForNextTickAsync(ending.Token))
-            await WriteAsync(ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await PublishAsync(ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task WriteAsync(CancellationToken cancellationToken)
@@ -59,7 +90,7 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
         // A lost lease is left to expire: revoking it would make the replica look dead until its key has moved to the new one.
         if (lease is null || lease.Lost.IsCancellationRequested)
             (lease, written) = (await HeldLease.GrantAsync(store.Client, RolloutStore.Hold, cancellationToken), null);
-        var report = Report;
+        var report = Report with { Steady = Program is { IsSteady: true } };
         if (report == written)
             return;
         written = null;

@@ -7,52 +7,81 @@ namespace Lutra.Cli.Jobs.Rollouts;
 /// Runs a program, restarts it in its turn, and records the verdict. Between stopping the program and having it ready again, it never
 /// waits for the store.
 /// </summary>
-internal sealed class Replica(
-    RolloutStore store, ChangeFinder finder, TurnQueue turns, Registration registration, Supervisor supervisor, RolloutOptions options)
-    : IAsyncDisposable
+internal sealed class Replica : IAsyncDisposable
 {
     private static readonly TimeSpan CrashReadTimeout = TimeSpan.FromSeconds(5);
 
+    private readonly RolloutStore store;
+    private readonly Registration registration;
+    private readonly ChangeFinder finder;
+    private readonly TurnQueue turns;
+    private readonly FallbackFile? fallback;
+    private readonly RolloutOptions options;
+    private readonly ISupervisor supervisor;
     private ProgramRun program = null!;
 
     // The turn in which the running program became ready, if any.
     private Turn? passedTurn;
 
-    public static async Task<ExitCode> RunAsync(
-        ILutraClient client, StoredEnvironment environment, RolloutOptions options, Supervisor supervisor)
+    private Replica(RolloutStore store, SettingsHistory history, FallbackFile? fallback, RolloutOptions options, ISupervisor supervisor)
     {
-        var store = new RolloutStore(client, options.Prefix);
-        await using var registration = new Registration(store);
-        RolloutState state;
-        try
-        {
-            state = await store.ReadAsync(supervisor.Stopping);
-            await registration.StartAsync(supervisor.Stopping);
-        }
-        catch (LutraException denied) when (denied.Error == LutraError.Denied)
-        {
-            throw store.ExplainDenial(denied);
-        }
-
-        using var bursts = new ChangeBursts(client, [.. environment.Ranges, .. store.Watched]);
-        var history = new SettingsHistory(environment);
-        var finder = new ChangeFinder(store, history, registration);
-        var turns = new TurnQueue(store, history, finder, registration, options.ReadyTimeout);
-        await using var replica = new Replica(store, finder, turns, registration, supervisor, options);
-        return await replica.FollowAsync(await finder.FirstSettingsAsync(state, supervisor.Stopping), bursts);
+        (this.store, this.fallback, this.options, this.supervisor) = (store, fallback, options, supervisor);
+        registration = new Registration(store);
+        finder = new ChangeFinder(store, history, registration, fallback);
+        turns = new TurnQueue(store, history, finder, registration, options);
     }
 
-    public ValueTask DisposeAsync() => program?.DisposeAsync() ?? default;
+    public static async Task<ExitCode> RunAsync(
+        ILutraClient client, StoredEnvironment environment, FallbackFile? fallback, RolloutOptions options, ISupervisor supervisor)
+    {
+        var store = new RolloutStore(client, options.Prefix);
+        await using var replica = new Replica(store, new SettingsHistory(environment), fallback, options, supervisor);
+        var (first, turn) = await replica.JoinAsync();
+        using var bursts = new ChangeBursts(client, [.. environment.Ranges, .. store.Watched]);
+        return await replica.FollowAsync(first, turn, bursts);
+    }
 
-    private async Task<ExitCode> FollowAsync(SettingsVersion first, ChangeBursts bursts)
+    public async ValueTask DisposeAsync()
+    {
+        if (program is not null)
+        {
+            await program.DisposeAsync();
+            if (!program.IsSteady && !supervisor.Stopping.IsCancellationRequested)
+                registration.Down = new(registration.Report.Name, await program.Verdict ?? "The program exited soon after it was ready.");
+            else if (!program.IsReady && registration.Report.State == ReplicaReport.Restarting)
+                registration.Down = new(registration.Report.Name, "It was stopped in its turn.");
+        }
+
+        await registration.DisposeAsync();
+    }
+
+    // Returns the settings to start with, unless there is a turn to take first.
+    private async Task<(SettingsVersion Settings, Turn? Turn)> JoinAsync()
     {
         try
         {
-            if (await StartAsync(first, ReplicaReport.Starting) is { } reason)
+            await registration.RegisterAsync(supervisor.Stopping);
+            var (settings, change) = await finder.FirstSettingsAsync(supervisor.Stopping);
+            return (settings, change is null ? null : await turns.FirstAsync(change, settings, supervisor.Stopping));
+        }
+        catch (LutraException failure) when (fallback is not null && FallbackFile.IsOutage(failure))
+        {
+            return (SettingsVersion.Of(fallback.Load(failure)), null);
+        }
+    }
+
+    private async Task<ExitCode> FollowAsync(SettingsVersion first, Turn? firstTurn, ChangeBursts bursts)
+    {
+        registration.KeepPublishing();
+        try
+        {
+            if (firstTurn is not null)
+                await JudgeAsync(firstTurn, await StartAsync(firstTurn.Settings));
+            else if (await StartAsync(first) is { } reason)
                 ErrorOutput.Note($"The replica is not ready. {reason}");
 
             // The last good settings can stop working, as when a password has changed. Exiting would only lead to them again.
-            if (program.Exit.IsCompleted && await turns.NextAsync(program, supervisor.Stopping) is { } rescue)
+            if (program.Exit.IsCompleted && !program.IsReady && await turns.NextAsync(program, supervisor.Stopping) is { } rescue)
                 await TakeAsync(rescue);
             while (!program.Exit.IsCompleted)
             {
@@ -80,7 +109,7 @@ internal sealed class Replica(
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(supervisor.Stopping);
         try
         {
-            for (var timeout = TimeSpan.Zero; ; timeout = Timeout.InfiniteTimeSpan)
+            for (var timeout = TimeSpan.Zero; ; timeout = IsAtRest() ? Timeout.InfiniteTimeSpan : RolloutStore.RetryDelay)
             {
                 var next = bursts.ReadNextAsync(token => turns.NextAsync(program, token), timeout, waiting.Token);
                 if (await Task.WhenAny(next, program.Exit) != next)
@@ -93,31 +122,44 @@ internal sealed class Replica(
         {
             return null;
         }
+
+        // No watch announces that the program has become ready, or that other replicas have left.
+        bool IsAtRest() => registration.Report.Serving && !finder.DisputesFailure;
     }
 
     private async Task TakeAsync(Turn turn)
     {
         try
         {
-            if (turn.Lease.Lost.IsCancellationRequested)
+            if (turn.Lease is { Lost.IsCancellationRequested: true })
                 return;
             if (turn.KnownFailure is { } failure)
             {
                 await RecordFailureAsync(turn, failure, Task.CompletedTask);
+                return;
             }
-            else if (await RestartAsync(turn.Settings, "The settings have changed.") is { } reason)
-            {
-                await GoBackAsync(turn, reason);
-            }
-            else
-            {
-                passedTurn = turn;
-                await RecordAsync(() => store.RecordGoodAsync(turn.Settings.Revision, supervisor.Stopping), Task.CompletedTask);
-            }
+
+            finder.HadNoChoice = !program.IsReady;
+            var cause = program.IsReady ? "The settings have changed." : "The replica serves nothing.";
+            await JudgeAsync(turn, await RestartAsync(turn.Settings, cause));
         }
         finally
         {
-            await RolloutStore.ReleaseAsync(turn.Lease);
+            if (turn.Lease is not null)
+                await RolloutStore.ReleaseAsync(turn.Lease);
+        }
+    }
+
+    private async Task JudgeAsync(Turn turn, string? verdict)
+    {
+        if (verdict is not null)
+        {
+            await GoBackAsync(turn, verdict);
+        }
+        else if (!turn.IsRecovery)
+        {
+            passedTurn = turn;
+            await RecordAsync(() => store.RecordGoodAsync(turn.Settings.Revision, supervisor.Stopping), Task.CompletedTask);
         }
     }
 
@@ -143,7 +185,10 @@ internal sealed class Replica(
 
     private Task GoBackAsync(Turn turn, string reason)
     {
+        finder.RememberUnusable(turn.Settings);
         var restart = RestartAsync(turn.Previous, reason);
+        if (turn.IsRecovery)
+            return restart;
         return Task.WhenAll(restart, RecordFailureAsync(turn, turn.FailureOn(registration.Report.Name, reason), restart));
     }
 
@@ -174,21 +219,25 @@ internal sealed class Replica(
 
     private async Task<string?> RestartAsync(SettingsVersion settings, string cause)
     {
-        ErrorOutput.Hint($"{cause} Restarting the program with the settings of revision {settings.Revision}.");
-        registration.Report = registration.Report with { State = ReplicaReport.Restarting, Serving = false };
+        var source = settings.IsFromFile ? "the fallback file" : $"revision {settings.Revision}";
+        ErrorOutput.Hint($"{cause} Restarting the program with the settings of {source}.");
+        if (registration.Report.State != ReplicaReport.Starting)
+            registration.Report = registration.Report with { State = ReplicaReport.Restarting, Serving = false };
         passedTurn = null;
         await program.DisposeAsync();
-        return await StartAsync(settings, ReplicaReport.Restarting);
+        return await StartAsync(settings);
     }
 
-    private async Task<string?> StartAsync(SettingsVersion settings, string state)
+    private async Task<string?> StartAsync(SettingsVersion settings)
     {
-        program = new ProgramRun(supervisor, options, settings);
-        registration.Report = registration.Report with { State = state, Revision = settings.Revision };
+        registration.Program = program = new ProgramRun(supervisor, options, settings);
+        registration.Report = registration.Report with { Revision = settings.Revision };
         var verdict = await program.Verdict;
 
         // A program that was told to stop says nothing about its settings.
         supervisor.Stopping.ThrowIfCancellationRequested();
+        if (verdict is null)
+            fallback?.Save(settings.Layers);
         return verdict;
     }
 }

@@ -4,7 +4,8 @@ using Lutra.Documents;
 
 namespace Lutra.Cli.Jobs.Rollouts;
 
-internal sealed record RolloutOptions(string Prefix, TimeSpan Grace, TimeSpan MinReady, string? Check, TimeSpan CheckTimeout)
+internal sealed record RolloutOptions(
+    string Prefix, TimeSpan Grace, TimeSpan MinReady, string? Check, TimeSpan CheckTimeout, TimeSpan MinServing)
 {
     public TimeSpan ReadyTimeout => MinReady + CheckTimeout;
 }
@@ -12,6 +13,9 @@ internal sealed record RolloutOptions(string Prefix, TimeSpan Grace, TimeSpan Mi
 /// <summary>The options of <c>lutra run</c> for rollouts.</summary>
 internal sealed class RolloutFlags
 {
+    // nginx avoids a server for 10 seconds after a refused connection, and counts in whole seconds.
+    private static readonly TimeSpan DefaultMinServing = TimeSpan.FromSeconds(11);
+
     private readonly Option<string?> rollout = new("--rollout")
     {
         Description = "Restart replicas one at a time, and halt if one fails. They coordinate under this prefix. Implies --graceful",
@@ -28,7 +32,11 @@ internal sealed class RolloutFlags
     private readonly DurationOption minReady = new(
         "--min-ready", "In a rollout, how long the program must run before it is ready or is checked [default: 10s; 0 with --check]");
 
-    public void AddTo(Command command) => Array.ForEach<Option>([rollout, minReady, check, checkTimeout], command.Add);
+    private readonly DurationOption minServing = new(
+        "--min-serving",
+        "In a rollout, how long the program must be ready before another replica stops [default: 11s; 0 with --min-ready]");
+
+    public void AddTo(Command command) => Array.ForEach<Option>([rollout, minReady, minServing, check, checkTimeout], command.Add);
 
     /// <summary>Returns null without <c>--rollout</c>.</summary>
     public RolloutOptions? Of(ParseResult parsed, IEnumerable<KeyRange> settings, TimeSpan grace)
@@ -40,7 +48,7 @@ internal sealed class RolloutFlags
             throw JobCommand.Usage("--check is empty.");
         if (parsed.GetValue(rollout) is not { } prefix)
         {
-            JobCommand.Refuse(parsed, "needs --rollout", minReady, check);
+            JobCommand.Refuse(parsed, "needs --rollout", minReady, minServing, check);
             return null;
         }
 
@@ -50,6 +58,9 @@ internal sealed class RolloutFlags
         var runTime = line is null
             ? minReady.Bounded(parsed, secondsMin: 1, daysMax: 1) ?? TimeSpan.FromSeconds(10)
             : minReady.Bounded(parsed, secondsMin: 0, daysMax: 1) ?? TimeSpan.Zero;
-        return new(prefix, grace, runTime, line, checkTimeout.Bounded(parsed, secondsMin: 1, daysMax: 1) ?? TimeSpan.FromMinutes(1));
+        var checkTime = checkTimeout.Bounded(parsed, secondsMin: 1, daysMax: 1) ?? TimeSpan.FromMinutes(1);
+        var servingTime = minServing.Bounded(parsed, secondsMin: 0, daysMax: 1)
+            ?? (parsed.GetValue(minReady) is null ? DefaultMinServing : TimeSpan.Zero);
+        return new(prefix, grace, runTime, line, checkTime, servingTime);
     }
 }

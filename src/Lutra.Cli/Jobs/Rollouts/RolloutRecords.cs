@@ -5,7 +5,8 @@ namespace Lutra.Cli.Jobs.Rollouts;
 /// <param name="Revision">The revision at which the program's settings were read.</param>
 /// <param name="Answers">The revision of the newest request for reports that the replica knew when it last read the settings.</param>
 /// <param name="Serving">Whether the program is ready, with whichever settings it has.</param>
-internal sealed record ReplicaReport(string Name, string State, long Revision, long Answers, bool Serving = false)
+/// <param name="Steady">See <see cref="ProgramRun.IsSteady"/>. Replicas of 0.6.0 do not report it.</param>
+internal sealed record ReplicaReport(string Name, string State, long Revision, long Answers, bool Serving = false, bool? Steady = null)
 {
     public const string Starting = "starting";
     public const string Ready = "ready";
@@ -16,6 +17,9 @@ internal sealed record ReplicaReport(string Name, string State, long Revision, l
 
     /// <summary>Whether the replica has nothing to do until the next change.</summary>
     public bool IsSettled() => State is Ready or Unready or Halted;
+
+    /// <summary>Whether the replica serves nothing, although it is past its first start.</summary>
+    public bool IsOutOfService() => !Serving && State != Starting;
 }
 
 /// <param name="Revision">A revision that has the settings which failed.</param>
@@ -24,6 +28,9 @@ internal sealed record RolloutFailure(string Replica, string Reason, long Revisi
 {
     public override string ToString() => $"Revision {Undo.FirstOrDefault(Revision)} failed on replica {Replica}. {Reason}";
 }
+
+/// <summary>A replica that ended before it had served for a while. The replicas that serve wait for it or for a replacement.</summary>
+internal sealed record DownReplica(string Replica, string Reason);
 
 /// <summary>A turn that has begun and has no verdict.</summary>
 /// <param name="Id">The replica's <see cref="Registration.Id"/>.</param>
@@ -35,7 +42,7 @@ internal sealed record Attempt(string Id, string Replica, long Revision);
 /// <param name="Request">The revision of the newest request for reports, or 0.</param>
 /// <param name="IsUnchanged">Conditions that hold until the last good revision or the failure is written.</param>
 internal sealed record RolloutState(
-    long Revision, long Good, RolloutFailure? Failure, Attempt[] Attempts, long Request, Compare[] IsUnchanged);
+    long Revision, long Good, RolloutFailure? Failure, DownReplica? Down, Attempt[] Attempts, long Request, Compare[] IsUnchanged);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
@@ -43,5 +50,6 @@ internal sealed record RolloutState(
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(List<ReplicaReport>))]
 [JsonSerializable(typeof(Attempt[]))]
+[JsonSerializable(typeof(DownReplica))]
 [JsonSerializable(typeof(RolloutFailure))]
 internal sealed partial class RolloutJson : JsonSerializerContext;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
@@ -14,7 +13,7 @@ internal sealed class RolloutStatusCommand : ClientCommand
     private const string Unconfirmed = "unconfirmed";
 
     private readonly Argument<string> prefix = new("prefix") { Description = "The prefix that the replicas have as --rollout" };
-    private readonly DurationOption wait = new("--wait", "Give up after this time [default: 10m]");
+    private readonly DurationOption wait = new("--wait", "Give up after this time [default: 10m without progress]");
     private readonly Option<int?> replicas = new("--replicas") { Description = "Also wait until at least this many are registered" };
 
     private RolloutStatusCommand()
@@ -31,7 +30,7 @@ internal sealed class RolloutStatusCommand : ClientCommand
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var store = new RolloutStore(client, parsed.GetRequiredValue(prefix));
-        var (limit, expected) = (wait.Bounded(parsed, secondsMin: 1, daysMax: 49) ?? TimeSpan.FromMinutes(10), parsed.GetValue(replicas));
+        var (limit, expected) = (wait.Bounded(parsed, secondsMin: 1, daysMax: 49), parsed.GetValue(replicas));
         if (store.Prefix.Length == 0)
             throw JobCommand.Usage("Specify a prefix, as in: lutra rollout status rollouts/shop/");
         if (expected < 1)
@@ -40,7 +39,7 @@ internal sealed class RolloutStatusCommand : ClientCommand
         {
             var progress = await WaitAsync(store, expected, limit, cancellationToken);
             Show(progress, writer);
-            Explain(progress, store);
+            await ExplainAsync(progress, store, cancellationToken);
             return progress.Code;
         }
         catch (LutraException denied) when (denied.Error == LutraError.Denied)
@@ -49,12 +48,13 @@ internal sealed class RolloutStatusCommand : ClientCommand
         }
     }
 
-    private static async Task<Progress> WaitAsync(RolloutStore store, int? expected, TimeSpan limit, CancellationToken cancellationToken)
+    private static async Task<RolloutProgress> WaitAsync(
+        RolloutStore store, int? expected, TimeSpan? limit, CancellationToken cancellationToken)
     {
-        var began = Stopwatch.GetTimestamp();
+        var deadline = new RolloutDeadline(limit, TimeProvider.System);
         long? request = null;
         var progress = await ReadAsync();
-        for (var shown = ""; progress.Code == ExitCode.UnknownOutcome && Stopwatch.GetElapsedTime(began) < limit;)
+        for (var shown = ""; progress.Code == ExitCode.UnknownOutcome && !deadline.HasPassed(progress.Ready);)
         {
             string line;
             try
@@ -64,6 +64,8 @@ internal sealed class RolloutStatusCommand : ClientCommand
                     request ??= await store.RequestReportsAsync(cancellationToken);
                 progress = await ReadAsync();
                 line = $"{progress.Ready} of {Math.Max(progress.Replicas.Count, expected ?? 0)} replicas are ready.";
+                if (progress is { Code: ExitCode.UnknownOutcome, WaitingFor: { } awaited })
+                    line += $" {ResultWriter.Text(awaited)}";
             }
             catch (LutraException failure) when (ErrorOutput.ExitCodeOf(failure) is ExitCode.Unavailable or ExitCode.UnknownOutcome)
             {
@@ -78,15 +80,15 @@ internal sealed class RolloutStatusCommand : ClientCommand
 
         return progress;
 
-        async Task<Progress> ReadAsync()
+        async Task<RolloutProgress> ReadAsync()
         {
             var reports = (await store.ReadReplicasAsync(exceptKey: null, cancellationToken)).ConvertAll(
                 report => report.Answers >= request || !report.IsSettled() ? report : report with { State = Unconfirmed });
-            return new Progress(reports, await store.ReadAsync(cancellationToken), expected);
+            return new RolloutProgress(reports, await store.ReadAsync(cancellationToken), expected);
         }
     }
 
-    private static void Show(Progress progress, ResultWriter writer)
+    private static void Show(RolloutProgress progress, ResultWriter writer)
     {
         if (writer.IsJson)
         {
@@ -95,6 +97,7 @@ internal sealed class RolloutStatusCommand : ClientCommand
                 ["complete"] = progress.Code == ExitCode.Ok,
                 ["good_revision"] = progress.State.Good,
                 ["failure"] = JsonSerializer.SerializeToNode(progress.State.Failure, typeof(RolloutFailure), RolloutJson.Default),
+                ["waiting_for"] = progress.WaitingFor,
                 ["replicas"] = JsonSerializer.SerializeToNode(progress.Replicas, RolloutJson.Default.ListReplicaReport),
             });
         }
@@ -107,7 +110,7 @@ internal sealed class RolloutStatusCommand : ClientCommand
         }
     }
 
-    private static void Explain(Progress progress, RolloutStore store)
+    private static async Task ExplainAsync(RolloutProgress progress, RolloutStore store, CancellationToken cancellationToken)
     {
         if (progress.Replicas.Count == 0)
             ErrorOutput.Write($"No replica is registered under {ResultWriter.Text(store.Prefix)}.");
@@ -115,37 +118,18 @@ internal sealed class RolloutStatusCommand : ClientCommand
             ErrorOutput.Write("The rollout has not finished in time, and continues. See --wait.");
         if (progress.First(ReplicaReport.Unready) is { } unready)
             ErrorOutput.Write($"Replica {ResultWriter.Text(unready.Name)} has the current settings, but has not become ready.");
+        if (progress is { Code: not ExitCode.Ok, Hold: { } hold })
+            ErrorOutput.Write(ResultWriter.Text(hold));
         if (progress.State.Failure is not { } failure)
             return;
         ErrorOutput.Write(ResultWriter.Text($"{failure}"));
-        ErrorOutput.Hint(CanUndo(store.Client) && failure.Undo.Length > 0
-            ? $"Correct the settings, or run: {string.Join(" && ", failure.Undo.Select(revision => $"lutra undo {revision}"))}"
-            : $"Correct the settings. The last good revision is {progress.State.Good}.");
+        var (good, undo) = (progress.State.Good, string.Join(" && ", failure.Undo.Select(revision => $"lutra undo {revision}")));
+        if (await store.IsCompactedAsync(good > 0 ? good : failure.Undo.LastOrDefault(1) - 1, cancellationToken))
+            ErrorOutput.Hint("The last good settings are compacted. Store correct ones soon: a replica that starts gets the failed ones.");
+        else if (CanUndo(store.Client) && undo.Length > 0)
+            ErrorOutput.Hint($"Correct the settings, or run: {undo}");
+        else
+            ErrorOutput.Hint($"Correct the settings. The last good revision is {good}.");
         ErrorOutput.Hint($"To try the same settings again, delete the key {ResultWriter.Text(store.FailureKey)}.");
-    }
-
-    private sealed record Progress(List<ReplicaReport> Replicas, RolloutState State, int? Expected)
-    {
-        public int Ready => Replicas.Count(replica => replica.State == ReplicaReport.Ready);
-
-        /// <summary><see cref="ExitCode.UnknownOutcome"/> while the rollout goes on.</summary>
-        public ExitCode Code
-        {
-            get
-            {
-                if (Replicas.Count == 0)
-                    return Expected is null ? ExitCode.NotFound : ExitCode.UnknownOutcome;
-
-                // A failure counts once the running replicas have compared it with the current settings, and left it in place.
-                var running = Replicas.FindAll(replica => replica.State != ReplicaReport.Starting);
-                if (State.Failure is not null)
-                    return running.Count > 0 && running.All(replica => replica.IsSettled()) ? ExitCode.Error : ExitCode.UnknownOutcome;
-                if (First(ReplicaReport.Unready) is not null)
-                    return ExitCode.Error;
-                return Ready == Replicas.Count && Ready >= (Expected ?? 1) ? ExitCode.Ok : ExitCode.UnknownOutcome;
-            }
-        }
-
-        public ReplicaReport? First(string state) => Replicas.Find(replica => replica.State == state);
     }
 }

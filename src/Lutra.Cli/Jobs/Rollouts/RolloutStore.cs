@@ -12,6 +12,9 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
 
     public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>How long a <see cref="DownReplica"/> is recorded. It outlasts the pause before a service manager's next try.</summary>
+    public static readonly TimeSpan DownTime = TimeSpan.FromSeconds(45);
+
     private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(2);
 
     public ILutraClient Client => client;
@@ -29,6 +32,8 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
 
     private string GoodKey => $"{Prefix}good";
 
+    private string DownKey => $"{Prefix}down";
+
     private string AttemptsKey => $"{Prefix}attempts";
 
     private string RequestKey => $"{Prefix}request";
@@ -42,7 +47,8 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
 
     public async Task<RolloutState> ReadAsync(CancellationToken cancellationToken)
     {
-        var read = await client.Transaction().Then(Do.Get(GoodKey), Do.Get(FailureKey), Do.Get(RequestKey), Do.Get(AttemptsKey))
+        var read = await client.Transaction()
+            .Then(Do.Get(GoodKey), Do.Get(FailureKey), Do.Get(RequestKey), Do.Get(AttemptsKey), Do.Get(DownKey))
             .RunAsync(default, cancellationToken);
         var (good, failure, request, attempts) = (read.ReadKey(0), read.ReadKey(1), read.ReadKey(2), read.ReadKey(3));
         var goodRevision = good is null ? 0 : Parse(good, RolloutJson.Default.Int64);
@@ -52,6 +58,7 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
             read.Revision.Value,
             goodRevision < good?.ModRevision.Value ? goodRevision : 0,
             failure is null ? null : Parse(failure, RolloutJson.Default.RolloutFailure),
+            read.ReadKey(4) is { } down ? Parse(down, RolloutJson.Default.DownReplica) : null,
             attempts is null ? [] : Parse(attempts, RolloutJson.Default.AttemptArray),
             request?.ModRevision.Value ?? 0,
             [When.Unchanged(GoodKey, good?.ModRevision ?? default), When.Unchanged(FailureKey, failure?.ModRevision ?? default)]);
@@ -64,12 +71,42 @@ internal sealed class RolloutStore(ILutraClient client, string prefix)
             .OrderBy(replica => replica.Name, StringComparer.Ordinal)
             .ToListAsync(cancellationToken);
 
+    public async Task<bool> IsRegisteredAsync(string id, CancellationToken cancellationToken) =>
+        !(await client.RangeAsync(Do.Get($"{ReplicasPrefix}{id}"), default, cancellationToken)).KeyValues.IsEmpty;
+
     /// <summary>Asks all replicas to read their settings and report, and returns the revision of the request.</summary>
     public async Task<long> RequestReportsAsync(CancellationToken cancellationToken) =>
         (await client.PutAsync(Do.Put(RequestKey, ""), default, cancellationToken)).Revision.Value;
 
     public async Task RecordAttemptsAsync(Attempt[] attempts, CancellationToken cancellationToken) =>
         await client.PutAsync(Do.PutJson(AttemptsKey, attempts, RolloutJson.Default.AttemptArray), default, cancellationToken);
+
+    /// <summary>Returns false instead of waiting out an outage.</summary>
+    public async Task<bool> TryRecordDownAsync(DownReplica down)
+    {
+        using var timeout = new CancellationTokenSource(ReleaseTimeout);
+        var put = Do.PutJson(DownKey, down, RolloutJson.Default.DownReplica);
+        Task write = client.PutExpiringAsync(put, DownTime, default, timeout.Token).AsTask();
+        await write.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return write.IsCompletedSuccessfully;
+    }
+
+    public async Task ClearDownAsync(CancellationToken cancellationToken) =>
+        await client.DeleteAsync(Do.Delete(DownKey), default, cancellationToken);
+
+    /// <summary>Returns false if the store does not answer.</summary>
+    public async Task<bool> IsCompactedAsync(long revision, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await client.RangeAsync(Do.Get(GoodKey) with { Revision = new Revision(revision) }, default, cancellationToken);
+            return false;
+        }
+        catch (LutraException failure)
+        {
+            return failure.Error == LutraError.Compacted;
+        }
+    }
 
     public Task RecordGoodAsync(long revision, CancellationToken cancellationToken) => UpdateAsync(
         state =>

@@ -1,9 +1,19 @@
+using Lutra.Documents;
+
 namespace Lutra.Cli.Jobs.Rollouts;
 
 /// <summary>A replica's variables at one revision, or the reason why that revision gives none.</summary>
 internal sealed record SettingsVersion(long Revision, SortedDictionary<string, string> Variables, LutraException? Fault = null)
 {
+    /// <summary>As in <see cref="EnvironmentState"/>.</summary>
+    public StoredSettings[] Layers { get; init; } = [];
+
+    /// <summary>Whether these come from the <see cref="FallbackFile"/>, and so say nothing about any revision.</summary>
+    public bool IsFromFile => Revision == 0;
+
     public bool IsGone => Fault?.Error is LutraError.Compacted or LutraError.FutureRevision;
+
+    public static SettingsVersion Of(EnvironmentState state) => new(state.Revision.Value, state.Variables) { Layers = state.Layers };
 
     public bool IsSameAs(SettingsVersion other) =>
         (IsGone && other.IsGone) || (Fault?.Message == other.Fault?.Message && Variables.SequenceEqual(other.Variables));
@@ -18,7 +28,7 @@ internal sealed class SettingsHistory(StoredEnvironment environment)
     {
         try
         {
-            return new(revision, (await environment.ReadAtAsync(new Revision(revision), cancellationToken)).Variables);
+            return SettingsVersion.Of(await environment.ReadAtAsync(new Revision(revision), cancellationToken));
         }
         catch (LutraException fault)
             when (ChangeBursts.NeedsChange(fault) || fault.Error is LutraError.Compacted or LutraError.FutureRevision)

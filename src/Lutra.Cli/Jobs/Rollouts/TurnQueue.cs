@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Lutra.Cli.Input;
+using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Jobs.Rollouts;
 
@@ -7,17 +8,26 @@ namespace Lutra.Cli.Jobs.Rollouts;
 /// <param name="Previous">The settings of the running program.</param>
 /// <param name="PreviousUntil">The last revision that has those settings.</param>
 /// <param name="Undo">As in <see cref="RolloutFailure"/>.</param>
-internal sealed record Turn(HeldLease Lease, SettingsVersion Settings, SettingsVersion Previous, long PreviousUntil, long[] Undo)
+internal sealed record Turn(SettingsVersion Settings, SettingsVersion Previous, long PreviousUntil, long[] Undo)
 {
+    /// <summary>The lease of the lock. A replica whose program does not run needs none.</summary>
+    public HeldLease? Lease { get; init; }
+
+    /// <inheritdoc cref="PendingChange.IsRecovery"/>
+    public bool IsRecovery { get; init; }
+
     /// <summary>Set if the change has failed already, so that the program need not be restarted.</summary>
     public RolloutFailure? KnownFailure { get; init; }
 
     public RolloutFailure FailureOn(string replica, string reason) => new(replica, reason, Settings.Revision, Undo);
 }
 
-/// <summary>Waits for the rollout's lock, and does all that needs the store before a program is stopped.</summary>
+/// <summary>
+/// Keeps the rule of a rollout: a replica that serves stops only when the others have been serving for a while, and one that serves
+/// nothing goes first. It also does all that needs the store before a program is stopped.
+/// </summary>
 internal sealed class TurnQueue(
-    RolloutStore store, SettingsHistory history, ChangeFinder finder, Registration registration, TimeSpan readyTimeout)
+    RolloutStore store, SettingsHistory history, ChangeFinder finder, Registration registration, RolloutOptions options)
 {
     private const int InterruptionsMax = 2;
     private const string InterruptedReason =
@@ -26,54 +36,88 @@ internal sealed class TurnQueue(
     /// <summary>Returns null if there is no change to try. The caller must release the lease of the turn.</summary>
     public async Task<Turn?> NextAsync(ProgramRun program, CancellationToken cancellationToken)
     {
-        long? request = null;
-        Stopwatch? givingWay = null;
         var name = TextFormat.ToBytes(registration.Report.Name);
-        while (await finder.FindAsync(program, cancellationToken) is not null)
+        while (await finder.FindAsync(program, cancellationToken) is { } change)
         {
+            if (program.Exit.IsCompleted && !program.IsReady)
+                return await PrepareAsync(change, program.Settings, isServing: false, cancellationToken);
             var entry = await QueueEntry.TakeAsync(store.Client, store.LockName, name, RolloutStore.Hold, cancellationToken);
             Turn? turn = null;
             try
             {
                 await entry.TryHoldAsync(CancellationToken.None, cancellationToken);
-                if (!program.IsReady || !await MustGiveWayAsync())
-                    return turn = await PrepareAsync(program, entry.Lease, cancellationToken);
+                if (await WaitForOthersAsync(program, entry.Lease, cancellationToken) is not { } due)
+                    continue;
+                var prepared = await PrepareAsync(due, program.Settings, program.IsReady, cancellationToken);
+
+                // However short the turn is, the next replica must not find a report from before it.
+                registration.Report = registration.Report with { State = ReplicaReport.Restarting, Serving = false };
+                await registration.PublishAsync(cancellationToken);
+                return turn = prepared with { Lease = entry.Lease };
             }
             finally
             {
                 if (turn is null)
                     await RolloutStore.ReleaseAsync(entry.Lease);
             }
-
-            await Task.Delay(RolloutStore.RetryDelay, cancellationToken);
         }
 
         return null;
+    }
 
-        // The only replica that serves goes last. It asks for new reports, because the others may not have seen the change yet.
-        async Task<bool> MustGiveWayAsync()
+    /// <summary>The turn of a replica that has not started its program yet, or null if it should start with the good settings.</summary>
+    public async Task<Turn?> FirstAsync(PendingChange change, SettingsVersion good, CancellationToken cancellationToken)
+    {
+        try
         {
-            var others = await registration.ReadOthersAsync(cancellationToken);
-            if (others.Count == 0 || others.Any(other => other.Serving))
-                return false;
-            request ??= await store.RequestReportsAsync(cancellationToken);
-
-            // Replicas in a crash loop are always starting, and this change may be their cure.
-            var mayBecomeReady = (givingWay ??= Stopwatch.StartNew()).Elapsed < readyTimeout;
-            return others.Any(other =>
-                other.State == ReplicaReport.Starting ? mayBecomeReady : !other.IsSettled() || other.Answers < request);
+            return await PrepareAsync(change, good, isServing: false, cancellationToken) is { KnownFailure: null } turn ? turn : null;
+        }
+        catch (LutraException failure)
+        {
+            ErrorOutput.Note($"The current settings cannot be tried for now. {failure.Message}");
+            return null;
         }
     }
 
-    private async Task<Turn?> PrepareAsync(ProgramRun program, HeldLease lease, CancellationToken cancellationToken)
+    // Returns null to give up the lock. While this replica waits, the change may fail on another, or be followed by a second one.
+    private async Task<PendingChange?> WaitForOthersAsync(ProgramRun program, HeldLease lease, CancellationToken cancellationToken)
     {
-        // While this replica waited, the change may have failed on another, or been followed by a second one.
-        if (await finder.FindAsync(program, cancellationToken) is not { } change)
-            return null;
-        var (revisions, previousUntil) = await history.ChangesAsync(program.Settings, change.Settings, cancellationToken);
+        var sinceHold = Stopwatch.StartNew();
+        while (!lease.Lost.IsCancellationRequested)
+        {
+            // A replica records that it is down before it withdraws its report, so the reports are read first.
+            var others = await registration.ReadOthersAsync(cancellationToken);
+            var change = await finder.FindAsync(program, cancellationToken);
+            if (change is null || !program.IsReady || change.Settings.Fault is not null)
+                return change;
+            if (change.State.Down is not null || others.Any(other => other.IsOutOfService()))
+                sinceHold.Restart();
+            else if (others.All(other => HasHadTime(other, sinceHold.Elapsed)))
+                return change;
+            await Task.Delay(RolloutStore.RetryDelay, cancellationToken);
+            if (others.Any(other => other is { State: ReplicaReport.Waiting, Serving: false }))
+                break;
+        }
+
+        return null;
+    }
+
+    // The wait is bounded, because in a large service some replica is always new.
+    private bool HasHadTime(ReplicaReport other, TimeSpan waited) =>
+        (other.Serving && (other.Steady ?? waited >= options.MinServing)) || waited >= options.ReadyTimeout + options.MinServing;
+
+    private async Task<Turn> PrepareAsync(
+        PendingChange change, SettingsVersion previous, bool isServing, CancellationToken cancellationToken)
+    {
+        if (change.IsRecovery)
+            return new Turn(change.Settings, previous, change.State.Good, []) { IsRecovery = true };
+
+        // Settings from the file have no place in the history, so the last good ones stand in for them.
+        var from = previous.IsFromFile && change.State.Good > 0 ? await history.ReadAsync(change.State.Good, cancellationToken) : previous;
+        var (revisions, previousUntil) = from.IsFromFile ? ([], 0) : await history.ChangesAsync(from, change.Settings, cancellationToken);
 
         // The recorded revision may be months old and compacted, whereas the one just before the change is readable.
-        if (program.IsReady)
+        if (isServing && !previous.IsFromFile)
             await store.RecordGoodAsync(previousUntil, cancellationToken);
         var isProven = revisions.LastOrDefault(change.Settings.Revision) <= change.State.Good;
         if (revisions.Count > SettingsHistory.ChangesMax)
@@ -81,7 +125,7 @@ internal sealed class TurnQueue(
         else if (!isProven)
             revisions.RemoveAll(accepted => accepted <= change.State.Good);
 
-        var turn = new Turn(lease, change.Settings, program.Settings, previousUntil, [.. revisions.OrderDescending()]);
+        var turn = new Turn(change.Settings, previous, previousUntil, [.. revisions.OrderDescending()]);
         if (change.Settings.Fault is { } fault)
             return turn with { KnownFailure = turn.FailureOn(registration.Report.Name, fault.Message) };
 
@@ -99,6 +143,9 @@ internal sealed class TurnQueue(
                 interrupted.Add(attempt);
         }
 
+        // Replicas that start together share one attempt.
+        if (interrupted is [.., var last] && await store.IsRegisteredAsync(last.Id, cancellationToken))
+            return turn;
         if (interrupted.Count >= InterruptionsMax)
             return turn with { KnownFailure = turn.FailureOn(interrupted[^1].Replica, InterruptedReason) };
         var own = new Attempt(registration.Id, registration.Report.Name, turn.Settings.Revision);

@@ -1,0 +1,75 @@
+using static Lutra.Acceptance.Jobs.JobSite;
+
+namespace Lutra.Acceptance.Jobs;
+
+public sealed class FallbackFileTests : IAsyncLifetime
+{
+    private const string Run = "lutra run --prefix app --fallback-file saved";
+
+    private readonly string absent = $"localhost:{LoopbackPorts.Next()}";
+    private RealCluster cluster = null!;
+    private JobSite site = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        cluster = await RealCluster.StartAsync(1);
+        site = new JobSite { Endpoints = cluster.Address(0) };
+        await cluster.Client.PutAsync("app/V", "old");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        site?.Dispose();
+        await cluster.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_program_starts_from_its_last_good_settings_during_an_outage_and_catches_up()
+    {
+        const string WithKey = $"{Run} --secret-key-file k.key";
+        await site.RunAsync("lutra secret keygen k");
+        await cluster.Client.PutAsync("app/P", await site.RunAsync("sh -c 'echo hunter2 | lutra secret encrypt --public-key-file k.pub'"));
+        await site.RunAsync($"{WithKey} -- true");
+        await cluster.Client.PutAsync("app/V", "new");
+        await site.RunAsync($"{WithKey} -- false", 1);
+        Assert.Equal("600", await site.RunAsync("stat -c %a saved*"));
+        Assert.DoesNotContain("hunter2", await site.RunAsync("cat saved"), StringComparison.Ordinal);
+
+        cluster.Kill(0);
+        var wrapper = site.Start($"{WithKey} --restart -- sh -c 'echo $V $P >>log; exec sleep 300'");
+        await site.LogsAsync(wrapper, "old hunter2");
+        cluster.Start(0);
+        await site.LogsAsync(wrapper, "new hunter2");
+        Assert.Contains("\"V\":\"new\"", await site.RunAsync("cat saved"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Only_a_whole_file_for_the_same_prefixes_is_used()
+    {
+        const string Example = """{"version":1,"saved":"2020-01-01T00:00:00Z","layers":[{"prefix":"app/","keys":{"V":"kept"}}]}""";
+        Assert.Matches("cannot be used", await site.RunAsync($"{Run} -s {absent} -- true", 5));
+        await site.RunAsync($"echo '{Example}' >saved");
+        Assert.Matches(@"(?s)kept.*saved \d+ d \d+ h ago", await site.RunAsync($"{Run} -s {absent} -- printenv V"));
+        Assert.Equal(Example, await site.RunAsync("cat saved"));
+        Assert.Matches("other prefixes", await site.RunAsync($"{Run} --overrides host -s {absent} -- true", 5));
+        await site.RunAsync("truncate -s 60 saved");
+        Assert.Matches("damaged", await site.RunAsync($"{Run} -s {absent} -- true", 5));
+        Assert.Matches("cannot be saved", await site.RunAsync($"{Run}/missing/file -- true"));
+    }
+
+    [Fact]
+    public async Task A_refused_login_or_certificate_is_no_outage_even_if_another_server_is_down()
+    {
+        await site.RunAsync($"{Run} -- true");
+        await site.RunAsync("sh -ec 'lutra user add root:pw; lutra user grant-role root root; lutra auth enable --user root:pw'");
+        await site.RunAsync($"{Run} --user root:wrong -- true", 6);
+        await site.RunAsync($"{Run} --user root:pw -s {absent} -- true");
+
+        await using var secured = await new RealCluster(new ClusterOptions(1) { Tls = MutualTls.Clients }).StartedAsync();
+        foreach (var servers in (string[])[$"{secured.Endpoints},https://{absent}", $"https://{absent},{secured.Endpoints}"])
+        {
+            Assert.Matches("not trusted", await site.RunAsync($"{Run} -s {servers} -- true", 5));
+            Assert.Matches("certificate", await site.RunAsync($"{Run} -s {servers} --insecure-skip-tls-verify -- true", 5));
+        }
+    }
+}
