@@ -53,7 +53,8 @@ internal sealed class RunCommand : JobCommand
         {
             if (!parsed.GetValue(restart))
                 throw Usage("--rollout needs --restart.");
-            return SuperviseAsync(parsed, "--prefix shop/", supervisor => Replica.RunAsync(client, environment, fallback, plan, supervisor));
+            return SuperviseAsync(
+                parsed, "--prefix shop/", supervisor => Replica.RunAsync(client, environment, fallback, plan, supervisor));
         }
 
         return SuperviseAsync(parsed, "--prefix shop/", async supervisor =>

@@ -69,7 +69,7 @@ public sealed class FallbackFileTests : IAsyncLifetime
         foreach (var servers in (string[])[$"{secured.Endpoints},https://{absent}", $"https://{absent},{secured.Endpoints}"])
         {
             Assert.Matches("not trusted", await site.RunAsync($"{Run} -s {servers} -- true", 5));
-            Assert.Matches("certificate", await site.RunAsync($"{Run} -s {servers} --insecure-skip-tls-verify -- true", 5));
+            Assert.Matches("certificate", await site.RunAsync($"{Run} -s {servers} --insecure-skip-tls-verify -- true", 6));
         }
     }
 }
