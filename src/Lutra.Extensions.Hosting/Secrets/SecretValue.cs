@@ -26,7 +26,7 @@ internal sealed class SecretValue
     public static bool IsMarked(string value) => value.StartsWith(Marker, StringComparison.Ordinal);
 
     /// <summary>Whether a value is marked as a secret, but has damage that shows without the private key, such as a missing end.</summary>
-    public static bool IsMalformed(string value) => IsMarked(value) && TryParse(value)?.HasWholeParts() != true;
+    public static bool IsMalformed(string value) => IsMarked(value) && (TryParse(value) is null || !HasWholeParts(value));
 
     /// <param name="text">Must not be empty.</param>
     public static string Encrypt(string text, RsaSecurityKey publicKey)
@@ -64,12 +64,11 @@ internal sealed class SecretValue
         }
     }
 
-    private bool HasWholeParts()
+    // The parts are the header, the wrapped key, the initialization vector, the ciphertext and the tag, each in base64url.
+    private static bool HasWholeParts(string value)
     {
-        return BytesOf(token.EncryptedKey) >= WrappedKeyBytesMin && BytesOf(token.InitializationVector) == BlockBytes
-            && BytesOf(token.Ciphertext) % BlockBytes == 0 && BytesOf(token.AuthenticationTag) == TagBytes;
-
-        static int BytesOf(string? base64) => (base64?.Length ?? 0) * 3 / 4;
+        var sizes = Array.ConvertAll(value.TrimEnd().Split('.'), part => part.Length * 3 / 4);
+        return sizes is [_, >= WrappedKeyBytesMin, BlockBytes, var ciphertext, TagBytes] && ciphertext % BlockBytes == 0;
     }
 
     private static bool IsDamage(Exception fault) =>
