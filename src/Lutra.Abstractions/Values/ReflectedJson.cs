@@ -23,6 +23,13 @@ internal static class ReflectedJson
         AllowDuplicateProperties = false,
     };
 
+    private static readonly JsonSerializerOptions FillingExactCase = new(ExactCase)
+    {
+        TypeInfoResolver = ExactCase.TypeInfoResolver?.WithAddedModifier(GetOnlyCollections.AddSetters),
+    };
+
+    private static readonly JsonSerializerOptions FillingAnyCase = new(AnyCase) { TypeInfoResolver = FillingExactCase.TypeInfoResolver };
+
     private static readonly ConcurrentDictionary<Type, JsonTypeInfo> Readers = new();
 
     public static JsonTypeInfo<T> ForWriting<T>() => (JsonTypeInfo<T>)ContractOf(typeof(T), ExactCase);
@@ -31,14 +38,21 @@ internal static class ReflectedJson
 
     private static JsonTypeInfo ReaderOf(Type type)
     {
+        var filling = ReaderOf(type, FillingExactCase, FillingAnyCase);
+        JsonFallbacks.RegisterSkipping(filling, new(() => ReaderOf(type, ExactCase, AnyCase)));
+        return filling;
+    }
+
+    private static JsonTypeInfo ReaderOf(Type type, JsonSerializerOptions exactOptions, JsonSerializerOptions anyCaseOptions)
+    {
         // The keys of a JsonObject would ignore case too.
-        var exact = ContractOf(type, ExactCase);
+        var exact = ContractOf(type, exactOptions);
         if (type.IsAssignableTo(typeof(JsonNode)))
             return exact;
         try
         {
-            var anyCase = ContractOf(type, AnyCase);
-            ExactCaseFallback.Register(anyCase, exact);
+            var anyCase = ContractOf(type, anyCaseOptions);
+            JsonFallbacks.RegisterExact(anyCase, exact);
             return anyCase;
         }
         catch (InvalidOperationException)

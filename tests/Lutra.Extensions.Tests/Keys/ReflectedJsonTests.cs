@@ -53,6 +53,24 @@ public sealed class ReflectedJsonTests(RunningStore store)
         Assert.Equal("""[{"Id":1,"ID":2}]""", await RoundTripAsync<Twins[]>([new() { Id = 1, ID = 2 }]));
     }
 
+    [Fact]
+    public async Task Collections_without_a_setter_are_filled_and_keep_their_comparer()
+    {
+        foreach (var guest in (string[])["ann", "bob", "cy"])
+            await store.Node.UpdateAsync([key], keys => keys.PutJson(key, (keys.GetJson<Show>(key) ?? new("Otters")).Invite(guest)));
+        var show = (await store.Node.GetJsonAsync<Show>(key))!;
+        Assert.Equal(JsonSerializer.Serialize(new Show("Otters").Invite("ann").Invite("bob").Invite("cy")), JsonSerializer.Serialize(show));
+        Assert.Equal(2, show.Seats["ANN"]);
+    }
+
+    [Fact]
+    public async Task A_collection_without_a_setter_stays_as_it_is_if_it_is_missing_null_or_of_an_unreadable_type()
+    {
+        await store.Node.PutAsync(key, """{"title":"Otters","guests":null,"parts":[{}]}""");
+        Assert.Equal(["host"], (await store.Node.GetJsonAsync<Show>(key))!.Guests);
+        Assert.Equal("Otters", (await store.Node.GetJsonAsync<Unreadable>(key))!.Title);
+    }
+
     private async Task<string> RoundTripAsync<T>(T value)
         where T : notnull
     {
@@ -60,6 +78,44 @@ public sealed class ReflectedJsonTests(RunningStore store)
         var found = (await store.Node.GetAsync(key))!;
         Assert.Equal(value, found.Json<T>());
         return found.Text();
+    }
+
+    private sealed record Unreadable(string Title)
+    {
+        public List<IDisposable> Parts { get; } = [];
+    }
+
+    private sealed record Show(string Title)
+    {
+        private readonly List<string> letters = [];
+
+        public List<string> Guests { get; } = ["host"];
+
+        public List<string> Alias => Guests;
+
+        public IReadOnlyList<string> Invitations => letters;
+
+        public Dictionary<string, int> Seats { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+        public Queue<string> Line { get; } = [];
+
+        public Stack<string> Coats { get; } = [];
+
+        public JsonArray Notes { get; } = [];
+
+        public int[] Counts { get; } = new int[1];
+
+        public Show Invite(string guest)
+        {
+            Guests.Add(guest);
+            letters.Add(guest);
+            Line.Enqueue(guest);
+            Coats.Push(guest);
+            Notes.Add(guest);
+            Seats[guest] = Guests.Count;
+            Counts[0]++;
+            return this;
+        }
     }
 
     private sealed record Item(int Price)

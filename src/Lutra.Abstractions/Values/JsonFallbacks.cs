@@ -4,13 +4,18 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Lutra;
 
-/// <summary>Reads a document by exact names if it has some that differ only in case, such as "e" and "E", and they collide.</summary>
-internal static class ExactCaseFallback
+/// <summary>Reads a document again with a plainer contract if a correction of <see cref="ReflectedJson"/> fails on it.</summary>
+internal static class JsonFallbacks
 {
     private static readonly ConditionalWeakTable<JsonTypeInfo, JsonTypeInfo> Exact = [];
+    private static readonly ConditionalWeakTable<JsonTypeInfo, Lazy<JsonTypeInfo>> Skipping = [];
 
+    /// <summary>For a document with names that differ only in case, such as "e" and "E", and collide.</summary>
     /// <param name="anyCase">Must reject duplicate properties.</param>
-    public static void Register(JsonTypeInfo anyCase, JsonTypeInfo exact) => Exact.AddOrUpdate(anyCase, exact);
+    public static void RegisterExact(JsonTypeInfo anyCase, JsonTypeInfo exact) => Exact.AddOrUpdate(anyCase, exact);
+
+    /// <summary>For a get-only collection that JSON can write but not read, such as a list of interfaces.</summary>
+    public static void RegisterSkipping(JsonTypeInfo filling, Lazy<JsonTypeInfo> skipping) => Skipping.AddOrUpdate(filling, skipping);
 
     public static T? Deserialize<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> type)
     {
@@ -22,6 +27,10 @@ internal static class ExactCaseFallback
             && Exact.TryGetValue(type, out var exact) && RepeatsAName(JsonElement.Parse(json)))
         {
             return JsonSerializer.Deserialize(json, (JsonTypeInfo<T>)exact);
+        }
+        catch (Exception failure) when (failure is not (JsonException or OutOfMemoryException) && Skipping.TryGetValue(type, out var plain))
+        {
+            return Deserialize(json, (JsonTypeInfo<T>)plain.Value);
         }
     }
 
