@@ -18,7 +18,15 @@ internal sealed class StoreDiagnostics(ActivitySource source, ActivityKind kind)
 
     private readonly Histogram<double> duration = new Meter(source.Name).CreateHistogram("db.client.operation.duration", "s", "Duration of database client operations.", null, Buckets);
 
+    public static StoreDiagnostics Client { get; } = new(new ActivitySource("Lutra.Client"), ActivityKind.Client);
+
+    public static StoreDiagnostics Node { get; } = new(new ActivitySource("Lutra.Node"), ActivityKind.Internal);
+
+    public ActivitySource Source => source;
+
     public bool IsEnabled => (source.HasListeners() || duration.Enabled) && Activity.Current?.OperationName != Suppressed;
+
+    public static StoreDiagnostics Of(ILutraClient store) => store is IEmbeddedStore ? Node : Client;
 
     /// <summary>
     /// Leaves the calls of a background loop out of traces and metrics until the result is disposed. It is a span that is not sampled, so
@@ -34,7 +42,7 @@ internal sealed class StoreDiagnostics(ActivitySource source, ActivityKind kind)
     {
         var operation = method.EndsWith(MethodSuffix, StringComparison.Ordinal) ? method[..^MethodSuffix.Length] : method;
         using var span = source.StartActivity(operation, kind);
-        var target = new CallTarget();
+        var target = new CallTarget { Span = span };
         var began = Stopwatch.GetTimestamp();
         string? error = null;
         try
@@ -69,6 +77,9 @@ internal sealed class StoreDiagnostics(ActivitySource source, ActivityKind kind)
 /// <summary>Who served a call.</summary>
 internal sealed class CallTarget
 {
+    /// <summary>The span of the call, if it is traced.</summary>
+    public Activity? Span { get; init; }
+
     /// <summary>The server that was called last.</summary>
     public Uri? Server { get; set; }
 

@@ -86,7 +86,7 @@ public enum UndoAction
     /// <summary>Nothing: the key is already as it was before.</summary>
     AlreadyUndone,
 
-    /// <summary>Skipped: a later revision changed the key.</summary>
+    /// <summary>Skipped: a later revision changed the key, or it belongs to a state machine.</summary>
     ChangedSince,
 
     /// <summary>Skipped: the lease of the previous version has ended.</summary>
@@ -96,9 +96,17 @@ public enum UndoAction
 /// <summary>What an undo did with one change, or would do in a dry run.</summary>
 /// <param name="Change">The change that is undone.</param>
 /// <param name="Action">What happens to its key.</param>
-public sealed record KeyUndo(KeyChange Change, UndoAction Action);
+public sealed record KeyUndo(KeyChange Change, UndoAction Action)
+{
+    /// <summary>The prefix of the state machine that the key belongs to, if any. Such a key is never written.</summary>
+    public string? StateMachine { get; init; }
+}
 
 /// <summary>What a revert did with one key, or would do in a dry run.</summary>
 /// <param name="Difference">The version to which the key goes back, and the one that is reverted.</param>
 /// <param name="Action">What happens to the key.</param>
-public sealed record KeyRevert(KeyDifference Difference, UndoAction Action);
+public sealed record KeyRevert(KeyDifference Difference, UndoAction Action)
+{
+    /// <summary>The prefix of the state machine that the key belongs to, if any. Such a key is never written.</summary>
+    public string? StateMachine { get; init; }
+}

@@ -5,6 +5,9 @@ namespace Lutra;
 /// <param name="ModRevision">That of the key when the step was decided; 0 if it did not exist.</param>
 internal readonly record struct RevertStep(KeyDifference Difference, UndoAction Action, long ModRevision)
 {
+    /// <inheritdoc cref="KeyRevert.StateMachine"/>
+    public string? StateMachine { get; init; }
+
     public bool IsWrite => Action is UndoAction.Restore or UndoAction.RestoreWithoutLease or UndoAction.Delete;
 
     public static bool HaveSameContent(KeyValue? left, KeyValue? right) => left is null || right is null
@@ -25,7 +28,7 @@ internal readonly record struct RevertStep(KeyDifference Difference, UndoAction 
     public static UndoAction WithEndedLease(bool dropsEndedLeases) =>
         dropsEndedLeases ? UndoAction.RestoreWithoutLease : UndoAction.LeaseEnded;
 
-    public KeyRevert ToResult() => new(Difference, Action);
+    public KeyRevert ToResult() => new(Difference, Action) { StateMachine = StateMachine };
 
     private static RevertStep Decide(KeyDifference difference, KeyValue? now, bool isUntouched, bool hasLeaseEnded, bool dropsEndedLeases)
     {

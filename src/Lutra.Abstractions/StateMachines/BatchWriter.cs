@@ -15,7 +15,6 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly Channel<Submission> waiting = Channel.CreateBounded<Submission>(WaitingMax);
-    private readonly string writer = Guid.NewGuid().ToString("N");
 
     /// <exception cref="LutraException">Too many are waiting, or the writer has ended.</exception>
     public void Add(Submission submission)
@@ -27,12 +26,14 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
     /// <summary>Runs until <see cref="Complete"/> was called and all submissions have ended.</summary>
     public async Task RunAsync(CancellationToken ending)
     {
+        // A batch serves many callers, each of which has a span for its command.
+        using var untraced = StoreDiagnostics.Suppress();
         for (var number = 1L; await waiting.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false); number++)
         {
             // Submissions stay in the queue while the copy loads, so those that time out meanwhile are certainly not applied.
             await status.WaitAsync(now => now.Cursor is not null || now.Failure is not null, CancellationToken.None).ConfigureAwait(false);
             var submissions = Take();
-            var batch = new Batch($"{writer}-{number}", submissions);
+            var batch = new Batch($"{follower.Writer}-{number}", submissions);
             try
             {
                 follower.OwnBatch = batch;

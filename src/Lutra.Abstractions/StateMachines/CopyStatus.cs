@@ -1,17 +1,22 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace Lutra.StateMachines;
 
 /// <summary>How far one process's copy of a state machine is, and what is wrong with it. Any thread may read and wait.</summary>
-internal sealed class CopyStatus(string prefix, Action<StateMachineException>? onProblem)
+internal sealed class CopyStatus(string prefix, StateMachineOptions options)
 {
+    private const int NotesMax = 100;
+
+    private readonly ConcurrentDictionary<string, bool> noted = [];
+    private volatile Progress? closed;
     private volatile Progress current = new();
     private volatile TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string? failureReported;
 
     public string Prefix => prefix;
 
-    public Progress Current => current;
+    public Progress Current => closed ?? current;
 
     /// <summary>Why an attempt last failed, for the message of a timeout.</summary>
     public LutraException? LastOutage { get; set; }
@@ -19,7 +24,16 @@ internal sealed class CopyStatus(string prefix, Action<StateMachineException>? o
     /// <summary>The latest problem that did not stop the copy, and when it occurred.</summary>
     public TimedWarning? Warning { get; private set; }
 
-    public bool HasHandler => onProblem is not null;
+    public bool HasHandler => options.OnProblem is not null;
+
+    /// <summary>The <see cref="Environment.TickCount64"/> at which the running <c>Apply</c> began; 0 between commands.</summary>
+    public long ApplyBegan
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    public TimeSpan ApplyTime => ApplyBegan is not 0 and var began ? TimeSpan.FromMilliseconds(Environment.TickCount64 - began) : default;
 
     public static LutraException Disposed() => new(LutraError.Stopped, "This copy of the state machine was disposed.");
 
@@ -28,9 +42,15 @@ internal sealed class CopyStatus(string prefix, Action<StateMachineException>? o
     {
         if (next.Failure is null && next.Cursor is not null)
             (failureReported, LastOutage) = (null, null);
-        var passed = changed;
-        (current, changed) = (next, new(TaskCreationOptions.RunContinuationsAsynchronously));
-        passed.SetResult();
+        current = next;
+        WakeWaiters();
+    }
+
+    /// <summary>Makes calls fail for good, even if the follower is stuck in <c>Apply</c> and publishes later.</summary>
+    public void Close()
+    {
+        closed = current with { Cursor = null, Failure = Disposed() };
+        WakeWaiters();
     }
 
     /// <summary>Makes calls fail until the copy is loaded again.</summary>
@@ -38,7 +58,7 @@ internal sealed class CopyStatus(string prefix, Action<StateMachineException>? o
     {
         var problem = Describe("cannot go on", failure);
         if (failureReported != problem.Message && failure is not LutraException { Error: LutraError.Stopped })
-            Report(problem);
+            Report(options.OnProblem, problem);
         failureReported = problem.Message;
         Publish(current with { Cursor = null, Failure = failure is LutraException ? failure : problem });
     }
@@ -48,7 +68,22 @@ internal sealed class CopyStatus(string prefix, Action<StateMachineException>? o
     {
         var problem = Describe(what, cause);
         Warning = new(problem.Message, Stopwatch.GetTimestamp());
-        Report(problem);
+        Report(options.OnProblem, problem);
+    }
+
+    /// <summary>Reports something once, without an effect on the copy or its health.</summary>
+    /// <param name="what">Continues "The state machine".</param>
+    /// <param name="losesState">Whether to tell the handler of problems if there is none for warnings.</param>
+    public void Note(string what, bool losesState = false)
+    {
+        if (!noted.ContainsKey(what) && noted.Count < NotesMax && noted.TryAdd(what, true))
+            Report(options.OnWarning ?? (losesState ? options.OnProblem : null), new($"The state machine '{prefix}' {what}"));
+    }
+
+    public void NoteDropped(UnknownProperty? dropped)
+    {
+        if (dropped is var (type, name, _))
+            Note($"has data in the property '{name}', which this code's {type} lacks. A snapshot of this copy drops it.", losesState: true);
     }
 
     public async ValueTask<Progress> WaitAsync(Func<Progress, bool> holds, CancellationToken cancellationToken)
@@ -56,7 +91,7 @@ internal sealed class CopyStatus(string prefix, Action<StateMachineException>? o
         while (true)
         {
             var next = changed.Task;
-            if (current is var now && holds(now))
+            if (Current is var now && holds(now))
                 return now;
             await next.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -77,11 +112,13 @@ internal sealed class CopyStatus(string prefix, Action<StateMachineException>? o
     private StateMachineException Describe(string what, Exception cause) =>
         new($"The state machine '{prefix}' {what}. {cause.Message}", cause is StateMachineException ? cause.InnerException : cause);
 
-    private void Report(StateMachineException problem)
+    private void WakeWaiters() => Interlocked.Exchange(ref changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+
+    private static void Report(Action<StateMachineException>? handler, StateMachineException problem)
     {
         try
         {
-            onProblem?.Invoke(problem);
+            handler?.Invoke(problem);
         }
         catch (Exception)
         {
@@ -93,8 +130,16 @@ internal sealed class CopyStatus(string prefix, Action<StateMachineException>? o
 
     /// <param name="Cursor">How far the copy has applied the log; null while it loads, and after a failure.</param>
     /// <param name="Loads">How often it was loaded. Revisions of different loads may belong to different stores.</param>
-    /// <param name="HasChanged">Whether a command was applied since <paramref name="SnapshotPosition"/>.</param>
+    /// <param name="CommandPosition">That of the last batch with a command.</param>
+    /// <param name="IsKnownToDiffer">Whether there is evidence that its state is not what the callers of other processes have seen.</param>
     internal sealed record Progress(
         LogCursor? Cursor = null, int Loads = 0, int Version = 0, long SnapshotPosition = 0, bool IsSnapshotDue = false,
-        bool HasChanged = false, Exception? Failure = null);
+        long CommandPosition = 0, bool IsKnownToDiffer = false, Exception? Failure = null)
+    {
+        /// <summary>Whether a command was applied since a snapshot was last requested.</summary>
+        public bool HasChanged => CommandPosition > SnapshotPosition;
+
+        /// <summary>Whether a process that starts now may have to apply commands.</summary>
+        public bool HasUnsavedCommands => CommandPosition > (Cursor?.Head.Position ?? 0);
+    }
 }

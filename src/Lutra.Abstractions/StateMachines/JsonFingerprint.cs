@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 
 namespace Lutra.StateMachines;
@@ -20,36 +20,51 @@ internal static class JsonFingerprint
     {
         if (actual.Span.SequenceEqual(expected.Span) || HashOf(actual.Span) == HashOf(expected.Span))
             return null;
-        var options = new JsonDocumentOptions { MaxDepth = StateJson.DepthMax };
-        using JsonDocument one = JsonDocument.Parse(actual, options), other = JsonDocument.Parse(expected, options);
-        var (path, left, right) = ("$", one.RootElement, other.RootElement);
-        while (DifferingProperty(left, right) is { } property)
-            (path, left, right) = ($"{path}.{property.Name}", property.Left, property.Right);
-        return showsValues ? $"{path} is {Show(left)} instead of {Show(right)}" : $"{path} differs";
+        var path = "$";
+        while (DifferingProperty(actual.Span, expected.Span) is var (name, left, right))
+            (path, actual, expected) = ($"{path}.{name}", actual[left], expected[right]);
+        return showsValues ? $"{path} is {Show(actual.Span)} instead of {Show(expected.Span)}" : $"{path} differs";
     }
 
-    private static (string Name, JsonElement Left, JsonElement Right)? DifferingProperty(JsonElement left, JsonElement right)
+    // A JsonDocument would take several times the size of the state.
+    private static (string Name, Range Left, Range Right)? DifferingProperty(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
-        if (left.ValueKind != JsonValueKind.Object || right.ValueKind != JsonValueKind.Object)
+        if (left is not [(byte)'{', ..] || right is not [(byte)'{', ..])
             return null;
-        var others = JsonRenames.PropertiesOf(right);
-        foreach (var property in left.EnumerateObject())
+        Dictionary<ulong, Range> others = [];
+        for (var json = Open(right); TryReadProperty(ref json, out var name, out var value);)
+            others[HashOf(right[name])] = value;
+        for (var json = Open(left); TryReadProperty(ref json, out var name, out var value);)
         {
-            if (others.TryGetValue(property.Name, out var other)
-                && HashOf(JsonMarshal.GetRawUtf8Value(property.Value)) != HashOf(JsonMarshal.GetRawUtf8Value(other)))
-                return (property.Name, property.Value, other);
+            if (others.TryGetValue(HashOf(left[name]), out var other) && HashOf(left[value]) != HashOf(right[other]))
+                return (Open(left[name]).GetString()!, value, other);
         }
 
         return null;
     }
 
-    private static string Show(JsonElement value) =>
-        value.GetRawText() is var text && text.Length > ShownCharsMax ? $"{text[..ShownCharsMax]}…" : text;
+    /// <param name="name">Includes its quotes.</param>
+    private static bool TryReadProperty(ref Utf8JsonReader json, out Range name, out Range value)
+    {
+        var isProperty = json.Read() && json.TokenType == JsonTokenType.PropertyName;
+        name = (int)json.TokenStartIndex..((int)json.TokenStartIndex + json.ValueSpan.Length + 2);
+        value = isProperty && json.Read() ? LogRecord.SkipValue(ref json) : default;
+        return isProperty;
+    }
 
-    private static ulong HashOf(ReadOnlySpan<byte> document)
+    private static string Show(ReadOnlySpan<byte> value) =>
+        Encoding.UTF8.GetString(value) is var text && text.Length > ShownCharsMax ? $"{text[..ShownCharsMax]}…" : text;
+
+    private static Utf8JsonReader Open(ReadOnlySpan<byte> document)
     {
         var json = new Utf8JsonReader(document, new JsonReaderOptions { MaxDepth = StateJson.DepthMax });
         json.Read();
+        return json;
+    }
+
+    private static ulong HashOf(ReadOnlySpan<byte> document)
+    {
+        var json = Open(document);
         return HashOfToken(ref json);
     }
 

@@ -19,6 +19,10 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
     private MachineCopy? copy;
     private Revision loadedAt;
     private Revision? foreignChange;
+    private Revision? differingHead;
+
+    /// <summary>Begins the names of this process's batches.</summary>
+    public string Writer { get; } = Guid.NewGuid().ToString("N");
 
     /// <summary>The batch that this process is appending.</summary>
     public Batch? OwnBatch
@@ -47,7 +51,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
             {
                 if (status.Current.Cursor is null)
                     await LoadAsync(ending).ConfigureAwait(false);
-                if (await FollowAsync(ending).ConfigureAwait(false) is { } divergence && !TryRecover(divergence))
+                if (await FollowAsync(ending).ConfigureAwait(false) is var (divergence, head) && !TryRecover(divergence, head))
                     return;
             }
             catch (OperationCanceledException)
@@ -143,21 +147,29 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
             || await stored.ReadSnapshotAsync(end, ending).ConfigureAwait(false) is not { } content)
             throw ForeignKeys();
 
-        var loaded = new MachineCopy(json, options.Version, end.Head, content);
-        for (var at = 0; at < log.Count; at++)
-            Apply(loaded, log[at], end.Head.Position + at + 1);
+        snapshots.Forget();
+        var loaded = new MachineCopy(json, status, options.Version, end.Head, content);
+        var position = end.Head.Position;
+        foreach (var batch in log)
+        {
+            Apply(loaded, batch, ++position);
+
+            // A predecessor may be storing that snapshot now, and only a comparison shows whether this code has replayed the log alike.
+            if (loaded.SnapshotPosition == position && batch.ModRevision > end.HeadRevision)
+                snapshots.Take(loaded, end with { Position = position }, isOwn: false, ending);
+        }
+
         if (ownBatch is { SentAt: { } sentAt } pending && sentAt.HeadRevision != end.HeadRevision)
             pending.Fail(new StateMachineException("This copy had to load a snapshot, which may contain it."));
 
         await gate.WaitAsync(ending).ConfigureAwait(false);
         (copy, foreignChange) = (loaded, null);
         gate.Release();
-        snapshots.Forget();
         Publish(end, status.Current.Loads + 1);
     }
 
     /// <returns>How the copy differs from a snapshot; null if it must be loaded or watched again for another reason.</returns>
-    private async Task<string?> FollowAsync(CancellationToken ending)
+    private async Task<(string Where, Revision Head)?> FollowAsync(CancellationToken ending)
     {
         var at = status.Current.Cursor!;
         if (!await stored.HasPassedAsync(at, ending).ConfigureAwait(false))
@@ -187,7 +199,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
                 if (batch is not null)
                     await ApplyAsync(batch, at, ending).ConfigureAwait(false);
                 else if (await snapshots.CompareAsync(at, ending).ConfigureAwait(false) is { } divergence)
-                    return divergence;
+                    return (divergence, at.HeadRevision);
                 Publish(at, status.Current.Loads);
             }
 
@@ -220,7 +232,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
         var own = ownBatch is { } pending && pending.Is(batch) ? pending : null;
         try
         {
-            var outcomes = target.Apply(batch.Value, position);
+            var outcomes = target.Apply(batch.Value, position, batch.KeyText().Contains(Writer, StringComparison.Ordinal));
             own?.End(outcomes);
             return own is not null;
         }
@@ -229,7 +241,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
             // Other copies may have had the memory, so this one cannot treat the command as failed.
             throw new StateMachineException(
                 $"A command of revision {batch.ModRevision} ran out of memory. If it does in every copy, "
-                + $"RevertStateMachineAsync with revision {batch.ModRevision.Value - 1} drops it and all later ones.",
+                + $"{RevertBefore(batch.ModRevision)} drops it and all later ones.",
                 failure);
         }
     }
@@ -237,22 +249,27 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
     private void Publish(LogCursor at, int loads)
     {
         var isSnapshotDue = copy!.LogBytes >= Math.Max(options.SnapshotAfterBytes, at.Head.StateBytes);
-        status.Publish(new CopyStatus.Progress(at, loads, copy.Version, copy.SnapshotPosition, isSnapshotDue, copy.HasChanged));
+
+        // A copy that has differed is sound again with the snapshot, until it applies commands whose results another process gave.
+        var differs = (at.HeadRevision == differingHead ? copy.OthersPosition : copy.IgnoredPosition) > at.Head.Position;
+        status.Publish(new(at, loads, copy.Version, copy.SnapshotPosition, isSnapshotDue, copy.CommandPosition, differs));
     }
 
     private void Unload() => status.Publish(status.Current with { Cursor = null });
 
-    private bool TryRecover(string divergence)
+    private bool TryRecover(string divergence, Revision head)
     {
         var cause = new StateMachineException(
             $"{divergence} between this copy and another's snapshot. Apply must depend only on the state and its arguments: "
-            + "look for clocks, random numbers, the order of a HashSet or Dictionary, and changed code without a new version.");
+            + "look for clocks, random numbers, the order of a HashSet or Dictionary, and changed code without a new version. "
+            + "Look also for reads that change the state, in ReadAsync or through a result. Either copy may be the wrong one.");
         if (!status.HasHandler)
         {
             status.Fail(cause);
             return false;
         }
 
+        differingHead = head;
         status.Warn("has diverged, and continues from the snapshot", cause);
         Unload();
         return true;
@@ -260,9 +277,13 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
 
     private StateMachineException ForeignKeys() => new(foreignChange is { } revision
         ? $"Something else changed its keys at revision {revision}. "
-            + $"RevertStateMachineAsync with revision {revision.Value - 1} brings it back."
-        : "Its prefix has other keys, or something else has changed its own, such as a revert, an import or an unfinished "
-            + "RevertStateMachineAsync. Choose an empty prefix, or call RevertStateMachineAsync with a revision before that change.");
+            + $"{RevertBefore(revision)} brings it back."
+        : "Its prefix has other keys, or something else has changed its own, such as an import or an unfinished revert. "
+            + $"Choose an empty prefix, or go back to before that change with \"lutra revert --prefix '{stored.Prefix}' --to REVISION\" "
+            + "or RevertStateMachineAsync.");
+
+    private string RevertBefore(Revision bad) =>
+        $"\"lutra revert --prefix '{stored.Prefix}' --to {bad.Value - 1}\" or RevertStateMachineAsync with revision {bad.Value - 1}";
 
     // A repair ends with a new head. Other causes, such as a missing permission, can pass without one.
     private async Task WaitForRepairAsync(CancellationToken ending)

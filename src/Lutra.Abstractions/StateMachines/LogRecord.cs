@@ -72,7 +72,7 @@ internal readonly record struct LogRecord(ReadOnlyMemory<byte> Command = default
         return record;
     }
 
-    private static Range SkipValue(ref Utf8JsonReader json)
+    public static Range SkipValue(ref Utf8JsonReader json)
     {
         var start = (int)json.TokenStartIndex;
         json.Skip();

@@ -7,16 +7,20 @@ internal sealed class MachineCopy
     private const int BatchOverheadBytes = 256;
 
     private readonly StateJson json;
+    private readonly CopyStatus status;
     private readonly int knownVersion;
 
     /// <param name="content">The chunks of the snapshot.</param>
-    public MachineCopy(StateJson json, int knownVersion, SnapshotHead head, byte[] content)
+    public MachineCopy(StateJson json, CopyStatus status, int knownVersion, SnapshotHead head, byte[] content)
     {
-        (this.json, this.knownVersion, SnapshotPosition) = (json, knownVersion, head.Position);
+        (this.json, this.status, this.knownVersion, SnapshotPosition) = (json, status, knownVersion, head.Position);
         Enable(head.Version);
-        State = json.LoadStored(content.AsMemory(0, head.StateBytes));
+        State = json.Load(content.AsSpan(0, head.StateBytes));
+        status.NoteDropped(json.FindDropped(content.AsSpan(0, head.StateBytes)));
+
+        // The commands that a revert has put into this snapshot are in the state of the next one.
         foreach (var record in LogRecord.DecodeAll(content.AsMemory(head.StateBytes)))
-            Apply(record);
+            Apply(record, head.Position + 1, isOwn: false);
         LogBytes = content.Length - head.StateBytes;
     }
 
@@ -30,28 +34,53 @@ internal sealed class MachineCopy
     /// <summary>How much the log has grown since.</summary>
     public long LogBytes { get; private set; }
 
-    /// <summary>Whether a command was applied since.</summary>
-    public bool HasChanged { get; private set; }
+    /// <summary>The position of the last batch with a command; 0 if there was none.</summary>
+    public long CommandPosition { get; private set; }
 
+    /// <summary>The same for the commands of other processes.</summary>
+    public long OthersPosition { get; private set; }
+
+    /// <summary>The same for those of their commands of which this code has ignored some data.</summary>
+    public long IgnoredPosition { get; private set; }
+
+    /// <param name="isOwn">Whether this process wrote the batch.</param>
     /// <returns>The outcome of each record.</returns>
     /// <exception cref="StateMachineException">This code cannot apply the batch.</exception>
-    public List<CommandOutcome> Apply(ReadOnlyMemory<byte> batch, long position)
+    public List<CommandOutcome> Apply(ReadOnlyMemory<byte> batch, long position, bool isOwn)
     {
         var records = LogRecord.DecodeAll(batch);
-        var outcomes = records.ConvertAll(Apply);
+        var outcomes = records.ConvertAll(record => Apply(record, position, isOwn));
         LogBytes += batch.Length + BatchOverheadBytes;
         if (records.Exists(record => record.SnapshotAfter == SnapshotPosition))
-            (SnapshotPosition, LogBytes, HasChanged) = (position, 0, false);
+            (SnapshotPosition, LogBytes) = (position, 0);
         return outcomes;
     }
 
-    private CommandOutcome Apply(LogRecord record)
+    private CommandOutcome Apply(LogRecord record, long position, bool isOwn)
     {
         Enable(record.Enable);
-        HasChanged |= !record.Command.IsEmpty;
-        return record.Command.IsEmpty
-            ? default
-            : json.Apply(State, record.Command.Span, new CommandContext(DateTimeOffset.FromUnixTimeMilliseconds(record.Time), Version));
+        if (record.Command.IsEmpty)
+            return default;
+        var outcome = ApplyTimed(record);
+        CommandPosition = position;
+        if (!isOwn)
+            (OthersPosition, IgnoredPosition) = (position, outcome.Ignored is null ? IgnoredPosition : position);
+        if (outcome.Ignored is { } ignored)
+            status.Note($"ignores the property '{ignored.Name}' of a command, because this code's {ignored.Type} lacks it.");
+        return outcome;
+    }
+
+    private CommandOutcome ApplyTimed(LogRecord record)
+    {
+        status.ApplyBegan = Environment.TickCount64;
+        try
+        {
+            return json.Apply(State, record.Command.Span, new(DateTimeOffset.FromUnixTimeMilliseconds(record.Time), Version));
+        }
+        finally
+        {
+            status.ApplyBegan = 0;
+        }
     }
 
     private void Enable(int version)

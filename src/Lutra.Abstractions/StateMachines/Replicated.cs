@@ -14,9 +14,11 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
     private const double TimedSnapshotBytesPerSecond = 2000;
 
     private static readonly TimeSpan SavingTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ApplyTimeout = TimeSpan.FromSeconds(2);
 
     private readonly StateJson<TState, TCommand, TResult> json;
     private readonly StateMachineOptions options;
+    private readonly StoreDiagnostics diagnostics;
     private readonly LogFollower follower;
     private readonly BatchWriter writer;
     private readonly CancellationTokenSource ending = new();
@@ -27,9 +29,11 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
     {
         var stored = new StoredMachine(client, prefix);
         (this.json, this.options) = (new(json), options.ValidCopy());
-        Status = new CopyStatus(stored.Prefix, options.OnProblem);
+        Status = new CopyStatus(stored.Prefix, this.options);
+        diagnostics = StoreDiagnostics.Of(client);
         follower = new LogFollower(stored, this.json, this.options, Status);
         writer = new BatchWriter(stored, follower, Status);
+        FinalSnapshot = new FinalSnapshot(stored, follower, writer, Status);
         using (ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow())
         {
             var (following, writing) = (Task.Run(() => follower.RunAsync(ending.Token)), Task.Run(() => writer.RunAsync(ending.Token)));
@@ -43,6 +47,8 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
 
     internal CopyStatus Status { get; }
 
+    internal FinalSnapshot FinalSnapshot { get; }
+
     /// <summary>
     /// Appends a command to the log, and returns its result once this copy has applied it. Failures of servers are retried until the
     /// timeout, without applying the command twice. If <c>Apply</c> throws, the caller gets that exception.
@@ -55,7 +61,8 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
     public async ValueTask<TResult> SubmitAsync(TCommand command, CancellationToken cancellationToken = default)
     {
         var record = new LogRecord(json.Encode(command), options.Time.GetUtcNow().ToUnixTimeMilliseconds());
-        return (TResult)(await AppendAsync(record, cancellationToken).ConfigureAwait(false))!;
+        var appended = diagnostics.IsEnabled ? TraceAsync(command, record, cancellationToken) : AppendAsync(record, cancellationToken);
+        return (TResult)(await appended.ConfigureAwait(false))!;
     }
 
     /// <summary>Runs a function on the state, which has every command that was acknowledged before this call, in any process.</summary>
@@ -103,6 +110,13 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
     /// <inheritdoc cref="DisposeAsync"/>
     public void Dispose() => stopping.Value.GetAwaiter().GetResult();
 
+    private ValueTask<object?> TraceAsync(TCommand command, LogRecord record, CancellationToken cancellationToken) =>
+        diagnostics.RunAsync(nameof(SubmitAsync), target =>
+        {
+            target.Span?.SetTag("lutra.state_machine", Status.Prefix).SetTag("lutra.command", command!.GetType().Name);
+            return AppendAsync(record, cancellationToken);
+        });
+
     private async ValueTask<object?> AppendAsync(LogRecord record, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -147,10 +161,13 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
     private async Task StopAsync(Task following, Task writing)
     {
         // Otherwise the log of processes that submit one command and exit would never be trimmed.
-        await ((Task)follower.FinishSavingAsync().WaitAsync(SavingTimeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (Status.ApplyTime < ApplyTimeout)
+            await ((Task)follower.FinishSavingAsync().WaitAsync(SavingTimeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ending.CancelAsync().ConfigureAwait(false);
-        await following.ConfigureAwait(false);
-        Status.Fail(CopyStatus.Disposed());
+
+        // An Apply that hangs must not keep the process from ending.
+        await following.WaitAsync(ApplyTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Status.Close();
         writer.Complete();
         await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -19,7 +19,8 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
     public Task CreateAsync(int version, CancellationToken cancellationToken)
     {
         var head = new SnapshotHead(Generation: 1, Position: 1, Revision: 0, version);
-        return SaveAsync(head, replaces: default, json.Save(json.NewState()), cancellationToken);
+        var state = json.NewState();
+        return SaveAsync(head, replaces: default, json.Save(state), json.Sample(state), cancellationToken);
     }
 
     /// <param name="isOwn">Whether this process asked for the snapshot.</param>
@@ -32,7 +33,10 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
             first ??= latest;
             var head = new SnapshotHead(at.Head.Generation + 1, at.Position, at.Revision.Value, copy.Version);
             if (isOwn && Saving.IsCompleted)
-                Saving = Task.Run(() => TrySaveAsync(head, at.HeadRevision, image, ending), CancellationToken.None);
+            {
+                var sample = json.Sample(copy.State);
+                Saving = Task.Run(() => TrySaveAsync(head, at.HeadRevision, image, sample, ending), CancellationToken.None);
+            }
         }
         catch (StateMachineException failure)
         {
@@ -52,19 +56,22 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
             return null;
 
         // During a rollout, the writer's types may have other properties than these.
-        var content = await stored.ReadSnapshotAsync(at, cancellationToken).ConfigureAwait(false);
-        return content is null ? null : JsonFingerprint.Difference(json.Reload(own), json.Reload(content));
+        if (await stored.ReadSnapshotAsync(at, cancellationToken).ConfigureAwait(false) is not { } content)
+            return null;
+        var theirs = json.Reload(content);
+        status.NoteDropped(json.FindDropped(content));
+        return JsonFingerprint.Of(theirs) == JsonFingerprint.Of(own) ? null : JsonFingerprint.Difference(json.Reload(own), theirs);
     }
 
     public void Forget() => (first, latest) = (null, null);
 
-    private async Task<int> TrySaveAsync(SnapshotHead head, Revision replaces, byte[] image, CancellationToken ending)
+    private async Task<int> TrySaveAsync(SnapshotHead head, Revision replaces, byte[] image, StateSample? sample, CancellationToken ending)
     {
         try
         {
             if (image.Length > StateBytesLimit)
                 status.Warn("is too large", new StateMachineException($"Its JSON has {image.Length} bytes; the limit is 100 MB."));
-            return await SaveAsync(head, replaces, image, ending).ConfigureAwait(false) ? head.Version : 0;
+            return await SaveAsync(head, replaces, image, sample, ending).ConfigureAwait(false) ? head.Version : 0;
         }
         catch (Exception failure) when (failure is OperationCanceledException or LutraException { IsOutage: true })
         {
@@ -79,9 +86,10 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
     }
 
     // A snapshot replaces the log, so one that cannot be loaded would lose the state.
-    private Task<bool> SaveAsync(SnapshotHead head, Revision replaces, byte[] image, CancellationToken cancellationToken)
+    private Task<bool> SaveAsync(SnapshotHead head, Revision replaces, byte[] image, StateSample? sample, CancellationToken cancellationToken)
     {
-        json.Verify(image);
+        foreach (var loss in json.Verify(image) is { } loaded && sample is not null ? sample.LossesIn(loaded) : [])
+            status.Note($"will behave differently after a restart. {loss}", losesState: true);
         head = head with { StateBytes = image.Length, Fingerprint = JsonFingerprint.Of(image) };
         return stored.SaveAsync(head, replaces, image, cancellationToken);
     }

@@ -27,6 +27,13 @@ internal abstract class StateJson
 
     public abstract object Load(ReadOnlySpan<byte> image);
 
+    /// <returns>Null if the state's own code, such as a getter, prevents it.</returns>
+    public abstract StateSample? Sample(object state);
+
+    /// <summary>Finds data that this code drops from an image that it has loaded, and that other code may have saved.</summary>
+    /// <exception cref="StateMachineException">This code has renamed a property.</exception>
+    public abstract UnknownProperty? FindDropped(ReadOnlySpan<byte> image);
+
     /// <summary>Deserializes a command and applies it.</summary>
     /// <exception cref="StateMachineException">This code cannot read it.</exception>
     public abstract CommandOutcome Apply(object state, ReadOnlySpan<byte> command, CommandContext context);
@@ -34,23 +41,14 @@ internal abstract class StateJson
     /// <summary>What this code would save after loading an image.</summary>
     public byte[] Reload(ReadOnlySpan<byte> image) => Save(Load(image));
 
-    /// <summary>Loads an image that other code may have saved.</summary>
-    /// <exception cref="StateMachineException">This code cannot read it, or has renamed a property.</exception>
-    public object LoadStored(ReadOnlyMemory<byte> image)
-    {
-        var state = Load(image.Span);
-        return JsonRenames.Find(image, Save(state)) is var (stored, known)
-            ? throw new StateMachineException(
-                $"The stored state has the property '{stored}' where this code has '{known}', so its data would be lost. To rename it, "
-                + $"add [JsonPropertyName(\"{stored}\")]. To replace it, keep both properties until you have enabled a new version.")
-            : state;
-    }
-
+    /// <returns>A sample of the loaded copy.</returns>
     /// <exception cref="StateMachineException">A copy that is loaded from the image would differ from the saved one.</exception>
-    public void Verify(byte[] image)
+    public StateSample? Verify(byte[] image)
     {
-        if (JsonFingerprint.Difference(Reload(image), image) is { } difference)
-            throw new StateMachineException($"JSON does not restore the state: {difference} after saving and loading it.");
+        var loaded = Load(image);
+        return JsonFingerprint.Difference(Save(loaded), image) is { } difference
+            ? throw new StateMachineException($"JSON does not restore the state: {difference} after saving and loading it.")
+            : Sample(loaded);
     }
 }
 
@@ -59,6 +57,8 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
 {
     private readonly JsonTypeInfo<TState> stateType;
     private readonly JsonTypeInfo<TCommand> commandType;
+    private readonly KnownProperties stateProperties;
+    private readonly KnownProperties commandProperties;
 
     /// <exception cref="StateMachineException">JSON would lose a part of the types.</exception>
     public StateJson(JsonSerializerOptions options)
@@ -66,6 +66,7 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
         options = new JsonSerializerOptions(options) { TypeInfoResolver = options.TypeInfoResolver?.WithAddedModifier(StateShape.Guard) };
         options.MakeReadOnly();
         (stateType, commandType) = (ContractOf<TState>(options), ContractOf<TCommand>(options));
+        (stateProperties, commandProperties) = (new(stateType), new(commandType));
         var initial = new TState();
         StateShape.CheckComparers(stateType, initial, Load(Save(initial)));
     }
@@ -76,10 +77,26 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
 
     public override object Load(ReadOnlySpan<byte> image) => Read(image, stateType, "Deploy code that can read the stored state.")!;
 
+    public override StateSample? Sample(object state)
+    {
+        try
+        {
+            return new(state, stateType);
+        }
+        catch (Exception)
+        {
+            // It serves only for warnings, and must not prevent a snapshot.
+            return null;
+        }
+    }
+
+    public override UnknownProperty? FindDropped(ReadOnlySpan<byte> image) =>
+        RefuseRename(stateProperties.FindUnknown(image), "The stored state");
+
     /// <summary>Serializes a command, and makes sure that it can be read, because one that cannot would stop all copies.</summary>
     public byte[] Encode(TCommand command)
     {
-        const string Remedy = "Give the commands a base type that names each of them with [JsonDerivedType].";
+        const string Remedy = "Give the commands a base type that names each of them with [JsonDerivedType(typeof(...), \"name\")].";
         ArgumentNullException.ThrowIfNull(command);
         var encoded = Write(command, commandType);
         return Read(encoded, commandType, Remedy) is JsonElement && command is not JsonElement
@@ -90,15 +107,23 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
     public override CommandOutcome Apply(object state, ReadOnlySpan<byte> command, CommandContext context)
     {
         var read = Read(command, commandType, "Other code has submitted it: deploy that code here too.");
+        var ignored = RefuseRename(commandProperties.FindUnknown(command), "A command in the log");
         try
         {
-            return new CommandOutcome(((TState)state).Apply(read, context), null);
+            return new CommandOutcome(((TState)state).Apply(read, context), null, ignored);
         }
         catch (Exception thrown) when (thrown is not (OutOfMemoryException or InsufficientExecutionStackException))
         {
-            return new CommandOutcome(null, thrown);
+            return new CommandOutcome(null, thrown, ignored);
         }
     }
+
+    private static UnknownProperty? RefuseRename(UnknownProperty? unknown, string where) => unknown is (var type, var stored, { } known)
+        ? throw new StateMachineException(
+            $"{where} has the property '{stored}' where this code has '{known}' in {type}, so its data would be lost. To rename it, "
+            + $"add [JsonPropertyName(\"{stored}\")], or in a positional record [property: JsonPropertyName(\"{stored}\")]. "
+            + "To replace it, or if both names are already in use, keep both properties until you have enabled a new version.")
+        : unknown;
 
     private static JsonTypeInfo<T> ContractOf<T>(JsonSerializerOptions options)
     {
@@ -134,4 +159,5 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
 }
 
 /// <summary>What a command returned or threw.</summary>
-internal readonly record struct CommandOutcome(object? Result, Exception? Thrown);
+/// <param name="Ignored">Data of the command that this code does not know.</param>
+internal readonly record struct CommandOutcome(object? Result, Exception? Thrown, UnknownProperty? Ignored = null);

@@ -42,7 +42,10 @@ public static class StateMachineExtensions
         this ILutraClient client, string prefix, Revision revision, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(revision.Value, nameof(revision));
-        await new StoredMachine(client, prefix).RevertAsync(revision, cancellationToken).ConfigureAwait(false);
+        var stored = new StoredMachine(client, prefix);
+        var past = await stored.ReadPastAsync(StoredMachine.KeysAt(client, revision, cancellationToken)).ConfigureAwait(false)
+            ?? throw new StateMachineException($"There was no intact state machine under '{stored.Prefix}' at revision {revision}.");
+        await stored.RevertAsync(past, cancellationToken).ConfigureAwait(false);
     }
 
     private static async ValueTask<Replicated<TState, TCommand, TResult>> OpenAsync<TState, TCommand, TResult>(

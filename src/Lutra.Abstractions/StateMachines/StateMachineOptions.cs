@@ -30,6 +30,12 @@ public sealed class StateMachineOptions
     /// </summary>
     public Action<StateMachineException>? OnProblem { get; set; }
 
+    /// <summary>
+    /// Called once for each finding that stops nothing: data of other code that this code lacks a property for, or a shared object or a
+    /// comparer that a restart would lose. Without it, findings about the state go to <see cref="OnProblem"/>. A host logs them.
+    /// </summary>
+    public Action<StateMachineException>? OnWarning { get; set; }
+
     internal StateMachineOptions ValidCopy()
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(Version);

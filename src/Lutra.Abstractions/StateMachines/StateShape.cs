@@ -32,7 +32,11 @@ internal static class StateShape
         contract.OnSerializing += value =>
         {
             if (value.GetType() != contract.Type)
-                throw new JsonException($"It would turn a {value.GetType().Name} into a {contract.Type.Name}. Add [JsonDerivedType].");
+            {
+                var name = value.GetType().Name;
+                throw new JsonException(
+                    $"It would turn a {name} into a {contract.Type.Name}. Mark that type [JsonDerivedType(typeof({name}), \"{name}\")].");
+            }
         };
     }
 
@@ -40,7 +44,7 @@ internal static class StateShape
     public static void CheckComparers(JsonTypeInfo contract, object saved, object loaded)
     {
         var changed = contract.Properties.FirstOrDefault(
-            property => ComparerOf(property, saved) is { } comparer && comparer != ComparerOf(property, loaded));
+            property => ComparerOf(property.Get?.Invoke(saved)) is { } comparer && comparer != ComparerOf(property.Get!(loaded)));
         if (changed is not null)
         {
             throw new StateMachineException(
@@ -49,8 +53,19 @@ internal static class StateShape
         }
     }
 
-    private static Type? ComparerOf(JsonPropertyInfo property, object state) =>
-        property.Get?.Invoke(state) is { } collection && collection.GetType().GetProperty("Comparer") is { } comparer
+    /// <summary>The contract of an object or a collection; null for a type that a converter writes as a whole.</summary>
+    public static JsonTypeInfo? CompositeOf(Type? type, JsonSerializerOptions options) =>
+        type is not null && options.TryGetTypeInfo(Nullable.GetUnderlyingType(type) ?? type, out var contract)
+        && contract.Kind != JsonTypeInfoKind.None ? contract : null;
+
+    /// <summary>Whether JSON both writes and reads a property, unlike one that is computed.</summary>
+    public static bool IsRestored(JsonPropertyInfo property, JsonTypeInfo contract) => property.Get is not null
+        && (property.Set is not null || property.AssociatedParameter is not null || contract.Type.IsAbstract
+            || (property.ObjectCreationHandling ?? contract.PreferredPropertyObjectCreationHandling
+                ?? contract.Options.PreferredObjectCreationHandling) == JsonObjectCreationHandling.Populate);
+
+    public static Type? ComparerOf(object? collection, string property = "Comparer") =>
+        collection?.GetType().GetProperty(property) is { } comparer
             ? comparer.GetValue(collection) switch
             {
                 // For equality, the ordinal comparer is the default.
@@ -71,9 +86,11 @@ internal static class StateShape
         {
             if (Array.Find(level.GetFields(Declared), field => !IsIgnored(field) && !IsRestored(field, contract)) is { } lost)
             {
+                var advice = level.Namespace?.Split('.')[0] == nameof(System)
+                    ? "Use another type, such as a record, a List or a SortedSet."
+                    : "Make it a public property with a public setter. Only a cache, which a restart may empty, can have [JsonIgnore].";
                 throw new StateMachineException(
-                    $"{type.Name}.{NameOf(lost.Name)} would be lost, because JSON does not restore it. "
-                    + "Make it a public property with a setter, or mark it [JsonInclude]. If it need not be stored, mark it [JsonIgnore].");
+                    $"{type.Name}.{NameOf(lost.Name)} would be lost, because JSON does not restore it. {advice}");
             }
         }
 
@@ -90,10 +107,7 @@ internal static class StateShape
             .Any(member => member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always });
 
     private static bool IsRestored(FieldInfo field, JsonTypeInfo contract) => contract.Properties.Any(property =>
-        property.Get is not null && IsSame(field, (property.AttributeProvider as MemberInfo)?.Name ?? property.Name)
-        && (property.Set is not null || property.AssociatedParameter is not null || contract.Type.IsAbstract
-            || (property.ObjectCreationHandling ?? contract.PreferredPropertyObjectCreationHandling
-                ?? contract.Options.PreferredObjectCreationHandling) == JsonObjectCreationHandling.Populate));
+        IsRestored(property, contract) && IsSame(field, (property.AttributeProvider as MemberInfo)?.Name ?? property.Name));
 
     private static bool IsSame(FieldInfo field, string member) =>
         NameOf(field.Name).Equals(NameOf(member), StringComparison.OrdinalIgnoreCase);

@@ -24,6 +24,8 @@ internal sealed class StoredMachine
 
     public string Prefix { get; }
 
+    public string HeadKey => headKey;
+
     /// <summary>Whether another attempt may succeed.</summary>
     public bool IsTransient(Exception failure) =>
         failure is LutraException { IsClientDisposed: false } refused
@@ -92,29 +94,19 @@ internal sealed class StoredMachine
         var both = client.Transaction().Then(Do.Get(headKey) with { Revision = revision }, Do.Get(tailKey) with { Revision = revision });
         var read = await both.RunAsync(cancellationToken).ConfigureAwait(false);
         revision = revision == default ? read.Revision : revision;
-        return read.ReadKey(0) is { } key && SnapshotHead.Decode(key) is { } head && read.ReadKey(1) is { } tail
-            ? (revision, new LogCursor(revision, head, key.ModRevision, tail.Version, tail.ModRevision))
-            : (revision, null);
+        return (revision, EndOf(revision, read.ReadKey(0), read.ReadKey(1)));
     }
 
     /// <summary>The batches after the snapshot, in order; null if they are not those that were appended.</summary>
-    public async Task<List<KeyValue>?> ReadBatchesAsync(LogCursor end, CancellationToken cancellationToken)
-    {
-        var listed = await ListAsync(batches, end.Revision, cancellationToken).ConfigureAwait(false);
-        List<KeyValue> log = [.. listed.Where(batch => batch.ModRevision.Value > end.Head.Revision).OrderBy(batch => batch.ModRevision)];
-        var isIntact = end.Head.Position + log.Count == end.Position && log.TrueForAll(batch => batch.Version == 1)
-            && log.DistinctBy(batch => batch.ModRevision).Count() == log.Count
-            && (log.Count == 0 || log[^1].ModRevision == end.TailRevision);
-        return isIntact ? log : null;
-    }
+    public Task<List<KeyValue>?> ReadBatchesAsync(LogCursor end, CancellationToken cancellationToken) =>
+        ReadBatchesAsync(end, KeysAt(client, end.Revision, cancellationToken));
 
     /// <summary>The content of the head's chunks; null if it is not what was stored.</summary>
-    public async Task<byte[]?> ReadSnapshotAsync(LogCursor at, CancellationToken cancellationToken)
-    {
-        var chunks = await ListAsync($"{snapshots}{at.Head.Id}/", at.Revision, cancellationToken).ConfigureAwait(false);
-        var content = Join(chunks.Select(chunk => chunk.Value));
-        return ChecksumOf(content) == at.Head.Sha256 && (uint)at.Head.StateBytes <= content.Length ? content : null;
-    }
+    public Task<byte[]?> ReadSnapshotAsync(LogCursor at, CancellationToken cancellationToken) =>
+        ReadSnapshotAsync(at, KeysAt(client, at.Revision, cancellationToken));
+
+    public static KeyReader KeysAt(ILutraClient client, Revision revision, CancellationToken cancellationToken) => range =>
+        new RangePager(client) { FirstPageKeys = 8 }.KeysAsync(new RangeOperation(range, Revision: revision), cancellationToken);
 
     /// <summary>Whether the prefix has no keys, except for the chunks of an unfinished creation.</summary>
     public async Task<bool> IsEmptyAsync(Revision revision, CancellationToken cancellationToken)
@@ -161,23 +153,34 @@ internal sealed class StoredMachine
         return (await move.RunAsync(cancellationToken).ConfigureAwait(false)).Succeeded;
     }
 
-    /// <summary>Makes the snapshot and the log of an earlier revision the newest snapshot, without the application's types.</summary>
-    public async Task RevertAsync(Revision revision, CancellationToken cancellationToken)
+    /// <summary>Reads the snapshot and the log of an earlier revision; null if there was no intact state machine.</summary>
+    public async Task<Past?> ReadPastAsync(KeyReader keys)
     {
-        if ((await ReadEndAsync(revision, cancellationToken).ConfigureAwait(false)).End is not { } end
-            || await ReadBatchesAsync(end, cancellationToken).ConfigureAwait(false) is not { } log
-            || await ReadSnapshotAsync(end, cancellationToken).ConfigureAwait(false) is not { } snapshot)
-            throw new StateMachineException($"There was no intact state machine under '{Prefix}' at revision {revision}.");
-        var content = Join(log.Select(batch => batch.Value).Prepend(snapshot));
+        var head = await ListAsync(keys, Do.Get(headKey)).ConfigureAwait(false);
+        var tail = await ListAsync(keys, Do.Get(tailKey)).ConfigureAwait(false);
+        return EndOf(default, head.FirstOrDefault(), tail.FirstOrDefault()) is { } end
+            && await ReadBatchesAsync(end, keys).ConfigureAwait(false) is { } log
+            && await ReadSnapshotAsync(end, keys).ConfigureAwait(false) is { } snapshot
+                ? new Past(end.Head, Join(log.Select(batch => batch.Value).Prepend(snapshot)))
+                : null;
+    }
 
+    /// <summary>Makes them the newest snapshot, without the application's types.</summary>
+    public async Task RevertAsync(Past past, CancellationToken cancellationToken)
+    {
         // An invalid head stops all appends, so the tail keeps its version.
         var stop = client.Transaction().Then(Do.Put(headKey, "reverting"), Do.Get(headKey), Do.Get(tailKey));
         var stopped = await stop.RunAsync(cancellationToken).ConfigureAwait(false);
         var (headVersion, tailVersion) = (stopped.ReadKey(1)!.Version, stopped.ReadKey(2)?.Version ?? 0);
-        var head = end.Head with { Generation = headVersion + 1, Position = tailVersion + 1, Revision = 0 };
-        if (!await SaveAsync(head, stopped.Revision, content, cancellationToken).ConfigureAwait(false))
+        var head = past.Head with { Generation = headVersion + 1, Position = tailVersion + 1, Revision = 0 };
+        if (!await SaveAsync(head, stopped.Revision, past.Content, cancellationToken).ConfigureAwait(false))
             throw new StateMachineException($"Something else changed '{headKey}' during the revert. Repeat it.");
     }
+
+    private static LogCursor? EndOf(Revision revision, KeyValue? head, KeyValue? tail) =>
+        SnapshotHead.Decode(head) is { } decoded && tail is not null
+            ? new LogCursor(revision, decoded, head!.ModRevision, tail.Version, tail.ModRevision)
+            : null;
 
     private static string ChecksumOf(byte[] content) => Convert.ToHexStringLower(SHA256.HashData(content));
 
@@ -195,16 +198,37 @@ internal sealed class StoredMachine
 
     private string BatchesOf(long generation) => string.Create(CultureInfo.InvariantCulture, $"{batches}{generation:D10}/");
 
-    private async Task<List<KeyValue>> ListAsync(string prefix, Revision revision, CancellationToken cancellationToken)
+    private async Task<List<KeyValue>?> ReadBatchesAsync(LogCursor end, KeyReader keys)
     {
-        List<KeyValue> keys = [];
-        var pager = new RangePager(client) { FirstPageKeys = 8 };
-        var range = Do.GetPrefix(prefix) with { Revision = revision };
-        await foreach (var key in pager.KeysAsync(range, cancellationToken).ConfigureAwait(false))
-            keys.Add(key);
-        return keys;
+        var listed = await ListAsync(keys, Do.GetPrefix(batches)).ConfigureAwait(false);
+        List<KeyValue> log = [.. listed.Where(batch => batch.ModRevision.Value > end.Head.Revision).OrderBy(batch => batch.ModRevision)];
+        var isIntact = end.Head.Position + log.Count == end.Position && log.TrueForAll(batch => batch.Version == 1)
+            && log.DistinctBy(batch => batch.ModRevision).Count() == log.Count
+            && (log.Count == 0 || log[^1].ModRevision == end.TailRevision);
+        return isIntact ? log : null;
     }
+
+    private async Task<byte[]?> ReadSnapshotAsync(LogCursor at, KeyReader keys)
+    {
+        var chunks = await ListAsync(keys, Do.GetPrefix($"{snapshots}{at.Head.Id}/")).ConfigureAwait(false);
+        var content = Join(chunks.Select(chunk => chunk.Value));
+        return ChecksumOf(content) == at.Head.Sha256 && (uint)at.Head.StateBytes <= content.Length ? content : null;
+    }
+
+    private static async Task<List<KeyValue>> ListAsync(KeyReader keys, RangeOperation get)
+    {
+        List<KeyValue> found = [];
+        await foreach (var key in keys(get.Range).ConfigureAwait(false))
+            found.Add(key);
+        return found;
+    }
+
+    /// <param name="Content">The state, followed by the records of the log.</param>
+    internal sealed record Past(SnapshotHead Head, byte[] Content);
 }
+
+/// <summary>Lists keys as they were at one revision, in a store or a backup.</summary>
+internal delegate IAsyncEnumerable<KeyValue> KeyReader(KeyRange range);
 
 /// <summary>A place in a state machine's log.</summary>
 /// <param name="Revision">The store's revision there.</param>

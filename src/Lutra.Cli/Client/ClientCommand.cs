@@ -151,6 +151,11 @@ internal abstract class ClientCommand : Command
         {
             return (int)ErrorOutput.Report(refusal);
         }
+        catch (StateMachineException refused)
+        {
+            ErrorOutput.Write(refused.Message);
+            return (int)ExitCode.Error;
+        }
         catch (Exception wrong) when (wrong is FormatException or ArgumentException or Tls.TlsException)
         {
             // Such as unclosed quotes or invalid file names.

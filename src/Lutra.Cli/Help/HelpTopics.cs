@@ -138,7 +138,8 @@ internal static class HelpTopics
             "0 done, or nothing differs; 1 not confirmed, compacted, or the backup cannot be read; 2 invalid command line; 4 some keys "
             + "were refused or skipped; 5 not finished; 6 denied; 7 unknown.",
             "Restores the keys that were overwritten or deleted since, and deletes those that were created. A write after the plan wins. "
-            + "More than 8,192 keys or 1.5 MiB are written in batches, and the plan says how to resume."),
+            + "More than 8,192 keys or 1.5 MiB are written in batches, and the plan says how to resume. "
+            + "A state machine is taken back as a whole if the prefix is exactly its own, and is otherwise left out."),
         ["compact"] = new(
             ["lutra compact 1200", "lutra compact --keep 1000"],
             "0 done; 1 the revision is already compacted, or in the future; 5 not done; 7 unknown.",

@@ -73,11 +73,16 @@ internal sealed class BackupRevert : IDisposable
             RevertStep[] steps = [];
             foreach (var batch in page.Chunk(LutraLimits.TransactionOperationsMax))
                 steps = [.. steps, .. await DecideAsync(writer, batch, cancellationToken)];
+            steps = StateMachineKeys.LeaveOut(steps);
             if (!isDryRun)
                 await writer.WriteAsync(steps, cancellationToken);
             yield return [.. steps.Select(static step => step.ToResult())];
         }
     }
+
+    /// <summary>The keys at the revision to go back to, for a request with neither a user nor an end.</summary>
+    public IAsyncEnumerable<KeyValue> PastKeys(KeyRange range, CancellationToken cancellationToken) =>
+        past.Keys(range, cancellationToken).ToAsyncEnumerable();
 
     public void Dispose() => past.Dispose();
 

@@ -16,17 +16,24 @@ internal sealed class RangeReversal : Reversal<KeyRevert>
 
     public RangeReversal(BackupRevert backup) => (request, pages) = (backup.Request, backup.PagesAsync);
 
+    public MachineRevert? Machine { get; init; }
+
     protected override ReversalWords Words { get; } = new("revert", "Reverting", "that did not exist then", "as before");
 
     protected override string Question => $"Revert to revision {request.To}?";
 
     // A time such as '10m ago' would mean another revision by then.
-    protected override string ResumeAdvice => $"run it again with --to {request.To} --until {request.Until} to resume.";
+    protected override string ResumeAdvice =>
+        $"run it again with --to {request.To}{(Machine is { IsFound: true } ? "" : $" --until {request.Until}")} to resume.";
 
     private string ByUser => request.User is { } user ? $" by {ResultWriter.Text(user)}" : "";
 
     protected override IAsyncEnumerable<IReadOnlyList<KeyRevert>> PagesAsync(bool isDryRun, CancellationToken cancellationToken) =>
-        pages(isDryRun, cancellationToken);
+        Machine?.IncludeInAsync(pages(isDryRun, cancellationToken), isDryRun, cancellationToken) ?? pages(isDryRun, cancellationToken);
+
+    protected override string AdviceFor(string machine) => machine == Machine?.Prefix
+        ? $"It did not exist or was not intact at revision {request.To}. Choose another, or remove it with 'lutra del --prefix'."
+        : MachineRevert.Advice(machine, request.To.Value);
 
     protected override KeyRevert RevertOf(KeyRevert item) => item;
 

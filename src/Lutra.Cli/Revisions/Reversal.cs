@@ -26,7 +26,7 @@ internal abstract class Reversal<T>
         if (plan.Keys == 0)
             return ReportNothing(text);
         var endsWithPlan = choices.IsDryRun || plan.Writes == 0;
-        var summary = endsWithPlan || !choices.IsConfirmed ? plan.Summary(Words, isDone: false) : [];
+        var summary = endsWithPlan || !choices.IsConfirmed ? plan.Summary(Words, AdviceFor, isDone: false) : [];
         foreach (var line in summary.Concat(WarningsOf(plan)))
             await text.WriteLineAsync(line);
         if (endsWithPlan)
@@ -34,7 +34,7 @@ internal abstract class Reversal<T>
         if (!choices.IsConfirmed && !await Confirmation.AskAsync(Question, cancellationToken))
             return ExitCode.Error;
         var done = await WriteAsync(plan.Keys, isJson, cancellationToken);
-        foreach (var line in done.Summary(Words, isDone: true))
+        foreach (var line in done.Summary(Words, AdviceFor, isDone: true))
             await text.WriteLineAsync(line);
         return done.ExitCode;
     }
@@ -47,6 +47,9 @@ internal abstract class Reversal<T>
 
     protected abstract string Heading(T first);
 
+    /// <summary>What to do about a state machine that is left out, by its prefix.</summary>
+    protected abstract string AdviceFor(string machine);
+
     /// <summary>Called if the plan has no key.</summary>
     protected abstract ExitCode ReportNothing(TextWriter text);
 
@@ -58,11 +61,11 @@ internal abstract class Reversal<T>
             if (plan.Keys == 1)
                 text.WriteLine(Heading(item));
             var revert = RevertOf(item);
-            if (choices.IsDryRun || plan[revert.Action] <= KeysShown)
+            if (choices.IsDryRun || plan.CountLike(revert) <= KeysShown)
             {
                 shown++;
                 if (choices.IsDryRun && isJson)
-                    Console.Out.WriteLine(JsonOf(item).ToJsonString());
+                    Console.Out.WriteLine(JsonLine(item));
                 else
                     text.WriteLine(RevertTally.Line(revert, choices.ShowsValues));
             }
@@ -75,6 +78,14 @@ internal abstract class Reversal<T>
         if (plan.Keys > shown)
             await text.WriteLineAsync($"  ... and {Plural.Of(plan.Keys - shown, "more key")}; --dry-run lists all");
         return plan;
+    }
+
+    private string JsonLine(T item)
+    {
+        var json = JsonOf(item);
+        if (RevertOf(item).StateMachine is { } machine)
+            json["state_machine"] = machine;
+        return json.ToJsonString();
     }
 
     private IEnumerable<string> WarningsOf(RevertTally plan)
@@ -98,7 +109,7 @@ internal abstract class Reversal<T>
                 await RunPassAsync(isDryRun: false, done, item =>
                 {
                     if (isJson)
-                        Console.Out.WriteLine(JsonOf(item).ToJsonString());
+                        Console.Out.WriteLine(JsonLine(item));
                     moved(done.Keys);
                 }, cancellationToken);
                 return done;

@@ -3,6 +3,7 @@ using System.Globalization;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.StateMachines;
 
 namespace Lutra.Cli.Revisions;
 
@@ -75,7 +76,8 @@ internal sealed class RevertCommand : ClientCommand
             {
                 using var revert = await BackupRevert.OpenAsync(
                     client, source, request, first, last, token => FindWrittenTimelineAsync(parsed, token));
-                return await new RangeReversal(revert).RunAsync(choices, writer.IsJson, source.Interrupted);
+                var machine = MachineOf(range => revert.PastKeys(range, source.Interrupted));
+                return await new RangeReversal(revert) { Machine = machine }.RunAsync(choices, writer.IsJson, source.Interrupted);
             });
         }
 
@@ -86,12 +88,18 @@ internal sealed class RevertCommand : ClientCommand
                 To = await first.ResolveAsync(client.History, default, cancellationToken),
                 Until = await last.ResolveAsync(client.History, default, cancellationToken),
             };
-            return await new RangeReversal(client.History, request).RunAsync(choices, writer.IsJson, cancellationToken);
+            var machine = MachineOf(StoredMachine.KeysAt(client, request.To, cancellationToken));
+            return await new RangeReversal(client.History, request) { Machine = machine }
+                .RunAsync(choices, writer.IsJson, cancellationToken);
         }
         catch (LutraException early) when (early.Error == LutraError.Compacted)
         {
             throw new LutraException(early.Error, $"{early.Message} If the cluster has a backup, add --from-backup DEST.", early);
         }
+
+        // Each command builds on all earlier ones, so a state machine cannot keep some of them.
+        MachineRevert? MachineOf(KeyReader past) =>
+            request.User is null && last == default ? MachineRevert.For(client, request.Range, past) : null;
     }
 
     private static LutraException Invalid(string message) => new(LutraError.InvalidArgument, message);

@@ -6,15 +6,20 @@ namespace Lutra.Cli.Revisions;
 internal sealed class RevertTally
 {
     private readonly long[] counts = new long[Enum.GetValues<UndoAction>().Length];
+    private readonly SortedSet<string> machinesLeftOut = new(StringComparer.Ordinal);
+    private string? machineRestored;
+    private long machineKeys;
     private long detached;
 
     public long Pages { get; set; }
 
-    public long Keys => counts.Sum();
+    public long Keys => counts.Sum() + machineKeys;
 
-    public long Writes => this[UndoAction.Restore] + this[UndoAction.RestoreWithoutLease] + this[UndoAction.Delete];
+    public long Writes =>
+        this[UndoAction.Restore] + this[UndoAction.RestoreWithoutLease] + this[UndoAction.Delete] + (machineRestored is null ? 0 : 1);
 
-    public ExitCode ExitCode => this[UndoAction.ChangedSince] + this[UndoAction.LeaseEnded] > 0 ? ExitCode.CompareFailed : ExitCode.Ok;
+    public ExitCode ExitCode =>
+        this[UndoAction.ChangedSince] + this[UndoAction.LeaseEnded] + machinesLeftOut.Count > 0 ? ExitCode.CompareFailed : ExitCode.Ok;
 
     public bool IsAtomic => Pages == 1;
 
@@ -23,8 +28,20 @@ internal sealed class RevertTally
 
     public long this[UndoAction action] => counts[(int)action];
 
+    public long CountLike(KeyRevert revert) => revert.StateMachine is null ? this[revert.Action] : machineKeys;
+
     public void Add(KeyRevert revert)
     {
+        if (revert.StateMachine is { } machine)
+        {
+            machineKeys++;
+            if (revert.Action == UndoAction.Restore)
+                machineRestored = machine;
+            else
+                machinesLeftOut.Add(machine);
+            return;
+        }
+
         counts[(int)revert.Action]++;
         var (before, after) = revert.Difference;
         var isWrite = revert.Action is UndoAction.Restore or UndoAction.RestoreWithoutLease or UndoAction.Delete;
@@ -37,6 +54,8 @@ internal sealed class RevertTally
         var value = showsValue && before is not null ? $"  {ChangeText.Short(before)}" : "";
         return revert.Action switch
         {
+            UndoAction.Restore when revert.StateMachine is { } machine => $"  restore  {ResultWriter.Text(machine)}  (a state machine)",
+            _ when revert.StateMachine is not null => $"  skip     {key}  (part of a state machine)",
             UndoAction.Restore when before is not null => $"  restore  {key}{value}{ChangeText.LeaseNote(before)}",
             UndoAction.RestoreWithoutLease when before is not null => $"  restore  {key}{value}  (without its lease)",
             UndoAction.Delete => $"  delete   {key}{ChangeText.LeaseNote(after)}",
@@ -47,7 +66,7 @@ internal sealed class RevertTally
     }
 
     /// <param name="isDone">False for a plan.</param>
-    public IEnumerable<string> Summary(ReversalWords words, bool isDone)
+    public IEnumerable<string> Summary(ReversalWords words, Func<string, string> adviceForMachine, bool isDone)
     {
         foreach (var action in Enum.GetValues<UndoAction>().Where(action => this[action] > 0))
         {
@@ -63,6 +82,11 @@ internal sealed class RevertTally
                 _ => $"{Verb("Skipped", "skip")} {keys} whose lease has ended. --drop-ended-leases restores such keys without a lease.",
             };
         }
+
+        if (machineRestored is { } restored)
+            yield return $"{Verb("Took", "take")} back the state machine '{ResultWriter.Text(restored)}', dropping all later commands.";
+        foreach (var machine in machinesLeftOut)
+            yield return $"{Verb("Left", "leave")} out the state machine '{ResultWriter.Text(machine)}'. {adviceForMachine(machine)}";
 
         string Verb(string done, string planned) => isDone ? done : $"Would {planned}";
     }

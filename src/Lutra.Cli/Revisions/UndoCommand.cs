@@ -60,7 +60,9 @@ internal sealed class UndoCommand : ClientCommand
             while (next is not null);
         }
 
-        protected override KeyRevert RevertOf(KeyUndo item) => new(item.Change.Difference, item.Action);
+        protected override KeyRevert RevertOf(KeyUndo item) => new(item.Change.Difference, item.Action) { StateMachine = item.StateMachine };
+
+        protected override string AdviceFor(string machine) => MachineRevert.Advice(machine, request.Revision.Value - 1);
 
         protected override JsonObject JsonOf(KeyUndo item)
         {

@@ -37,7 +37,8 @@ internal sealed class RestHistory(RestEndpoint server, Func<CancellationToken, V
         await checkServer(cancellationToken).ConfigureAwait(false);
         return await server.ChangeAsync(
             HttpMethod.Post, target.ToString(), body: null, LutraJson.Lenient.HistoryReply,
-            static reply => ToPage(reply, static change => new KeyUndo(ToChange(change), ToAction(change.Undo))),
+            static reply => ToPage(reply, static change =>
+                new KeyUndo(ToChange(change), ToAction(change.Undo)) { StateMachine = change.StateMachine }),
             cancellationToken).ConfigureAwait(false);
     }
 
@@ -53,7 +54,8 @@ internal sealed class RestHistory(RestEndpoint server, Func<CancellationToken, V
         await checkServer(cancellationToken).ConfigureAwait(false);
         return await server.ChangeAsync(
             HttpMethod.Post, target.ToString(), body: null, LutraJson.Lenient.DiffReply,
-            static reply => ToPage(reply, static one => new KeyRevert(ToDifference(one), ToAction(one.Action))),
+            static reply => ToPage(reply, static one =>
+                new KeyRevert(ToDifference(one), ToAction(one.Action)) { StateMachine = one.StateMachine }),
             cancellationToken).ConfigureAwait(false);
     }
 

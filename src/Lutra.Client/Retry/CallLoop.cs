@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Lutra.Client.Connections;
 using Lutra.Client.Login;
@@ -13,7 +12,7 @@ namespace Lutra.Client.Retry;
 internal sealed class CallLoop(
     IReadOnlyList<ILutraClient> endpoints, LutraClientOptions options, EndpointHealth health, ClientLifetime life, LoginSession? session = null)
 {
-    private static readonly StoreDiagnostics Diagnostics = new(new ActivitySource("Lutra.Client"), ActivityKind.Client);
+    private static readonly StoreDiagnostics Diagnostics = StoreDiagnostics.Client;
 
     /// <param name="method">The client's method, for traces and metrics.</param>
     public ValueTask<T> RunAsync<T>(

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -18,7 +19,7 @@ internal sealed class JobScheduler(
     private static readonly TimeSpan OverrunMin = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan OverrunMax = TimeSpan.FromDays(45);
 
-    // After this many polls the record is read again, in case an operator has deleted it.
+    // After this many polls the record is read again, in case an operator has edited or deleted it.
     private const int PollsPerRead = 60;
 
     private readonly TimeProvider time = services.GetTime();
@@ -132,13 +133,22 @@ internal sealed class JobScheduler(
     {
         var attempt = record.Last!;
         using var overrun = WarnOfOverrun(attempt, record.Next);
+
+        // Each attempt is a trace of its own, even if the host was started within one.
+        Activity.Current = null;
+        using var span = StoreDiagnostics.Of(services.GetStore(options.Store)).Source.StartActivity($"Job {name}");
+        span?.SetTag("lutra.job", name).SetTag("lutra.job.due", $"{attempt.Due:O}").SetTag("lutra.job.attempt", attempt.Attempt);
         try
         {
             var scope = services.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
             {
                 var instance = (IScheduledJob)scope.ServiceProvider.GetRequiredService(job);
-                var run = new ScheduledRun(leadership, attempt.Due, attempt.Attempt, record.LastSuccess);
+                var run = new ScheduledRun(attempt.Due, attempt.Attempt, record.LastSuccess)
+                {
+                    IsHeld = leadership.IsHeld,
+                    FencingToken = leadership.FencingToken,
+                };
                 cancellationToken.ThrowIfCancellationRequested();
                 await instance.RunAsync(run, cancellationToken).ConfigureAwait(false);
             }
@@ -154,6 +164,7 @@ internal sealed class JobScheduler(
         }
         catch (Exception failure)
         {
+            span?.SetStatus(ActivityStatusCode.Error, failure.Message).SetTag("error.type", failure.GetType().FullName);
             logger.JobFailed(failure, name, attempt.Due, attempt.Attempt);
             return record with { Last = attempt.Fail(failure.Message) };
         }

@@ -5,17 +5,20 @@ using Microsoft.Extensions.Hosting;
 
 namespace Lutra.Extensions.Hosting;
 
-/// <summary>A host's copy of a state machine, as the health check sees it.</summary>
+/// <summary>A host's copy of a state machine, without its types.</summary>
 /// <param name="Store">The service key of its store.</param>
-internal sealed record HostedStateMachine(string? Store, CopyStatus Status)
+internal sealed record HostedStateMachine(string? Store, CopyStatus Status, FinalSnapshot FinalSnapshot)
 {
     private static readonly TimeSpan WarningsKept = TimeSpan.FromHours(1);
+    private static readonly TimeSpan ApplyTimeMax = TimeSpan.FromMinutes(1);
 
     /// <summary>Why it cannot serve calls; null if it can.</summary>
     public string? Failure => Status.Current switch
     {
         { Failure: StateMachineException failure } => failure.Message,
         { Failure: { } failure } => $"The state machine '{Status.Prefix}' cannot go on. {failure.Message}",
+        _ when Status.ApplyTime >= ApplyTimeMax =>
+            $"The state machine '{Status.Prefix}' has been in one call of Apply for over a minute. Look for an endless loop or a wait.",
         { Loads: 0 } => $"The state machine '{Status.Prefix}' is loading.",
         _ => null,
     };
@@ -24,13 +27,24 @@ internal sealed record HostedStateMachine(string? Store, CopyStatus Status)
 }
 
 /// <summary>Begins to load the state machines. It does not wait, because an embedded node may still need its peers to start.</summary>
-internal sealed class StateMachineStarter(IServiceProvider services) : IHostedService
+internal sealed class StateMachineStarter(IServiceProvider services, StateMachineStopper stopper) : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _ = services.GetServices<HostedStateMachine>();
+        stopper.Machines = services.GetServices<HostedStateMachine>();
         return Task.CompletedTask;
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+}
+
+/// <summary>Takes the final snapshots, after the services that submit commands have stopped and before an embedded node does.</summary>
+internal sealed class StateMachineStopper : IHostedService
+{
+    public IEnumerable<HostedStateMachine> Machines { get; set; } = [];
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) =>
+        Task.WhenAll(Machines.Select(machine => machine.FinalSnapshot.TakeAsync(cancellationToken)));
 }

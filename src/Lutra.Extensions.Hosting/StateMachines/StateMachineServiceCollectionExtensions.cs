@@ -15,7 +15,8 @@ public static class StateMachineServiceCollectionExtensions
 {
     /// <summary>
     /// Registers a <see cref="Replicated{TState, TCommand, TResult}"/>, also with its prefix as the service key. It begins to load when the
-    /// host starts, and calls wait for that. Its problems are logged as errors, and appear in the store's health check.
+    /// host starts, and calls wait for that. Its problems are logged as errors, and appear in the store's health check. It takes a
+    /// snapshot when the host stops.
     /// </summary>
     /// <param name="prefix">Where its log and snapshots are stored, such as <c>seats/</c>. Nothing else may write there.</param>
     /// <param name="store">The service key of the <see cref="ILutraClient"/>; null: the one without a key.</param>
@@ -41,8 +42,15 @@ public static class StateMachineServiceCollectionExtensions
         services.AddKeyedSingleton(prefix, (provider, _) =>
             new Replicated<TState, TCommand, TResult>(provider.GetStore(store), prefix, json, OptionsOf<TState>(provider, configure)));
         services.TryAddSingleton(Resolve);
-        services.AddSingleton(provider => new HostedStateMachine(store, Resolve(provider).Status));
+        services.AddSingleton(provider => new HostedStateMachine(store, Resolve(provider).Status, Resolve(provider).FinalSnapshot));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, StateMachineStarter>());
+        if (!services.Any(service => service.ServiceType == typeof(StateMachineStopper)))
+        {
+            // Hosted services stop in reverse order.
+            services.AddSingleton<StateMachineStopper>()
+                .Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => provider.GetRequiredService<StateMachineStopper>()));
+        }
+
         return services;
 
         Replicated<TState, TCommand, TResult> Resolve(IServiceProvider provider) =>
@@ -54,7 +62,11 @@ public static class StateMachineServiceCollectionExtensions
         var options = new StateMachineOptions { Time = provider.GetTime() };
         configure?.Invoke(options);
         if (provider.GetService<ILogger<TState>>() is { } logger)
+        {
             options.OnProblem = (problem => logger.StateMachineProblem(problem.InnerException, problem.Message)) + options.OnProblem;
+            options.OnWarning = (warning => logger.StateMachineWarning(warning.Message)) + options.OnWarning;
+        }
+
         return options;
     }
 }

@@ -11,7 +11,11 @@ public sealed record HistoryReply(long Revision, long CompactRevision, IReadOnly
 /// <param name="Time">In UTC.</param>
 /// <param name="Undo">In the response to an undo, one of <see cref="HistoryNames.UndoActions"/>.</param>
 public sealed record ChangeReply(
-    long Revision, string Type, KeyValueBody Kv, KeyValueBody? Previous = null, DateTime? Time = null, string? User = null, string? Undo = null);
+    long Revision, string Type, KeyValueBody Kv, KeyValueBody? Previous = null, DateTime? Time = null, string? User = null, string? Undo = null)
+{
+    /// <summary>The prefix of the state machine for which an undo has left the key out.</summary>
+    public string? StateMachine { get; init; }
+}
 
 /// <summary>A page of keys that differ between <paramref name="FromRevision"/> and <paramref name="Revision"/>.</summary>
 public sealed record DiffReply(long FromRevision, long Revision, long CompactRevision, IReadOnlyList<DifferenceReply> Differences, string? Next = null);
@@ -21,6 +25,9 @@ public sealed record DifferenceReply(KeyValueBody? Before = null, KeyValueBody? 
 {
     /// <summary>In the response to a revert, one of <see cref="HistoryNames.UndoActions"/>.</summary>
     public string? Action { get; init; }
+
+    /// <summary>The prefix of the state machine for which a revert has left the key out.</summary>
+    public string? StateMachine { get; init; }
 }
 
 /// <summary>The revision that was current at a time.</summary>

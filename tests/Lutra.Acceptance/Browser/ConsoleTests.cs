@@ -162,6 +162,22 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    public async Task A_revert_leaves_the_keys_of_a_state_machine_out_and_names_the_command_for_it()
+    {
+        Tools.Require("chromium");
+        await using var cluster = await RealCluster.StartAsync(1);
+        var batch = $"seats/log/batches/0000000001/{Guid.Empty:N}-1";
+        await cluster.Client.PutAsync("app/a", "bad");
+        await cluster.Client.PutAsync(batch, "{}");
+        await using var console = await ConsolePage.OpenAsync(cluster.Urls[0], "history");
+        await console.Button("Revert revision 2 and later ones").ClickAsync();
+        await Expect(console.Page.Locator("dialog")).ToContainTextAsync("lutra revert --prefix 'seats/' --to 1");
+        await console.Button("Revert").ClickAsync();
+        await Expect(console.Page.GetByText("Reverted 1 key. Left out 1 key of a state machine.")).ToBeVisibleAsync();
+        Assert.Equal("{}", await TextAsync(cluster, batch));
+    }
+
+    [Fact]
     public async Task The_changes_of_one_user_are_reverted()
     {
         Tools.Require("chromium");

@@ -36,7 +36,7 @@ public sealed class PageTests
     [MemberData(nameof(PagesWithCommands))]
     public async Task The_commands_of_a_page_succeed(string page)
     {
-        foreach (var tool in (string[])["ip", "curl", "openssl", "script", "etcd", "etcdctl"])
+        foreach (var tool in (string[])["ip", "curl", "jq", "openssl", "script", "etcd", "etcdctl"])
             Tools.Require(tool);
         if (Runs(page, "aws "))
         {

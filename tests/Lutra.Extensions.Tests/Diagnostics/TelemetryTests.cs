@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Lutra.Extensions.Tests.Manual;
+using Lutra.Extensions.Tests.StateMachines;
 using Lutra.Extensions.Tests.Support;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Lutra.Extensions.Tests.Diagnostics;
 
@@ -41,6 +44,35 @@ public sealed class TelemetryTests(RunningStore store)
         Assert.Single(ours, span => span.Source.Name == "Lutra.Node" && span.OperationName == "PutExpiring");
         var refused = Assert.Single(ours, span => span.Source.Name == "Lutra.Client" && span.OperationName == "Range");
         Assert.Equal((ActivityStatusCode.Error, "FutureRevision"), (refused.Status, refused.GetTagItem("error.type")));
+    }
+
+    [Fact]
+    public async Task A_command_is_in_the_trace_of_its_request_and_a_job_has_its_own()
+    {
+        var spans = new ConcurrentQueue<Activity>();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "Lutra.Client",
+            Sample = static (ref _) => ActivitySamplingResult.AllData,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+        await using var own = new RunningStore();
+        await own.InitializeAsync();
+        await using var client = own.Connect();
+        using var request = new Activity("request").Start();
+        await using (var journal = await client.ReplicateAsync<Journal, string, int>("traced/"))
+            await journal.SubmitAsync("a");
+        var command = Assert.Single(spans, span => span.GetTagItem("lutra.state_machine") is "traced/");
+        Assert.Equal(("Submit", request.SpanId), (command.OperationName, command.ParentSpanId));
+        Assert.DoesNotContain(spans, span => span.Parent is null && $"localhost:{span.GetTagItem("server.port")}" == own.Address);
+
+        var builder = Hosts.Create();
+        builder.Services.AddSingleton<ILutraClient>(client).AddScheduledJob<Cleanup>("jobs/traced", TimeSpan.FromDays(1));
+        using var host = builder.Build();
+        await host.StartAsync();
+        await Poll.UntilAsync(() => spans.Any(span => span.Parent is { OperationName: "Job jobs/traced", Parent: null, IsStopped: true }));
+        await host.StopAsync();
     }
 
     [Fact]

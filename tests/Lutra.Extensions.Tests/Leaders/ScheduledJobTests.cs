@@ -52,6 +52,20 @@ public sealed class ScheduledJobTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_job_runs_now_if_its_next_time_is_edited_and_then_keeps_its_schedule()
+    {
+        var first = await StartAsync(Daily);
+        await RecordHasAsync("03-02T03:00");
+        await node.PutAsync(Key, (await node.GetAsync(Key))!.Text().Replace("03-02T03:00", "03-01T12:00", StringComparison.Ordinal));
+
+        // A replica that keeps running takes up to a minute to read the key again.
+        await first.StopAsync();
+        await StartAsync(Daily);
+        await RecordHasAsync("\"due\":\"2026-03-01T12:00");
+        await RecordHasAsync("\"next\":\"2026-03-02T03:00");
+    }
+
+    [Fact]
     public async Task An_interval_starts_at_once_and_keeps_its_times_through_restarts_and_late_runs()
     {
         var first = await StartAsync(TimeSpan.FromHours(1));

@@ -11,6 +11,7 @@ internal static class JobsPage
     public static async Task TestAsync()
     {
         Register(Hosts.Create());
+        await CallAsync();
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var timeout = limit.Token;
         var time = new FakeTimeProvider();
@@ -27,6 +28,14 @@ internal static class JobsPage
         while (await store.GetAsync("drafts/7") is not null)
             await Task.Delay(10, timeout);
         await host.StopAsync();
+    }
+
+    private static async Task CallAsync()
+    {
+        await using var store = await LutraNode.StartInMemoryAsync();
+        await store.PutAsync("drafts/7", "Dear Ann");
+        await new Cleanup(store).RunAsync(new ScheduledRun(DateTimeOffset.UtcNow), CancellationToken.None);
+        Assert.Null(await store.GetAsync("drafts/7"));
     }
 
     private static void Register(HostApplicationBuilder builder)

@@ -119,19 +119,18 @@ public sealed class ChangeTests(RunningStore running) : JournalTest(running)
     }
 
     [Theory]
-    [InlineData("revert", Never)]
-    [InlineData("revert", Often)]
+    [InlineData("write the tail", Never)]
+    [InlineData("write the tail", Often)]
     [InlineData("delete all", Never)]
     [InlineData("delete a batch", Never)]
     [InlineData("edit a batch", Never)]
     [InlineData("write the head", Often)]
-    [InlineData("delete and undo", Never)]
+    [InlineData("delete and import", Never)]
     public async Task A_foreign_change_is_an_error_until_the_state_machine_is_reverted(string change, int snapshotAfterBytes)
     {
         var node = Keep(await LutraNode.StartInMemoryAsync());
         var copy = await OpenAsync(node, snapshotAfterBytes);
         await copy.SubmitAsync("a");
-        var early = (await node.GetAsync(Prefix + "log/tail"))!.ModRevision;
         await copy.SubmitAsync("b");
         if (snapshotAfterBytes == Often)
             await SnapshotAsync(copy, node);
@@ -139,16 +138,17 @@ public sealed class ChangeTests(RunningStore running) : JournalTest(running)
         copy = await OpenAsync(node);
         var (entries, good) = (await EntriesAsync(copy), node.Revision);
         var batch = await node.ListAsync(Prefix + "log/batches/").LastAsync();
+        var exported = await node.ListAsync(Prefix).Select(key => (Operation)Do.Put(key.KeyText(), key.Value)).ToArrayAsync();
         await (change switch
         {
-            "revert" => node.History.RevertAsync(new RevertRequest(Do.GetPrefix(Prefix).Range, early)).CountAsync().AsTask(),
+            "write the tail" => node.PutAsync(Prefix + "log/tail", "").AsTask(),
             "delete a batch" => node.DeleteAsync(batch.KeyText()).AsTask(),
             "edit a batch" => node.PutAsync(batch.KeyText(), batch.Text().Replace("\"b\"", "\"c\"")).AsTask(),
             "write the head" => node.PutAsync(Prefix + "log/head", (await node.GetAsync(Prefix + "log/head"))!.Value).AsTask(),
             _ => (Task)node.DeletePrefixAsync(Prefix).AsTask(),
         });
-        if (change == "delete and undo")
-            await node.History.UndoAsync(new UndoRequest(good.Next)).CountAsync();
+        if (change == "delete and import")
+            await node.Transaction().Then(exported).RunAsync();
 
         await Poll.UntilAsync(() => copy.Status.Current.Failure is not null);
         Assert.Contains($"with revision {good} ", await FailureAsync(async () => await copy.SubmitAsync("c")));

@@ -29,15 +29,6 @@ public sealed partial class MistakeTests
         Assert.Equal(("ann", "Bob", "Bob"), (sorted.Apply("ann"), sorted.Apply("Bob"), sorted.Apply("cid")));
     }
 
-    [Theory]
-    [InlineData("""{"a":[{"b":1,"c":2}]}""", """{"a":[{"c":2,"d":0}]}""", "b d")]
-    [InlineData("""{"a":{"b":1},"c":1}""", """{"c":1,"a":{},"d":0}""", null)]
-    [InlineData("""[{"$type":"x","b":1},{"$type":"y","d":1}]""", """[{"$type":"y","d":1},{"$type":"x","b":1}]""", null)]
-    [InlineData("""[{"b":1},{"d":1}]""", """[{"d":1},{"b":1}]""", null)]
-    public void A_rename_is_a_lost_and_an_added_property_of_one_object(string stored, string reloaded, string? names) => Assert.Equal(
-        names,
-        JsonRenames.Find(Encoding.UTF8.GetBytes(stored), Encoding.UTF8.GetBytes(reloaded)) is var (one, other) ? $"{one} {other}" : null);
-
     [Fact]
     public void A_correct_state_machine_passes_with_its_exceptions_versions_and_time()
     {
@@ -57,7 +48,8 @@ public sealed partial class MistakeTests
         Assert.StartsWith("NoSetter.Items would be lost", FailureOf(Open<Dictionary<string, NoSetter>>));
         Assert.StartsWith("PrivateSetter.Count would be lost", FailureOf(Open<PrivateSetter>));
         Assert.Contains("reverses a stack", FailureOf(Open<Stack<string>>));
-        Assert.Contains("would be lost", FailureOf(Open<PriorityQueue<int, int>>));
+        Assert.DoesNotContain("JsonInclude", FailureOf(Open<NoSetter>));
+        Assert.Contains("Use another type", FailureOf(Open<PriorityQueue<int, int>>));
         Assert.Contains("would be lost", FailureOf(() => _ = new StateMachineTester<Holder<(int, int)>, Shape, int>(Generated.Default)));
         Assert.Contains("lacks [JsonSerializable(typeof(Seats))]",
             FailureOf(() => _ = new StateMachineTester<Seats, int, int>(Generated.Default)));

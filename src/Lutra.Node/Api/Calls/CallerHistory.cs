@@ -35,12 +35,13 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         {
             var page = cursor.ToPage();
             path.Record?.Add("history", request.Range);
-            RevertStep[] steps = [.. page.Items.Select(static item => item.Step)];
+            var steps = StateMachineKeys.LeaveOut(page.Items.Select(static item => item.Step));
             if (!request.DryRun)
                 await new RevertWriter(store, request.DropEndedLeases).WriteAsync(steps, cancellationToken).ConfigureAwait(false);
             var undone = new HistoryPage<KeyUndo>(
                 path.Node.Revision, page.CompactRevision,
-                [.. page.Items.Zip(steps, static (item, step) => new KeyUndo(item.Change, step.Action))], page.Next);
+                [.. page.Items.Zip(steps, static (item, step) => new KeyUndo(item.Change, step.Action) { StateMachine = step.StateMachine })],
+                page.Next);
             return await HandOverAsync(undone, static each => KeysOf(each.Change)).ConfigureAwait(false);
         },
         cancellationToken);
@@ -57,7 +58,7 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
         async cursor =>
         {
             var page = cursor.ToPage();
-            RevertStep[] steps = [.. page.Items];
+            var steps = StateMachineKeys.LeaveOut(page.Items);
             if (!request.DryRun)
                 await new RevertWriter(store, request.DropEndedLeases).WriteAsync(steps, cancellationToken).ConfigureAwait(false);
             var reverted = new HistoryPage<KeyRevert>(

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Node.Admission;
@@ -19,7 +18,7 @@ internal sealed class RequestPath(NodeLifecycle node, ClientAccount client, Call
 {
     private const int AttemptsMax = 4;
 
-    private static readonly StoreDiagnostics Diagnostics = new(new ActivitySource("Lutra.Node"), ActivityKind.Internal);
+    private static readonly StoreDiagnostics Diagnostics = StoreDiagnostics.Node;
 
     /// <summary>Admits a request and executes it. Admission depends on what the request costs, which only its handler knows.</summary>
     public delegate ValueTask<TResult> Handler<in TRequest, TResult>(

@@ -73,7 +73,8 @@ internal static class HistoryRoutes
         using var response = new PageResponse(call);
         var page = await response.History.UndoPageAsync(request, call.Aborted);
         call.SetRevision(page.Revision);
-        await SendAsync(response, page, static undo => ToReply(undo.Change) with { Undo = HistoryNames.UndoActions[(int)undo.Action] });
+        await SendAsync(response, page, static undo =>
+            ToReply(undo.Change) with { Undo = HistoryNames.UndoActions[(int)undo.Action], StateMachine = undo.StateMachine });
     }
 
     private static async Task RevertAsync(RestCall call)
@@ -94,8 +95,8 @@ internal static class HistoryRoutes
         };
         using var response = new PageResponse(call);
         var page = await response.History.RevertPageAsync(request, call.Aborted);
-        await SendAsync(
-            response, to, page, static one => ToReply(one.Difference) with { Action = HistoryNames.UndoActions[(int)one.Action] });
+        await SendAsync(response, to, page, static one =>
+            ToReply(one.Difference) with { Action = HistoryNames.UndoActions[(int)one.Action], StateMachine = one.StateMachine });
     }
 
     private static QueryParameters QueryOfWrite(RestCall call, string[] known)

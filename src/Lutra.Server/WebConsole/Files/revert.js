@@ -15,6 +15,7 @@ const sentences = {
   already_undone: keys => `Keep ${keys}, already as before`,
   changed_since: keys => `Refuse ${keys} that changed since`,
   lease_ended: keys => `Skip ${keys} whose lease has ended`,
+  state_machine: keys => `Leave out ${keys} of a state machine`,
 };
 
 /** Like the other exports, returns whether the history should be read again. */
@@ -51,6 +52,7 @@ async function reverse({ verb, title, range, query, note }) {
     !plan.isWhole && `Of the first ${counted(plan.keys, 'key')}:`,
     ...Object.entries(plan.actions).map(([action, { keys, names }]) =>
       [h('strong', {}, sentences[action](counted(keys, 'key'))), ': ', h('bdi', {}, names.join(', ')), keys > names.length && ', …']),
+    machineAdvice(plan),
     note,
     Object.keys(range).length > 0 && 'Only keys within the current filter are reverted.',
     plan.pages > 1
@@ -76,7 +78,7 @@ async function reverse({ verb, title, range, query, note }) {
         return isOpen;
       });
       tell(done.isWhole ? summary(done) : `The ${route} was stopped after ${counted(done.keys, 'key')}. ${verb} again to resume.`,
-        done.isWhole && !done.actions.changed_since && !done.actions.lease_ended ? 'done' : 'failed');
+        done.isWhole && !done.actions.changed_since && !done.actions.lease_ended && !done.machine ? 'done' : 'failed');
     },
   });
   isOpen = false;
@@ -85,12 +87,15 @@ async function reverse({ verb, title, range, query, note }) {
 
 /** Requests pages while `goesOn` agrees, and counts their actions. */
 async function run(route, query, goesOn) {
-  const tally = { actions: {}, keys: 0, pages: 0 };
+  const tally = { actions: {}, keys: 0, pages: 0, to: query.to_revision ?? query.revision - 1 };
   let page;
   do {
     const { changes, differences, revision, next } = await change('POST', route, undefined, { ...query, page });
-    const steps = changes?.map(each => [each.undo, each.kv]) ?? differences.map(each => [each.action, each.after ?? each.before]);
-    for (const [action, kv] of steps) {
+    const steps = changes ?? differences;
+    for (const step of steps) {
+      const action = step.state_machine ? 'state_machine' : step.undo ?? step.action;
+      const kv = step.kv ?? step.after ?? step.before;
+      tally.machine ??= step.state_machine;
       const counts = tally.actions[action] ??= { keys: 0, names: [] };
       if (counts.keys++ < namesShown)
         counts.names.push(show(field(kv, 'key').subarray(0, 80)));
@@ -103,12 +108,17 @@ async function run(route, query, goesOn) {
   return { ...tally, isWhole: !page };
 }
 
-function summary({ actions }) {
+const machineAdvice = ({ machine, to }) => machine
+  && `To take a state machine back, dropping all later commands, run: lutra revert --prefix '${show(encode(machine))}' --to ${to}`;
+
+function summary(tally) {
+  const { actions } = tally;
   const keys = (...names) => names.reduce((sum, name) => sum + (actions[name]?.keys ?? 0), 0);
   return [
     [keys('restore', 'restore_without_lease', 'delete'), 'Reverted', '.'],
     [keys('already_undone'), 'Kept', ', already as before.'],
     [keys('changed_since'), 'Refused', ' that changed since.'],
     [keys('lease_ended'), 'Skipped', ' whose lease has ended.'],
+    [keys('state_machine'), 'Left out', ` of a state machine. ${machineAdvice(tally)}`],
   ].filter(([number]) => number > 0).map(([number, verb, rest]) => `${verb} ${counted(number, 'key')}${rest}`).join(' ');
 }

@@ -1,0 +1,40 @@
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Lutra;
+
+/// <summary>
+/// Recognizes the keys of state machines (docs/formats.md) in an undo or a revert. Their revisions are the order of the log, so writing
+/// them back would stop every copy.
+/// </summary>
+internal static partial class StateMachineKeys
+{
+    /// <summary>Refuses the steps of a page that belong to a state machine, with an action that clients of all releases know.</summary>
+    public static RevertStep[] LeaveOut(IEnumerable<RevertStep> page)
+    {
+        var named = page.Select(step => (Step: step, Name: Name().Match(Encoding.UTF8.GetString(step.Difference.Key.Span)))).ToList();
+
+        // Any application may have a key "log/head" or "log/tail", so those need evidence: their value, or another key of the page.
+        var prefixes = named.Where(key => key.Name.Success)
+            .Where(key => !key.Name.Groups["end"].Success || IsEnd(key.Step.Difference.Before) || IsEnd(key.Step.Difference.After))
+            .Select(key => key.Name.Groups["prefix"].Value).ToHashSet();
+        return
+        [
+            .. named.Select(key => prefixes.TryGetValue(key.Name.Groups["prefix"].Value, out var prefix)
+                ? key.Step with { Action = UndoAction.ChangedSince, StateMachine = prefix }
+                : key.Step),
+        ];
+    }
+
+    /// <summary>Whether the value is that of a log's head or tail.</summary>
+    public static bool IsEnd(KeyValue? key) =>
+        key is { Value.Length: < 1024 } && EndValue().IsMatch(Encoding.UTF8.GetString(key.Value.Span));
+
+    [GeneratedRegex(
+        @"^(?<prefix>.*/)(log/(?<end>head|tail)|log/batches/[0-9]{10}/[0-9a-f]{32}-[0-9]+|snapshots/[0-9]+-[0-9a-f]{32}/[0-9]{5})\z",
+        RegexOptions.Singleline | RegexOptions.ExplicitCapture)]
+    private static partial Regex Name();
+
+    [GeneratedRegex("""^[0-9a-f]{32}-[0-9]+\z|^\{"generation":.*"state_bytes":""")]
+    private static partial Regex EndValue();
+}
