@@ -71,15 +71,16 @@ internal sealed class FinalSnapshot(StoredMachine stored, LogFollower follower, 
     // The last hosts of an embedded cluster have no majority. They wait for an election only if they have something to save.
     private async Task CancelOnStallAsync(CancellationTokenSource limit)
     {
-        using var stalled = new CancellationTokenSource(status.Current.HasUnsavedCommands ? StallTimeout : 2 * ProbeInterval);
-        using var link = stalled.Token.Register(limit.Cancel);
-        while (status.ApplyTime < StallTimeout)
+        var (probe, silence) = (stored.ReadTailAsync(limit.Token).AsTask(), TimeSpan.Zero);
+        while (status.ApplyTime < StallTimeout && silence < (status.Current.HasUnsavedCommands ? StallTimeout : 2 * ProbeInterval))
         {
-            Task probe = stored.ReadTailAsync(limit.Token).AsTask();
-            await probe.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (probe.IsCompletedSuccessfully)
-                stalled.CancelAfter(StallTimeout);
             await Task.Delay(ProbeInterval, limit.Token).ConfigureAwait(false);
+            silence += ProbeInterval;
+            if (!probe.IsCompleted)
+                continue;
+            if (probe.Exception is null)
+                silence = TimeSpan.Zero;
+            probe = stored.ReadTailAsync(limit.Token).AsTask();
         }
 
         await limit.CancelAsync().ConfigureAwait(false);

@@ -12,7 +12,9 @@ internal static class JsonFingerprint
 {
     private const int ShownCharsMax = 80;
 
-    public static string Of(ReadOnlySpan<byte> document) => HashOf(document).ToString("x16", CultureInfo.InvariantCulture);
+    public static string Of(ReadOnlySpan<byte> document) => Format(HashOf(document));
+
+    public static string Format(ulong hash) => hash.ToString("x16", CultureInfo.InvariantCulture);
 
     /// <summary>Where two documents differ, such as <c>$.Free is [1] instead of [2]</c>; null if they do not.</summary>
     /// <param name="showsValues">Whether to add the values, which may not belong in a log.</param>
@@ -62,28 +64,5 @@ internal static class JsonFingerprint
         return json;
     }
 
-    private static ulong HashOf(ReadOnlySpan<byte> document)
-    {
-        var json = Open(document);
-        return HashOfToken(ref json);
-    }
-
-    // A container adds the hashes of its members, so their order does not matter. Text is hashed with FNV-1a.
-    private static ulong HashOfToken(ref Utf8JsonReader json)
-    {
-        var kind = json.TokenType;
-        var hash = 0xcbf29ce484222325 + (ulong)kind;
-        foreach (var next in json.ValueSpan)
-            hash = (hash ^ next) * 0x100000001b3;
-        if (kind == JsonTokenType.PropertyName && json.Read())
-            hash += HashOfToken(ref json);
-        while (kind is JsonTokenType.StartObject or JsonTokenType.StartArray
-            && json.Read() && json.TokenType is not (JsonTokenType.EndObject or JsonTokenType.EndArray))
-            hash += HashOfToken(ref json);
-
-        // The finalizer of SplitMix64. Without it, two properties could swap their values unnoticed.
-        hash = (hash ^ (hash >> 30)) * 0xbf58476d1ce4e5b9;
-        hash = (hash ^ (hash >> 27)) * 0x94d049bb133111eb;
-        return hash ^ (hash >> 31);
-    }
+    private static ulong HashOf(ReadOnlySpan<byte> document) => new JsonHasher().Finish(document);
 }

@@ -28,6 +28,7 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
     {
         try
         {
+            latest = null;
             var image = json.Save(copy.State);
             latest = (at.Position, image);
             first ??= latest;
@@ -52,15 +53,18 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
     {
         var own = (first?.Position == at.Head.Position ? first : latest?.Position == at.Head.Position ? latest : null)?.Image;
         Forget();
-        if (own is null || JsonFingerprint.Of(own) == at.Head.Fingerprint)
+        var fingerprint = own is null ? null : JsonFingerprint.Of(own);
+        if (own is null || fingerprint == at.Head.Fingerprint)
             return null;
 
         // During a rollout, the writer's types may have other properties than these.
         if (await stored.ReadSnapshotAsync(at, cancellationToken).ConfigureAwait(false) is not { } content)
             return null;
-        var theirs = json.Reload(content);
+        var theirs = json.FingerprintOf(json.Load(content));
         status.NoteDropped(json.FindDropped(content));
-        return JsonFingerprint.Of(theirs) == JsonFingerprint.Of(own) ? null : JsonFingerprint.Difference(json.Reload(own), theirs);
+        return theirs == fingerprint || theirs == json.FingerprintOf(json.Load(own))
+            ? null
+            : JsonFingerprint.Difference(own, json.Reload(content));
     }
 
     public void Forget() => (first, latest) = (null, null);
@@ -86,11 +90,12 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
     }
 
     // A snapshot replaces the log, so one that cannot be loaded would lose the state.
-    private Task<bool> SaveAsync(SnapshotHead head, Revision replaces, byte[] image, StateSample? sample, CancellationToken cancellationToken)
+    private Task<bool> SaveAsync(
+        SnapshotHead head, Revision replaces, byte[] image, StateSample? sample, CancellationToken cancellationToken)
     {
-        foreach (var loss in json.Verify(image) is { } loaded && sample is not null ? sample.LossesIn(loaded) : [])
-            status.Note($"will behave differently after a restart. {loss}", losesState: true);
         head = head with { StateBytes = image.Length, Fingerprint = JsonFingerprint.Of(image) };
+        foreach (var loss in json.Verify(image, head.Fingerprint) is { } loaded && sample is not null ? sample.LossesIn(loaded) : [])
+            status.Note($"will behave differently after a restart. {loss}", losesState: true);
         return stored.SaveAsync(head, replaces, image, cancellationToken);
     }
 

@@ -23,8 +23,6 @@ internal abstract class StateJson
 
     public abstract object NewState();
 
-    public abstract byte[] Save(object state);
-
     public abstract object Load(ReadOnlySpan<byte> image);
 
     /// <returns>Null if the state's own code, such as a getter, prevents it.</returns>
@@ -38,17 +36,41 @@ internal abstract class StateJson
     /// <exception cref="StateMachineException">This code cannot read it.</exception>
     public abstract CommandOutcome Apply(object state, ReadOnlySpan<byte> command, CommandContext context);
 
+    public byte[] Save(object state)
+    {
+        List<ReadOnlyMemory<byte>> parts = [];
+        Save(state, part => parts.Add(part.ToArray()));
+        return StoredMachine.Join(parts);
+    }
+
+    /// <summary>The fingerprint of a state's image, without the memory for that image.</summary>
+    public string FingerprintOf(object state)
+    {
+        var hasher = new JsonHasher();
+        Save(state, part => hasher.Add(part.Span));
+        return JsonFingerprint.Format(hasher.Finish());
+    }
+
     /// <summary>What this code would save after loading an image.</summary>
     public byte[] Reload(ReadOnlySpan<byte> image) => Save(Load(image));
 
     /// <returns>A sample of the loaded copy.</returns>
     /// <exception cref="StateMachineException">A copy that is loaded from the image would differ from the saved one.</exception>
-    public StateSample? Verify(byte[] image)
+    public StateSample? Verify(byte[] image, string fingerprint)
     {
         var loaded = Load(image);
-        return JsonFingerprint.Difference(Save(loaded), image) is { } difference
+        return FingerprintOf(loaded) != fingerprint && JsonFingerprint.Difference(Save(loaded), image) is { } difference
             ? throw new StateMachineException($"JSON does not restore the state: {difference} after saving and loading it.")
             : Sample(loaded);
+    }
+
+    /// <summary>Writes the image in small parts. A single growing buffer would leave three times its size in the array pool.</summary>
+    protected abstract void Save(object state, Action<ReadOnlyMemory<byte>> write);
+
+    protected sealed class PartStream(Action<ReadOnlyMemory<byte>> write) : MemoryStream
+    {
+        // In a derived class, the overload for spans calls this one.
+        public override void Write(byte[] buffer, int offset, int count) => write(buffer.AsMemory(offset, count));
     }
 }
 
@@ -72,8 +94,6 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
     }
 
     public override object NewState() => new TState();
-
-    public override byte[] Save(object state) => Write((TState)state, stateType);
 
     public override object Load(ReadOnlySpan<byte> image) => Read(image, stateType, "Deploy code that can read the stored state.")!;
 
@@ -118,6 +138,22 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
         }
     }
 
+    protected override void Save(object state, Action<ReadOnlyMemory<byte>> write)
+    {
+        using var parts = new PartStream(write);
+        try
+        {
+            JsonSerializer.Serialize(parts, (TState)state, stateType);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            throw Unwritable<TState>(failure);
+        }
+    }
+
+    private static StateMachineException Unwritable<T>(Exception cause) =>
+        new($"A {typeof(T).Name} cannot be written as JSON: {cause.Message}", cause);
+
     private static UnknownProperty? RefuseRename(UnknownProperty? unknown, string where) => unknown is (var type, var stored, { } known)
         ? throw new StateMachineException(
             $"{where} has the property '{stored}' where this code has '{known}' in {type}, so its data would be lost. To rename it, "
@@ -141,7 +177,7 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            throw new StateMachineException($"A {typeof(T).Name} cannot be written as JSON: {failure.Message}", failure);
+            throw Unwritable<T>(failure);
         }
     }
 

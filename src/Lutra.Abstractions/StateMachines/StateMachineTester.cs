@@ -52,7 +52,7 @@ public sealed class StateMachineTester<TState, TCommand, TResult>
             Compare("state", json.Save(copy), expectedState, loadedBefore);
         }
 
-        json.Verify(expectedState);
+        json.Verify(expectedState, JsonFingerprint.Of(expectedState));
         if (outcome.Thrown is { } thrown)
             ExceptionDispatchInfo.Throw(thrown);
         return (TResult)outcome.Result!;

@@ -184,7 +184,7 @@ internal sealed class StoredMachine
 
     private static string ChecksumOf(byte[] content) => Convert.ToHexStringLower(SHA256.HashData(content));
 
-    private static byte[] Join(IEnumerable<ReadOnlyMemory<byte>> parts)
+    public static byte[] Join(IEnumerable<ReadOnlyMemory<byte>> parts)
     {
         var (joined, length) = (new byte[parts.Sum(part => part.Length)], 0);
         foreach (var part in parts)

@@ -60,7 +60,8 @@ internal sealed class UndoCommand : ClientCommand
             while (next is not null);
         }
 
-        protected override KeyRevert RevertOf(KeyUndo item) => new(item.Change.Difference, item.Action) { StateMachine = item.StateMachine };
+        protected override KeyRevert RevertOf(KeyUndo item) =>
+            new(item.Change.Difference, item.Action) { StateMachine = item.StateMachine };
 
         protected override string AdviceFor(string machine) => MachineRevert.Advice(machine, request.Revision.Value - 1);
 

@@ -11,7 +11,8 @@ public sealed record HistoryReply(long Revision, long CompactRevision, IReadOnly
 /// <param name="Time">In UTC.</param>
 /// <param name="Undo">In the response to an undo, one of <see cref="HistoryNames.UndoActions"/>.</param>
 public sealed record ChangeReply(
-    long Revision, string Type, KeyValueBody Kv, KeyValueBody? Previous = null, DateTime? Time = null, string? User = null, string? Undo = null)
+    long Revision, string Type, KeyValueBody Kv, KeyValueBody? Previous = null, DateTime? Time = null, string? User = null,
+    string? Undo = null)
 {
     /// <summary>The prefix of the state machine for which an undo has left the key out.</summary>
     public string? StateMachine { get; init; }

@@ -86,6 +86,19 @@ public sealed partial class MistakeTests
     public void Documents_are_compared_regardless_of_order(string one, string other, string? difference) =>
         Assert.Equal(difference, JsonFingerprint.Difference(Encoding.UTF8.GetBytes(one), Encoding.UTF8.GetBytes(other)));
 
+    [Fact]
+    public void A_fingerprint_is_that_of_stored_snapshots_wherever_its_document_is_split()
+    {
+        Assert.Equal("fcd14d3864693a82", JsonFingerprint.Of("""{"All":{}}"""u8));
+        var document = """{"a":[12,{"b":"text"},[],null],"c":-1.5}"""u8;
+        for (var split = 0; split <= document.Length; split++)
+        {
+            var hasher = new JsonHasher();
+            hasher.Add(document[..split]);
+            Assert.Equal(JsonFingerprint.Of(document), JsonFingerprint.Format(hasher.Finish(document[split..])));
+        }
+    }
+
     [Theory]
     [InlineData("[]")]
     [InlineData("""{"command":""")]

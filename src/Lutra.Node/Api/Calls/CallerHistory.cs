@@ -38,10 +38,9 @@ internal sealed class CallerHistory(RequestPath path, ILutraClient store, Func<I
             var steps = StateMachineKeys.LeaveOut(page.Items.Select(static item => item.Step));
             if (!request.DryRun)
                 await new RevertWriter(store, request.DropEndedLeases).WriteAsync(steps, cancellationToken).ConfigureAwait(false);
-            var undone = new HistoryPage<KeyUndo>(
-                path.Node.Revision, page.CompactRevision,
-                [.. page.Items.Zip(steps, static (item, step) => new KeyUndo(item.Change, step.Action) { StateMachine = step.StateMachine })],
-                page.Next);
+            var items = page.Items.Zip(
+                steps, static (item, step) => new KeyUndo(item.Change, step.Action) { StateMachine = step.StateMachine });
+            var undone = new HistoryPage<KeyUndo>(path.Node.Revision, page.CompactRevision, [.. items], page.Next);
             return await HandOverAsync(undone, static each => KeysOf(each.Change)).ConfigureAwait(false);
         },
         cancellationToken);
