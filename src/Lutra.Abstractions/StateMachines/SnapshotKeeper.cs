@@ -9,9 +9,12 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
     /// <summary>Commands and reads wait while the state is serialized, which takes about a second at this size.</summary>
     private const int StateBytesLimit = 100_000_000;
 
+    /// <summary>An image is kept to say where a snapshot differs. For a larger one, that is not worth the memory.</summary>
+    private const int KeptBytesMax = 10_000_000;
+
     // The first request after a head usually becomes the next head. If its writer has died, the latest does.
-    private (long Position, byte[] Image)? first;
-    private (long Position, byte[] Image)? latest;
+    private Taken? first;
+    private Taken? latest;
 
     /// <summary>This process's latest attempt to store a snapshot: the snapshot's version, or 0 if it was not stored.</summary>
     public Task<int> Saving { get; private set; } = Task.FromResult(0);
@@ -28,9 +31,8 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
     {
         try
         {
-            latest = null;
             var image = json.Save(copy.State);
-            latest = (at.Position, image);
+            latest = new(at.Position, JsonFingerprint.Of(image), image.Length <= KeptBytesMax ? image : null);
             first ??= latest;
             var head = new SnapshotHead(at.Head.Generation + 1, at.Position, at.Revision.Value, copy.Version);
             if (isOwn && Saving.IsCompleted)
@@ -51,10 +53,9 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
     /// <returns>Where they differ; null if they do not, or if this copy has no image of that position.</returns>
     public async Task<string?> CompareAsync(LogCursor at, CancellationToken cancellationToken)
     {
-        var own = (first?.Position == at.Head.Position ? first : latest?.Position == at.Head.Position ? latest : null)?.Image;
+        var own = first?.Position == at.Head.Position ? first : latest?.Position == at.Head.Position ? latest : null;
         Forget();
-        var fingerprint = own is null ? null : JsonFingerprint.Of(own);
-        if (own is null || fingerprint == at.Head.Fingerprint)
+        if (own is null || own.Fingerprint == at.Head.Fingerprint)
             return null;
 
         // During a rollout, the writer's types may have other properties than these.
@@ -62,9 +63,9 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
             return null;
         var theirs = json.FingerprintOf(json.Load(content));
         status.NoteDropped(json.FindDropped(content));
-        return theirs == fingerprint || theirs == json.FingerprintOf(json.Load(own))
-            ? null
-            : JsonFingerprint.Difference(own, json.Reload(content));
+        if (theirs == own.Fingerprint)
+            return null;
+        return own.Image is null ? "The state differs" : JsonFingerprint.Difference(json.Reload(own.Image), json.Reload(content));
     }
 
     public void Forget() => (first, latest) = (null, null);
@@ -100,4 +101,6 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
     }
 
     private void WarnOfGrowth(Exception cause) => status.Warn("cannot store a snapshot, so its log keeps growing", cause);
+
+    private sealed record Taken(long Position, string Fingerprint, byte[]? Image);
 }

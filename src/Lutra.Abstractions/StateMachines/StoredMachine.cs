@@ -212,6 +212,9 @@ internal sealed class StoredMachine
     {
         var chunks = await ListAsync(keys, Do.GetPrefix($"{snapshots}{at.Head.Id}/")).ConfigureAwait(false);
         var content = Join(chunks.Select(chunk => chunk.Value));
+
+        // The caller may continue on this stack, which would keep the chunks alive while it loads the state.
+        chunks.Clear();
         return ChecksumOf(content) == at.Head.Sha256 && (uint)at.Head.StateBytes <= content.Length ? content : null;
     }
 
