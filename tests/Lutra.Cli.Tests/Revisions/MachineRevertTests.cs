@@ -80,7 +80,8 @@ public sealed class MachineRevertTests : IAsyncLifetime
 
     private async Task<int> AddAsync(int number)
     {
-        await using var sum = await node.Node.ReplicateAsync<Sum, int, int>(Prefix, new() { SnapshotAfter = Timeout.InfiniteTimeSpan });
+        var options = new StateMachineOptions { SnapshotAfter = Timeout.InfiniteTimeSpan, Timeout = TimeSpan.FromMinutes(3) };
+        await using var sum = await node.Node.ReplicateAsync<Sum, int, int>(Prefix, options);
         return await sum.SubmitAsync(number);
     }
 
