@@ -6,7 +6,7 @@ namespace Lutra.Node.Platform;
 
 /// <summary>
 /// A peer connection that does not use the thread pool. The thread that calls <see cref="Run"/> reads. The caller of <see cref="Send"/>
-/// writes as long as the kernel takes the bytes; a writer thread, started when first needed, waits for the rest.
+/// writes small buffers as long as the kernel takes the bytes; a writer thread, started when first needed, writes the rest.
 /// </summary>
 internal sealed class SocketConnection(PeerStream stream, string remote, IConnectionHandler handler) : IConnection
 {
@@ -14,6 +14,9 @@ internal sealed class SocketConnection(PeerStream stream, string remote, IConnec
 
     // Limits what the stream copies when the kernel's buffer is full.
     private const int WriteBytes = 64 * 1024;
+
+    // Encrypting and sending this much takes the caller longer than waking the writer thread.
+    private const int LargeBytes = 16 * 1024;
 
     private readonly object gate = new();
     private readonly Queue<ReadOnlyMemory<byte>> unsent = new();
@@ -142,7 +145,7 @@ internal sealed class SocketConnection(PeerStream stream, string remote, IConnec
         {
             if (mayWait)
                 stream.Flush();
-            else if (stream.HasUnsent)
+            else if (bytes.Length >= LargeBytes || stream.HasUnsent)
                 return false;
             if (writtenBytes == bytes.Length)
                 return true;

@@ -19,6 +19,9 @@ internal sealed class RecordingHandler : IConnectionHandler
     /// <summary>It was closed twice, or sent something after the end.</summary>
     public bool BrokeTheRules { get; private set; }
 
+    /// <summary>The thread that completed the last write.</summary>
+    public int SendingThread { get; private set; }
+
     public Task<IConnection> Opened => WasOpened.Task.WaitAsync(Patience);
 
     public Task<(CloseReason Reason, string Message)> Closed => WasClosed.Task.WaitAsync(Patience);
@@ -56,7 +59,7 @@ internal sealed class RecordingHandler : IConnectionHandler
     {
         BrokeTheRules |= WasClosed.Task.IsCompleted;
         lock (gate)
-            sentBytes += bytes;
+            (sentBytes, SendingThread) = (sentBytes + bytes, Environment.CurrentManagedThreadId);
         Check();
     }
 

@@ -48,6 +48,19 @@ public sealed class SocketNetworkTests : IDisposable
         Assert.Equal(back, dialled.TakeReceived());
     }
 
+    [Theory]
+    [InlineData(300, true)]
+    [InlineData(16 * 1024, false)]
+    public async Task The_caller_writes_only_small_buffers_itself(int sizeBytes, bool isWrittenByCaller)
+    {
+        network.Dial(Address, dialled);
+        var near = await dialled.Opened;
+        var caller = Environment.CurrentManagedThreadId;
+        near.Send(Pattern(sizeBytes));
+        await dialled.UntilSent(sizeBytes);
+        Assert.Equal(isWrittenByCaller, dialled.SendingThread == caller);
+    }
+
     [Fact]
     public async Task A_name_is_resolved_and_every_address_of_it_tried()
     {
