@@ -37,6 +37,7 @@ internal static class CoveragePoints
     public static readonly Mark ConfirmedBatchNotWhole = new(MarkClass.Rare);
     public static readonly Mark SpareCleared = new(MarkClass.Rare);
 
+    public static readonly Mark BlockReadAhead = new(MarkClass.Rare);
     public static readonly Mark CacheHeldByReaders = new(MarkClass.Rare);
     public static readonly Mark DeadSpaceFound = new(MarkClass.Rare);
     public static readonly Mark BlobWritten = new(MarkClass.Rare);

@@ -57,6 +57,8 @@ internal sealed class CommandApplier
 
     public IReadOnlyCollection<LeaseChange> TakeLeaseChanges() => leases.TakeChanges();
 
+    public LiveKey? FindRecent(ReadOnlyMemory<byte> key) => recent.TryGet(key.Span, out var live) ? live : null;
+
     public SalvageExecutor BeginSalvage(TableStore tables) => salvage = new SalvageExecutor(tables, keys, execution);
 
     /// <summary>Loads the state of the tables after somebody else has written them.</summary>

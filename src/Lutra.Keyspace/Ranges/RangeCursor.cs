@@ -53,6 +53,10 @@ internal sealed class RangeCursor : ResultCursor
 
     private bool ScansValues => sorted is null ? !range.KeysOnly && !IsFull : range.Sort == SortTarget.Value;
 
+    private ValuePart Part => range.KeysOnly || range.CountOnly ? ValuePart.Head : ValuePart.All;
+
+    public override CacheProbe? Probe() => IsSingleKey ? CacheProbes.OfKey(next.Span, at.Revision, Part) : null;
+
     public override void Read(TableView view, IKeySink sink, ref long budget, long memoryBytesMax)
     {
         if (IsSingleKey)
@@ -162,9 +166,6 @@ internal sealed class RangeCursor : ResultCursor
         return found is { IsTombstone: false } ? found : null;
     }
 
-    private KeyVersion? FindAt(TableView view, ReadOnlySpan<byte> tableKey, long revision)
-    {
-        var part = range.KeysOnly || range.CountOnly ? ValuePart.Head : ValuePart.All;
-        return view.TryGet(tableKey, (ulong)revision, part, out var version, out var bytes) ? KeyVersion.Read(version, bytes, part) : null;
-    }
+    private KeyVersion? FindAt(TableView view, ReadOnlySpan<byte> tableKey, long revision) =>
+        view.TryGet(tableKey, (ulong)revision, Part, out var version, out var bytes) ? KeyVersion.Read(version, bytes, Part) : null;
 }

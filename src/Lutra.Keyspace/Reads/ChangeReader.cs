@@ -54,6 +54,11 @@ public sealed class ChangeReader : IDisposable
     /// <remarks>Merges drop versions below the floor one by one, so a version that is still there may not be the previous one.</remarks>
     public WatchEvent Read(bool withPrevious) => Read(tables, Key.Span, Revision.Value, withPrevious && Revision.Value > floor);
 
+    /// <summary>Adds what the current change would read from the disk to a window; false if nothing.</summary>
+    /// <param name="ofPrevious">For its previous value instead of its own.</param>
+    internal bool TryAddTo(ReadWindow window, bool ofPrevious) =>
+        window.TryAdd(tables, Revision.Value, CacheProbes.OfKey(Key.Span, Revision.Value - (ofPrevious ? 1 : 0), ValuePart.All));
+
     public void Dispose() => cursor.Dispose();
 
     /// <summary>Copies the change of a key in a revision.</summary>

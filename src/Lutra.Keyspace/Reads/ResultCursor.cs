@@ -10,6 +10,9 @@ internal abstract class ResultCursor
     /// <summary>The most memory that it has held between two slices.</summary>
     public virtual long PeakBytes => 0;
 
+    /// <summary>Predicts the reads of the next slice; null if it cannot.</summary>
+    public virtual CacheProbe? Probe() => null;
+
     /// <summary>Continues until it is done, the sink refuses a key, or the budget is used up.</summary>
     /// <param name="view">Any view that still has the revision that is read.</param>
     /// <param name="budget">Reduced by the work that was done, as in <see cref="LiveKeyCursor.Budget"/>.</param>

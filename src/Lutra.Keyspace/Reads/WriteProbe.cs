@@ -82,7 +82,7 @@ internal static class WriteProbe
     }
 
     /// <returns>The lease of the key; 0 if none.</returns>
-    private static long ReadKey(TableView view, ReadOnlySpan<byte> key, bool withValue, long revision = long.MaxValue) =>
+    public static long ReadKey(TableView view, ReadOnlySpan<byte> key, bool withValue, long revision = long.MaxValue) =>
         view.TryGet([TableKeys.User, .. key], (ulong)revision, withValue ? ValuePart.All : ValuePart.Head, out var version, out var value)
             ? KeyVersion.Read(version, value, ValuePart.Head).Lease
             : 0;

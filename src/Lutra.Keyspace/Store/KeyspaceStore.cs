@@ -93,6 +93,8 @@ public sealed class KeyspaceStore : IDisposable
     /// <summary>Rises while an entry works through many keys. Thread-safe.</summary>
     internal long Progress => applier.Progress;
 
+    internal TableStore Tables => tables;
+
     public KeyspaceMeasures Measures { get; } = new();
 
     public (long Keys, long Leases) Counts => Volatile.Read(ref published).State is var now ? (now.Keys, now.Leases) : default;
@@ -185,6 +187,21 @@ public sealed class KeyspaceStore : IDisposable
         {
             throw new UnsupportedEntryException(entry.Position, exception);
         }
+    }
+
+    /// <summary>Finds the cold reads of the next entries, as far as one window reaches. Applier only, between two batches.</summary>
+    internal ReadWindow LookAhead(IEnumerable<Entry> entries)
+    {
+        var window = new ReadWindow();
+        using var view = tables.Pin();
+        foreach (var entry in entries.TakeWhile(_ => !window.IsFull))
+        {
+            foreach (var probe in ProbesOf(entry))
+                window.TryAdd(view, (long)entry.Index.Value, probe);
+            window.End = (long)entry.Index.Next.Value;
+        }
+
+        return window;
     }
 
     /// <summary>Like <see cref="TryPublish"/>, for a batch that was not spilled.</summary>
@@ -295,6 +312,21 @@ public sealed class KeyspaceStore : IDisposable
     }
 
     public void Dispose() => tables.Dispose();
+
+    private IEnumerable<CacheProbe> ProbesOf(in Entry entry)
+    {
+        try
+        {
+            return entry.Kind == EntryKind.Command
+                ? CacheProbes.Of(CommandCodec.DecodeWithBody(entry.Payload, verifiesValues: false).Command, applier.FindRecent)
+                : [];
+        }
+        catch (FormatException)
+        {
+            // Reported when the entries before it have been applied.
+            return [];
+        }
+    }
 
     private AppliedEntry? ApplyCommand(in Entry entry, bool wantResult)
     {

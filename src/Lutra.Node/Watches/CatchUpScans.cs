@@ -8,19 +8,30 @@ namespace Lutra.Node.Watches;
 /// that resume at about the same time soon share one scan; the other steps go round, so no group starves. Hub only.
 /// </summary>
 /// <param name="live">The group that has caught up.</param>
-internal sealed class CatchUpScans(KeyspaceStore keyspace, WatchTuning tuning, WatchGroup live)
+internal sealed class CatchUpScans(KeyspaceStore keyspace, WatchGroup live, Func<ChangePosition, WatchGroup> newGroup)
 {
+    private const int WindowStepsMax = 16;
+
     // The rearmost first.
     private readonly List<WatchGroup> groups = [];
     private int turn;
+    private bool wasRearmost;
+
+    // One group reads ahead at a time, and then steps first, so that windows do not evict each other.
+    private WatchGroup? reading;
 
     public bool IsEmpty => groups.Count == 0;
+
+    public bool CanStep => !IsEmpty && reading is not { IsWaiting: true };
+
+    /// <summary>A group is in its last window. The live one must wait for it, or under steady writes they would never meet.</summary>
+    public bool IsJoining => reading is not null && reading.WindowEnd >= live.Position.Revision;
 
     public void Add(Watcher watcher, ChangePosition from)
     {
         var at = groups.FindLastIndex(group => !from.IsBefore(group.Position));
         if (at < 0 || groups[at].Position != from)
-            groups.Insert(++at, new WatchGroup(tuning, from));
+            groups.Insert(++at, newGroup(from));
         groups[at].Add(watcher);
     }
 
@@ -29,16 +40,26 @@ internal sealed class CatchUpScans(KeyspaceStore keyspace, WatchTuning tuning, W
     {
         groups.ForEach(static group => group.Dissolve());
         groups.Clear();
+        reading = null;
     }
 
     public void Step(KeyspaceView view)
     {
-        if (groups.Count > 0)
-            Step(view, 0);
-        if (groups.Count == 0)
+        if (reading is { IsWaiting: false } loaded)
+        {
+            reading = null;
+            for (var left = WindowStepsMax; left > 0 && loaded.Position.Revision < loaded.WindowEnd && groups.Contains(loaded); left--)
+                Step(view, groups.IndexOf(loaded));
             return;
-        turn = turn > 0 && turn <= groups.Count ? turn - 1 : groups.Count - 1;
-        Step(view, turn);
+        }
+
+        for (var steps = 0; steps < 2 && reading is null && !IsEmpty; steps++)
+        {
+            wasRearmost = !wasRearmost;
+            if (!wasRearmost)
+                turn = turn > 0 && turn <= groups.Count ? turn - 1 : groups.Count - 1;
+            Step(view, wasRearmost ? 0 : turn);
+        }
     }
 
     private void Step(KeyspaceView view, int at)
@@ -56,6 +77,8 @@ internal sealed class CatchUpScans(KeyspaceStore keyspace, WatchTuning tuning, W
             group.Dissolve(failure);
         }
 
+        if (group.IsWaiting)
+            reading = group;
         if (group.Count > 0 && group.Position.IsBefore(ahead.Position))
             return;
         CoveragePoints.WatchScansMerged.HitIf(group.Count > 0 && ahead != live);

@@ -1,4 +1,5 @@
 using Lutra.Keyspace;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Watches;
 
@@ -6,7 +7,8 @@ namespace Lutra.Node.Watches;
 /// Watches that are served by one scan of the changes. Between steps it pins nothing, but holds the history from its position on, so that a
 /// compaction does not end watches that only wait for the scan. Hub only.
 /// </summary>
-internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
+/// <param name="wake">Called when the group no longer <see cref="IsWaiting"/>.</param>
+internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position, ReadAhead ahead, Action wake)
 {
     // Queueing a batch takes about as long as this many matches.
     private const int DeliveryMatches = 16;
@@ -15,11 +17,18 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
     private readonly List<Watcher> found = [];
     private readonly List<Watcher> touched = [];
     private HistoryHold? history;
+    private ReadWindow window = new();
 
     /// <summary>The first change that was not scanned. It lies within a revision only if that has more changes than a step scans.</summary>
     public ChangePosition Position { get; set; } = position;
 
     public int Count => members.Count;
+
+    /// <summary>Cold values of its next changes are being loaded. It must not step meanwhile.</summary>
+    public bool IsWaiting => window.IsLoading;
+
+    /// <summary>The first revision for which it has not read ahead.</summary>
+    public long WindowEnd => window.End;
 
     /// <summary>The batches that it has queued for watches so far.</summary>
     public long Deliveries { get; private set; }
@@ -68,6 +77,7 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
     /// <param name="failure">What their readers get instead of further events; null if nothing failed.</param>
     public void Dissolve(Exception? failure = null)
     {
+        window = new ReadWindow();
         foreach (var watcher in members.ToArray())
         {
             Remove(watcher);
@@ -90,6 +100,8 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
         var isLarge = Position.Sub > 0 || Position.Revision == end.Revision;
         if (!isLarge)
         {
+            if (IsBeyondWindow(Position.Revision) && TryReadAhead(view, floor, end.Revision, leaveBehind))
+                return;
             isLarge = Collect(view, floor, end.Revision);
             ShareWithTwins();
             Deliver();
@@ -116,6 +128,48 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
         history = null;
     }
 
+    private bool IsBeyondWindow(long revision) => revision >= window.End && ahead.IsNeeded;
+
+    /// <summary>True if the group must wait. Watches that fill a whole window are left behind instead, if that is allowed.</summary>
+    private bool TryReadAhead(KeyspaceView view, long floor, long endRevision, Action<Watcher, ChangePosition>? leaveBehind)
+    {
+        HashSet<WatchInterest> cold = [];
+        LookAhead(view, floor, endRevision, cold);
+        if (leaveBehind is null || !window.IsFull)
+            return ahead.TryLoad(window, wake);
+        window.Probes.Clear();
+        foreach (var watcher in members.Where(watcher => cold.Contains(watcher.Interest)).ToArray())
+        {
+            Remove(watcher);
+            leaveBehind(watcher, Position);
+        }
+
+        return false;
+    }
+
+    /// <summary>Fills a new window, with about the effort of one step.</summary>
+    /// <param name="cold">Gets the interests that need the disk.</param>
+    private void LookAhead(KeyspaceView view, long floor, long endRevision, HashSet<WatchInterest> cold)
+    {
+        window = new ReadWindow();
+        using var changes = view.ChangesFrom(Position, floor);
+        for (var (scanned, matches) = (0, 0); scanned < tuning.StepChanges && matches < tuning.StepMatches; scanned++, changes.Next())
+        {
+            if (changes.Position.Revision >= endRevision || (window.IsFull && changes.Position.Sub == 0))
+                break;
+            members.Find(changes.Key.Span, found);
+            if (found.Count > 0 && changes.TryAddTo(window, ofPrevious: false))
+                cold.UnionWith(found.Select(static watcher => watcher.Interest));
+            matches += found.Count;
+            found.RemoveAll(static watcher => !watcher.WantsPrevious);
+            if (found.Count > 0 && changes.TryAddTo(window, ofPrevious: true))
+                cold.UnionWith(found.Select(static watcher => watcher.Interest));
+            found.Clear();
+        }
+
+        window.End = Math.Max(Position.Revision + 1, Math.Min(changes.Position.Revision, endRevision));
+    }
+
     /// <summary>Collects the events of whole revisions. True if it stopped at a large one.</summary>
     private bool Collect(KeyspaceView view, long floor, long endRevision)
     {
@@ -124,6 +178,8 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position)
         while (changes.Position.Revision is var revision && revision < endRevision
             && work.Changes < tuning.StepChanges && work.Bytes < tuning.StepBytes && work.Matches < tuning.StepMatches)
         {
+            if (work.Changes > 0 && IsBeyondWindow(revision))
+                break;
             for (; changes.Revision.Value == revision; changes.Next(), work.Changes++)
             {
                 if (changes.Position.Sub >= tuning.StepChanges || work.Bytes > tuning.RevisionBytesMax || work.Matches > 4L * tuning.StepMatches)

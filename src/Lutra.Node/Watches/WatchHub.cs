@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Storage.Scheduling;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Watches;
 
@@ -40,9 +41,12 @@ internal sealed class WatchHub : IStage
     public WatchHub(KeyspaceStore keyspace, IScheduler scheduler, int watchesMax, WatchTuning tuning)
     {
         (this.keyspace, this.scheduler, limit, Tuning) = (keyspace, scheduler, new WatchLimit(watchesMax), tuning);
-        live = new WatchGroup(tuning, default);
-        behind = new CatchUpScans(keyspace, tuning, live);
+        var ahead = new ReadAhead(keyspace.Tables, scheduler.Ready);
+        live = NewGroup(default);
+        behind = new CatchUpScans(keyspace, live, NewGroup);
         RecentParts = new RecentParts(tuning.RecentPartsBytes);
+
+        WatchGroup NewGroup(ChangePosition from) => new(tuning, from, ahead, () => scheduler.Ready(this));
     }
 
     public WatchTuning Tuning { get; }
@@ -70,6 +74,8 @@ internal sealed class WatchHub : IStage
 
     /// <summary>Open watches that are slow or have not caught up.</summary>
     public int Behind => Math.Max(0, Count - live.Count);
+
+    private bool MayStepLive => !isPaused && !live.IsWaiting && !behind.IsJoining;
 
     /// <summary>Watches that have caught up were given everything up to this revision; 0 if the hub serves another history.</summary>
     public long DispatchedFor(Watcher watcher) => Volatile.Read(ref clearedAt) == watcher.ClearedAt ? Volatile.Read(ref dispatched) : 0;
@@ -165,7 +171,7 @@ internal sealed class WatchHub : IStage
             live.Position = end;
         for (var left = Math.Max(NotifiedPerStepMin, notified.Count / 2); left > 0 && notified.TryDequeue(out var watcher); left--)
             Place(watcher);
-        if (!isPaused)
+        if (MayStepLive)
             StepLive(view, end);
         Volatile.Write(ref dispatched, live.Position.Revision - 1);
         behind.Step(view);
@@ -173,7 +179,7 @@ internal sealed class WatchHub : IStage
         AnnounceCompaction();
         if (!RecentParts.IsEmpty && Behind == 0)
             RecentParts.Clear();
-        return (live.Position.IsBefore(end) && !isPaused) || !behind.IsEmpty || !notified.IsEmpty;
+        return (live.Position.IsBefore(end) && MayStepLive) || behind.CanStep || !notified.IsEmpty;
     }
 
     /// <summary>The node stops: ends all watches.</summary>
@@ -194,7 +200,7 @@ internal sealed class WatchHub : IStage
     private void StepLive(KeyspaceView view, ChangePosition end)
     {
         var before = live.Deliveries;
-        for (var left = LiveStepsMax; left > 0 && live.Position.IsBefore(end); left--)
+        for (var left = LiveStepsMax; left > 0 && live.Position.IsBefore(end) && !live.IsWaiting; left--)
             live.Step(view, end, behind.Add);
         var pauseMillis = Math.Min((live.Deliveries - before) / Tuning.DeliveriesPerMilli, Tuning.PauseMillisMax);
         if (pauseMillis == 0 || live.Position.IsBefore(end))

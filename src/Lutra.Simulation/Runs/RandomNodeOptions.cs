@@ -91,6 +91,9 @@ internal static class RandomNodeOptions
         tuning = tuning with { Tables = tuning.Tables with { InlineValueBytesMax = inlineBytesMax, SmallBlobTablesMax = smallTablesMax } };
         // So small that a few watches are left behind by the live scan.
         tuning = tuning with { Watches = tuning.Watches with { StepMatches = 16 * tuning.Watches.StepChanges } };
+        // Simulated reads take no time, so a quarter of the clusters count every read as slow.
+        if (heartbeat % 4 == 0)
+            tuning = tuning with { Tables = tuning.Tables with { SlowRead = TimeSpan.Zero } };
         return drawn with { Tuning = tuning };
     }
 

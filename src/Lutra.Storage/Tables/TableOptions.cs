@@ -21,4 +21,10 @@ public sealed record TableOptions(
 
     /// <summary>The number of small blob tables above which some are merged. Each costs an open file.</summary>
     internal int SmallBlobTablesMax { get; init; } = 200;
+
+    /// <summary>Blocks are read ahead while a miss of the cache takes this long on average. Zero: always.</summary>
+    internal TimeSpan SlowRead { get; init; } = TimeSpan.FromMicroseconds(100);
+
+    /// <summary>Measures these misses. Null: nothing is read ahead.</summary>
+    internal TimeProvider? Time { get; init; }
 }

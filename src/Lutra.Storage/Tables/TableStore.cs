@@ -59,7 +59,8 @@ public sealed class TableStore : IDisposable
     internal static TableStore Open(
         IFiles files, IScheduler scheduler, TableOptions options, IMergeRule rule, TableEvents events, Manifest manifest, bool salvages)
     {
-        var cache = new BlockCache(options.BlockCacheBytes);
+        var latency = options.Time is { } time ? new ReadLatency(time, options.SlowRead) : null;
+        var cache = new BlockCache(options.BlockCacheBytes) { Latency = latency };
         var retired = new ConcurrentQueue<Table>();
         TableMaintenance? maintenance = null;
 
@@ -166,6 +167,8 @@ public sealed class TableStore : IDisposable
         get => maintenance.Logged;
         set => maintenance.Logged = value;
     }
+
+    internal BlockCache Cache => cache;
 
     /// <summary>Another state is being installed, so no entry may be put.</summary>
     internal bool IsInstalling => current.IsInstalling;

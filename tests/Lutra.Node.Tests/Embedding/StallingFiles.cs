@@ -5,6 +5,9 @@ namespace Lutra.Node.Tests.Embedding;
 /// <summary>A directory whose submitted writes block their thread while <paramref name="running"/> is not set.</summary>
 internal sealed class StallingFiles(IFiles files, ManualResetEventSlim running) : IFiles
 {
+    /// <summary>Wraps the files that are opened.</summary>
+    public Func<IFile, IFile> Opening { get; init; } = file => file;
+
     public string Location => files.Location;
 
     public DiskRoom Room => files.Room;
@@ -19,7 +22,7 @@ internal sealed class StallingFiles(IFiles files, ManualResetEventSlim running) 
 
     public IFile Create(string path) => files.Create(path);
 
-    public IFile Open(string path, bool writable) => files.Open(path, writable);
+    public IFile Open(string path, bool writable) => Opening(files.Open(path, writable));
 
     public void Rename(string from, string to) => files.Rename(from, to);
 

@@ -26,6 +26,9 @@ internal sealed class WriteHandler(NodeLoop loop, NodeClock clock, LutraNodeOpti
     /// <summary>Writes that wait for space may fill the <see cref="WriteWindow"/>, so deletions bypass it meanwhile.</summary>
     public bool AwaitsSpace => loop.Replica is { Requests.AwaitsSpace: true };
 
+    /// <summary>Whether <see cref="Write"/> runs a <see cref="WriteProbe"/> on the calling thread.</summary>
+    public bool ChecksKeys => loop.Replica is { Storage.CanBeRepaired: false };
+
     /// <summary>The result is certain unless it is "outcome unknown". Cancelling the waiting does not cancel the write.</summary>
     public ValueTask<OperationResult> Write(Command command, WriteOptions write, in Caller caller)
     {

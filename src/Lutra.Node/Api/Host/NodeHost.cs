@@ -202,6 +202,9 @@ internal sealed class NodeHost : IDisposable
     /// <summary>The state that readers see now.</summary>
     public KeyspaceView Pin() => Keyspace.Pin();
 
+    /// <summary>Loads cold blocks for requests; null while reads are fast.</summary>
+    public ReadAhead? ColdReads => loop.Replica?.State.RequestReads is { IsNeeded: true } ahead ? ahead : null;
+
     public ValueTask UpToDateAsync(CancellationToken cancellationToken) => Reads.UpToDate().WaitAsync(cancellationToken);
 
     /// <summary>Runs a function on the node's loop and returns its result.</summary>

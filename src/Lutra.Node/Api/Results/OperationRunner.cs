@@ -2,6 +2,7 @@ using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Admission;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Api;
 
@@ -33,6 +34,7 @@ internal static class OperationRunner
     public static ValueTask<OperationResult> WriteAsync(
         NodeHost host, Caller caller, OperationRequest request, CancellationToken cancellationToken) =>
         ReturnsKeys(request.Operation) || WriteWindow.Limits(request.Client, request.Operation) || AwaitsLevel(host, request.Operation)
+            || ColdChecksOf(host, request) is not null
             ? CollectAsync(host, caller, request, cancellationToken)
             : ProposeAsync(host, caller, request).WaitAsync(cancellationToken);
 
@@ -41,6 +43,10 @@ internal static class OperationRunner
         (host.Options.RequestSizeBytesMax > LutraLimits.RequestSizeBytesMax || host.Options.OperationsMax > KeyspaceLimits.OperationsMax)
         && (host.Standing is null || host.Keyspace.FeatureLevel == 0)
         && (OperationRules.Check(operation) is not null || WriteWindow.SizeOf(operation) > LutraLimits.RequestSizeBytesMax);
+
+    // A single member reads the keys of a write before it accepts it. Writes of the embedding program must keep their order.
+    private static ReadAhead? ColdChecksOf(NodeHost host, in OperationRequest request) =>
+        host.ColdReads is { } ahead && host.Writes.ChecksKeys && WriteWindow.Limits(request.Client) ? ahead : null;
 
     private static bool ReturnsKeys(Operation operation) => operation switch
     {
@@ -71,7 +77,7 @@ internal static class OperationRunner
         if (host.Following.IsReadOnly)
             await host.Following.ConfirmReadAsync(request.Read.Consistency, cancellationToken).ConfigureAwait(false);
         var keyspace = host.Keyspace;
-        var reader = new ResultReader(keyspace.Hold(), host.Damage, request.Client);
+        var reader = new ResultReader(keyspace.Hold(), host.Damage, request.Client, host.ColdReads);
         try
         {
             var state = host.Damage.Read(
@@ -96,9 +102,11 @@ internal static class OperationRunner
             await host.UpToDateAsync(cancellationToken).ConfigureAwait(false);
         if (AwaitsLevel(host, request.Operation))
             await host.Writes.WaitForFeatureLevelAsync(1, cancellationToken).ConfigureAwait(false);
+        if (ColdChecksOf(host, request) is { } ahead && OperationRules.Check(request.Operation, host.Options.OperationsMax) is null)
+            await ahead.LoadAsync(CacheProbes.Of(new WriteCommand(request.Operation), static _ => null)).ConfigureAwait(false);
 
         // Held before the write, because the next entry may compact what it returns.
-        var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, request.Client);
+        var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, request.Client, host.ColdReads);
         try
         {
             var bypassesWindow = host.Writes.AwaitsSpace && !Growth.Needs(new WriteCommand(request.Operation));

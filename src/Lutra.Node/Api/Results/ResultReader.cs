@@ -9,7 +9,8 @@ namespace Lutra.Node.Api;
 /// The result of one request, whose keys (<see cref="DeferredKeys"/>) are read in slices on the account of its client. Every API reads keys
 /// this way. Not thread-safe.
 /// </summary>
-internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, ClientAccount client) : IDisposable
+/// <param name="ahead">Null to read cold blocks on the calling thread.</param>
+internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, ClientAccount client, ReadAhead? ahead = null) : IDisposable
 {
     // The factor by which the reservation for sorting and collecting grows.
     private const int WorkGrowth = 16;
@@ -36,15 +37,10 @@ internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, 
     }
 
     /// <summary>Reads one slice.</summary>
-    public ValueTask ReadSliceAsync(ResultCursor cursor, IKeySink sink, CancellationToken cancellationToken)
-    {
-        if (cancellationToken.IsCancellationRequested)
-            return ValueTask.FromCanceled(cancellationToken);
-        if (budget <= 0 || (cursor is not RangeCursor { IsSingleKey: true } && client.Accounts.Slices.IsFull))
-            return ReadInTurnAsync(cursor, sink, cancellationToken);
-        Read(cursor, sink);
-        return ValueTask.CompletedTask;
-    }
+    public ValueTask ReadSliceAsync(ResultCursor cursor, IKeySink sink, CancellationToken cancellationToken) =>
+        ahead is not null && cursor.Probe() is { } probe
+            ? LoadAndReadAsync(probe, cursor, sink, cancellationToken)
+            : ReadNowOrInTurnAsync(cursor, sink, cancellationToken);
 
     /// <summary>Reads to the end, into a sink that refuses no key.</summary>
     public async ValueTask ReadAllAsync(ResultCursor cursor, IKeySink sink, CancellationToken cancellationToken)
@@ -97,6 +93,22 @@ internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, 
         foreach (var inner in transaction.Results)
             results.Add(await CollectAsync(inner, bytesMax, receiver, cancellationToken).ConfigureAwait(false));
         return transaction with { Results = results.MoveToImmutable() };
+    }
+
+    private async ValueTask LoadAndReadAsync(CacheProbe probe, ResultCursor cursor, IKeySink sink, CancellationToken cancellationToken)
+    {
+        await ahead!.LoadAsync([probe]).ConfigureAwait(false);
+        await ReadNowOrInTurnAsync(cursor, sink, cancellationToken).ConfigureAwait(false);
+    }
+
+    private ValueTask ReadNowOrInTurnAsync(ResultCursor cursor, IKeySink sink, CancellationToken cancellationToken)
+    {
+        if (cancellationToken.IsCancellationRequested)
+            return ValueTask.FromCanceled(cancellationToken);
+        if (budget <= 0 || (cursor is not RangeCursor { IsSingleKey: true } && client.Accounts.Slices.IsFull))
+            return ReadInTurnAsync(cursor, sink, cancellationToken);
+        Read(cursor, sink);
+        return ValueTask.CompletedTask;
     }
 
     private async ValueTask ReadInTurnAsync(ResultCursor cursor, IKeySink sink, CancellationToken cancellationToken)

@@ -10,17 +10,20 @@ namespace Lutra.Node.Apply;
 
 /// <summary>
 /// Applies committed entries to the keyspace in log order and completes the writes of this node's clients. Each batch becomes visible at
-/// once. A large entry takes many steps. Pauses while the tables need to flush.
+/// once. A large entry takes many steps. Pauses while the tables need to flush, and while cold blocks are read ahead.
 /// </summary>
 internal sealed class Applier(
     KeyspaceStore keyspace, TableStore tables, PendingWrites pending, ulong origin, NodeMetrics measures, ApplierEvents events) : IStage
 {
     private const int BatchEntriesMax = 256;
+    private const int LookAheadEntriesMax = 1024;
 
     private readonly Lock gate = new();
     private readonly Queue<IApplyWork> queue = new();
     private readonly List<AppliedEntry> toAnswer = [];
     private readonly List<ClientWrite> ended = [];
+    private readonly ReadAhead ahead = new(tables, events.Wake);
+    private ReadWindow window = new();
     private Term lastTerm = keyspace.Applied.Term;
     private long backlogBytes;
     private long steps;
@@ -55,7 +58,7 @@ internal sealed class Applier(
     public bool Step()
     {
         CoveragePoints.ApplierPaused.HitIf(!tables.HasRoom);
-        if (!tables.HasRoom || Peek() is not { } work)
+        if (!tables.HasRoom || window.IsLoading || Peek() is not { } work)
             return false;
         return work switch
         {
@@ -68,6 +71,8 @@ internal sealed class Applier(
     private bool ApplySome(EntriesToApply work)
     {
         Volatile.Write(ref steps, steps + 1);
+        if (batchBegan is null && IsBeyondWindow(work) && TryReadAhead())
+            return false;
         batchBegan ??= measures.Apply.Start();
         while (!isBatchComplete)
         {
@@ -76,7 +81,7 @@ internal sealed class Applier(
             work.Done++;
             // A batch has one term: the writes of an earlier one must be answered before the remaining ones are declared lost.
             isBatchComplete = ++batchEntries == BatchEntriesMax || tables.IsBatchFull
-                || work.Done == work.Entries.Count || work.Entries[work.Done].Term != lastTerm;
+                || work.Done == work.Entries.Count || work.Entries[work.Done].Term != lastTerm || IsBeyondWindow(work);
         }
 
         // Before publishing, so that a reader who sees the new users also finds the matching tokens.
@@ -89,6 +94,19 @@ internal sealed class Applier(
         (batchBegan, batchEntries, isBatchComplete) = (null, 0, false);
         Published(work);
         return true;
+    }
+
+    private bool IsBeyondWindow(EntriesToApply work) => ahead.IsNeeded && (long)work.Entries[work.Done].Index.Value >= window.End;
+
+    private bool TryReadAhead()
+    {
+        EntriesToApply[] waiting;
+        lock (gate)
+            waiting = [.. queue.Take(LookAheadEntriesMax).OfType<EntriesToApply>()];
+        window = keyspace.LookAhead(waiting.SelectMany(static work => work.Entries.Skip(work.Done)).Take(LookAheadEntriesMax));
+
+        // A single read overlaps with nothing.
+        return window.Probes.Count > 1 && ahead.TryLoad(window, () => events.Wake(this));
     }
 
     private void Published(EntriesToApply work)

@@ -19,7 +19,8 @@ internal sealed class ReplicaStorage : IDisposable
     {
         var tuning = options.Tuning;
         var rule = new KeyspaceMergeRule();
-        Tables = TableStore.Open(context.Files, context.Scheduler, tuning.TablesOf(options), rule, tableEvents);
+        var tableOptions = tuning.TablesOf(options) with { Time = context.Clock.Time };
+        Tables = TableStore.Open(context.Files, context.Scheduler, tableOptions, rule, tableEvents);
         Tables.Logged = Tables.Durable.Index;
         Keyspace = KeyspaceStore.Open(Tables, rule, tuning.CountBucketKeys, tuning.RecentKeys);
         Keyspace.ClusterStartMillis = identity.ClusterStartMillis;

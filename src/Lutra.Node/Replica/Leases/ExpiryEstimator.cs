@@ -18,6 +18,8 @@ internal sealed class ExpiryEstimator(KeyspaceStore keyspace, IScheduler schedul
     // Leases must also expire while this node's disk hangs.
     private const int TimeoutMillis = 5000;
 
+    private readonly ReadAhead ahead = new(keyspace.Tables, scheduler.Ready);
+    private ReadWindow window = new();
     private volatile Batch? current;
 
     public string Name => "expiry estimator";
@@ -43,7 +45,9 @@ internal sealed class ExpiryEstimator(KeyspaceStore keyspace, IScheduler schedul
 
     public bool Step()
     {
-        if (current is not { IsComplete: false } batch)
+        if (window.IsLoading || current is not { IsComplete: false } batch)
+            return false;
+        if (ahead.IsNeeded && !batch.IsReadAhead && TryReadAhead(batch))
             return false;
         using var history = keyspace.Hold();
         for (var spent = 0L; spent < costMax && !batch.IsComplete;)
@@ -56,6 +60,13 @@ internal sealed class ExpiryEstimator(KeyspaceStore keyspace, IScheduler schedul
         if (batch.IsComplete)
             completed();
         return !batch.IsComplete;
+    }
+
+    private bool TryReadAhead(Batch batch)
+    {
+        batch.IsReadAhead = true;
+        window = ahead.WindowOf(batch.Remaining.Select(static lease => CacheProbes.OfRevocation(lease.Number)));
+        return ahead.TryLoad(window, () => scheduler.Ready(this));
     }
 
     private long CostOf(long lease, HistoryHold history)
@@ -99,6 +110,10 @@ internal sealed class ExpiryEstimator(KeyspaceStore keyspace, IScheduler schedul
         public long DeadlineMillis => deadlineMillis;
 
         public bool IsComplete => done == leases.Count;
+
+        public bool IsReadAhead { get; set; }
+
+        public IEnumerable<ExpiredLease> Remaining => leases.Skip(done);
 
         public long Next => leases[done].Number;
 

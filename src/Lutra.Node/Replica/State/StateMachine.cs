@@ -45,6 +45,7 @@ internal sealed class StateMachine
         Tokens = new SimpleTokens(
             () => clock.NowMillis, options.TokenTtlSeconds * 1000L, clock.WallMillis - clock.NowMillis, context.Identity.Origin);
         Watches = new WatchHub(keyspace, scheduler, options.WatchesMax, tuning.Watches);
+        RequestReads = new ReadAhead(tables, scheduler.Ready, Math.Max(ReadAhead.ReadersDefault, Environment.ProcessorCount));
         applier = new Applier(keyspace, storage.Tables, Pending, context.Identity.Origin, context.Metrics, new ApplierEvents(
             scheduler.Ready,
             upTo => context.OnLoopNow(() => Applied(upTo)),
@@ -56,6 +57,9 @@ internal sealed class StateMachine
     }
 
     public Lessor Leases { get; }
+
+    /// <summary>For requests of clients, which must not take the readers of the applier or the watches. Thread-safe.</summary>
+    public ReadAhead RequestReads { get; }
 
     public ApplyWatchdog Watchdog { get; }
 
@@ -114,7 +118,11 @@ internal sealed class StateMachine
         Watchdog.Tick(hasWork: BacklogBytes > 0, applier.Progress);
     }
 
-    public void Stop() => Watches.End();
+    public void Stop()
+    {
+        Watches.End();
+        RequestReads.Stop();
+    }
 
     private void Applied(LogIndex upTo)
     {

@@ -145,17 +145,18 @@ internal sealed class Table
 
     public int ReadRaw(Span<byte> target, long offset) => file?.Read(target, offset) ?? 0;
 
+    /// <summary>False if the bounds or the filter rule out such a version.</summary>
+    public bool MayHave(ReadOnlySpan<byte> key, ulong hash, ulong versionMax) =>
+        key.SequenceCompareTo(Record.SmallestKey.Span) >= 0 && key.SequenceCompareTo(Record.LargestKey.Span) <= 0
+        && Record.Lowest?.AreAllAbove(key, versionMax) != true && MayContain(hash);
+
     /// <summary>The newest version at or below <paramref name="versionMax"/>.</summary>
     /// <param name="hash">The <see cref="KeyHash"/> of <paramref name="key"/>.</param>
     /// <param name="part">How much is needed of a large value.</param>
     public bool TryGet(ReadOnlySpan<byte> key, ulong hash, ulong versionMax, ValuePart part, out StoredEntry found)
     {
         found = default;
-        if (key.SequenceCompareTo(Record.SmallestKey.Span) < 0 || key.SequenceCompareTo(Record.LargestKey.Span) > 0)
-            return false;
-        if (Record.Lowest?.AreAllAbove(key, versionMax) == true)
-            return false;
-        if (!MayContain(hash) || !Newest.TryGet(key, ulong.MaxValue, part, out found))
+        if (!MayHave(key, hash, versionMax) || !Newest.TryGet(key, ulong.MaxValue, part, out found))
             return false;
         return found.Version <= versionMax || TryGetOlder(key, versionMax, part, out found);
     }
@@ -194,17 +195,23 @@ internal sealed class Table
     /// the view.
     /// </summary>
     /// <param name="keeps">Whether to add it to the cache.</param>
-    public Block ReadChild(BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion, bool keeps = true)
+    public Block ReadChild(BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion, bool keeps = true) =>
+        FindCached(handle) ?? ReadIntoCache(handle, lastKey, lastVersion, keeps) ?? Expect(Read(handle), handle, lastKey, lastVersion);
+
+    public Block? FindCached(BlockHandle handle) => cache.Find(Record.Number, handle.Offset);
+
+    /// <summary>Reads a block into memory of the cache; null if that has no room.</summary>
+    public Block? ReadIntoCache(BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion, bool keeps)
     {
-        if (cache.Find(Record.Number, handle.Offset) is { } cached)
-            return cached;
         CheckPlace(handle, BlockBytesMax);
         if (cache.TryRent(handle.LengthBytes) is not { } buffer)
-            return Expect(Read(handle), handle, lastKey, lastVersion);
+            return null;
         Block block;
         try
         {
+            var began = cache.Latency?.Start() ?? 0;
             ReadInto(buffer.GetSpan(), handle);
+            cache.Latency?.Stop(began, handle.LengthBytes);
             block = Expect(Block.Parse(buffer, Path, handle.Offset), handle, lastKey, lastVersion);
         }
         catch
@@ -218,7 +225,7 @@ internal sealed class Table
         return block;
     }
 
-    /// <summary>The same for a scan. The result is valid until its memory is returned.</summary>
+    /// <summary>Reads a block for a scan. The result is valid until its memory is returned.</summary>
     public Block ReadChild(BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion, ScanMemory scan)
     {
         CheckPlace(handle, BlockBytesMax);

@@ -69,7 +69,7 @@ internal sealed class TableTree(Table table, TreeRoot start)
             {
                 if (!lastKey.SequenceEqual(key))
                     return false;
-                if (part == ValuePart.None || (part == ValuePart.Head && !HeadOf(block, child).IsEmpty))
+                if (IsInIndex(part, block, child))
                 {
                     found = new StoredEntry(block.Version(child), HeadOf(block, child));
                     return true;
@@ -82,6 +82,22 @@ internal sealed class TableTree(Table table, TreeRoot start)
             return false;
         found = new StoredEntry(block.Version(entry), block.Value(entry), block.IsReference(entry));
         return true;
+    }
+
+    /// <summary>The first block that <see cref="TryGet"/> would not find in the cache.</summary>
+    public ColdBlock? FindCold(ReadOnlySpan<byte> key, ulong versionMax, ValuePart part)
+    {
+        var block = Root();
+        for (var level = 0; level < IndexLevels && block.FirstFrom(key, versionMax) is var child && child < block.Count; level++)
+        {
+            var handle = Handle(block, child);
+            if (level == IndexLevels - 1 && handle.IsLarge && (!block.Key(child).SequenceEqual(key) || IsInIndex(part, block, child)))
+                break;
+            if (table.FindCached(handle) is not { } cached)
+                return new ColdBlock(table, handle, block, child);
+            block = cached;
+        }
+        return null;
     }
 
     /// <inheritdoc cref="Table.FindBlockAt"/>
@@ -109,6 +125,9 @@ internal sealed class TableTree(Table table, TreeRoot start)
     }
 
     public DamagedFileException Damaged(string reason) => new(table.Path, start.Block.Offset, reason);
+
+    private static bool IsInIndex(ValuePart part, Block index, int entry) =>
+        part == ValuePart.None || (part == ValuePart.Head && !HeadOf(index, entry).IsEmpty);
 
     private Block? FindLowestIndex(ReadOnlySpan<byte> key, ulong version, ScanMemory? scan)
     {

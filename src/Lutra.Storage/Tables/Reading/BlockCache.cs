@@ -34,6 +34,11 @@ internal sealed class BlockCache(long capacityBytes)
         memory.FreeUnused();
     }
 
+    public long CapacityBytes => capacityBytes;
+
+    /// <summary>Null if misses are not measured.</summary>
+    public ReadLatency? Latency { get; init; }
+
     /// <summary>Includes evicted blocks that readers may still hold.</summary>
     public long UsedBytes => memory.UsedBytes;
 

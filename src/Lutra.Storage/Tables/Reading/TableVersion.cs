@@ -87,13 +87,8 @@ internal sealed class TableVersion
     public bool TryGet(
         ReadOnlySpan<byte> key, ulong versionMax, uint visible, out ulong version, out ReadOnlyMemory<byte> value, ValuePart part)
     {
-        if (Active.TryGet(key, versionMax, visible, out version, out value))
+        if (IsInMemtable(key, versionMax, visible, out version, out value))
             return true;
-        foreach (var memtable in readableWaiting)
-        {
-            if (memtable.TryGet(key, versionMax, uint.MaxValue, out version, out value))
-                return true;
-        }
         if (Tables.Length == 0)
             return false;
         var hash = KeyHash.Of(key);
@@ -103,6 +98,18 @@ internal sealed class TableVersion
                 continue;
             (version, value) = (found.Version, found.Resolve(key, Blobs, part));
             return true;
+        }
+        return false;
+    }
+
+    public bool IsInMemtable(ReadOnlySpan<byte> key, ulong versionMax, uint visible, out ulong version, out ReadOnlyMemory<byte> value)
+    {
+        if (Active.TryGet(key, versionMax, visible, out version, out value))
+            return true;
+        foreach (var memtable in readableWaiting)
+        {
+            if (memtable.TryGet(key, versionMax, uint.MaxValue, out version, out value))
+                return true;
         }
         return false;
     }

@@ -48,6 +48,13 @@ public sealed class TableView : IDisposable
     public bool TryGetVersion(ReadOnlySpan<byte> key, ulong versionMax, out ulong version) =>
         Held.TryGet(key, versionMax, visible, out version, out _, ValuePart.None);
 
+    /// <summary>The first block that a lookup would not find in the cache. Reads only filters and roots, once for each table.</summary>
+    internal ColdBlock? FindCold(ReadOnlySpan<byte> key, ulong versionMax, ValuePart part) =>
+        Held.IsInMemtable(key, versionMax, visible, out _, out _) ? null : ColdBlock.OfKey(Held, key, versionMax, part);
+
+    /// <summary>The same for a cursor that seeks the key.</summary>
+    internal ColdBlock? FindColdFrom(ReadOnlySpan<byte> key) => ColdBlock.OfSeek(Held, key);
+
     /// <inheritdoc cref="TableVersion.FindReference"/>
     internal int? FindReference(ReadOnlySpan<byte> blobKey, ulong version) => Held.FindReference(blobKey, version);
 

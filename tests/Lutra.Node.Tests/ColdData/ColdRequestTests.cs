@@ -1,0 +1,102 @@
+using Lutra.Keyspace;
+using Lutra.Keyspace.Auth;
+using Lutra.Node.Platform;
+using Lutra.Node.Tests.Embedding;
+using Lutra.Storage.Files;
+using Lutra.Storage.Tables;
+using static Lutra.Node.Tests.ColdData.ColdStore;
+
+namespace Lutra.Node.Tests.ColdData;
+
+public sealed class ColdRequestTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Requests_wait_for_the_disk_together_while_cached_keys_are_served(bool writes)
+    {
+        using ManualResetEventSlim writing = new(true), reading = new(true);
+        var waiting = 0;
+        var files = new StallingFiles(new MemoryDirectory(), writing) { Opening = file => new ObservedFile(file, WaitIfReadAhead) };
+        await using var node = await LutraNode.StartAsync(new LutraNodeOptions
+        {
+            InMemory = true,
+            RequestTimeoutMillis = 120_000,
+            Tuning = new() { Files = files, Tables = new() { SlowRead = TimeSpan.Zero } },
+        });
+        using var account = node.Clients.Open("127.0.0.1:1");
+        var client = node.As(Caller.Inside).On(account);
+        var puts = Enumerable.Range(0, 120).Select(key => new PutOperation(Key(key), Incompressible.Bytes(1500)));
+        await client.TransactAsync(new TransactionOperation([], [.. puts], []));
+        var tables = node.Host.Keyspace.Tables;
+        var applied = tables.Applied.Index;
+        tables.RequestFlush();
+        await Poll.UntilAsync(() => tables.Durable.Index >= applied);
+        await GetAsync(0);
+
+        reading.Reset();
+        Task[] cold;
+        try
+        {
+            // Pairs of requests need the same block.
+            cold = [.. Enumerable.Range(2, 16).Select(at => writes ? client.PutAsync(Put(at / 2 * 12)).AsTask() : GetAsync(at / 2 * 12))];
+            await Poll.UntilAsync(() => Volatile.Read(ref waiting) >= 8 || cold.Any(request => request.IsCompleted));
+            await GetAsync(0);
+            Assert.DoesNotContain(cold, request => request.IsCompleted);
+            Assert.Equal(8, waiting);
+        }
+        finally
+        {
+            reading.Set();
+        }
+
+        await Task.WhenAll(cold);
+
+        async Task GetAsync(int key) => Assert.Single((await client.RangeAsync(new RangeOperation(KeyRange.Single(Key(key))))).KeyValues);
+
+        void WaitIfReadAhead()
+        {
+            if (reading.IsSet || Thread.CurrentThread.Name != "lutra read-ahead")
+                return;
+            Interlocked.Increment(ref waiting);
+            reading.Wait();
+        }
+    }
+
+    [Fact]
+    public void No_request_keeps_waiting_when_the_node_stops()
+    {
+        var store = new ColdStore();
+        var ahead = new ReadAhead(store.Keyspace.Tables, store.Ready);
+        CacheProbe[] probes = [CacheProbes.OfKey(Key(700), long.MaxValue, ValuePart.All)];
+        var waiting = ahead.LoadAsync(probes);
+        Assert.False(waiting.IsCompleted);
+
+        ahead.Stop();
+        Assert.True(waiting.IsCompletedSuccessfully);
+        Assert.True(ahead.LoadAsync(probes).IsCompletedSuccessfully);
+        store.Keyspace.Dispose();
+        Assert.True(ahead.LoadAsync(probes).IsCompletedSuccessfully);
+    }
+
+    private sealed class ObservedFile(IFile file, Action reading) : IFile
+    {
+        public string Path => file.Path;
+
+        public long Length => file.Length;
+
+        public int Read(Span<byte> target, long offset)
+        {
+            reading();
+            return file.Read(target, offset);
+        }
+
+        public void Write(ReadOnlySpan<byte> source, long offset) => file.Write(source, offset);
+
+        public void SetLength(long length) => file.SetLength(length);
+
+        public void Sync() => file.Sync();
+
+        public void Dispose() => file.Dispose();
+    }
+}
