@@ -12,7 +12,7 @@ namespace Lutra.Simulation.Runs;
 /// </summary>
 internal static class RandomNodeOptions
 {
-    public static LutraNodeOptions Draw(LutraNodeOptions options, Random random)
+    public static LutraNodeOptions Draw(LutraNodeOptions options, Random random, ulong seed)
     {
         var heartbeat = (int)random.LogUniform(50, 150);
         var drawn = options with
@@ -91,8 +91,8 @@ internal static class RandomNodeOptions
         tuning = tuning with { Tables = tuning.Tables with { InlineValueBytesMax = inlineBytesMax, SmallBlobTablesMax = smallTablesMax } };
         // So small that a few watches are left behind by the live scan.
         tuning = tuning with { Watches = tuning.Watches with { StepMatches = 16 * tuning.Watches.StepChanges } };
-        // Simulated reads take no time, so a quarter of the clusters count every read as slow.
-        if (heartbeat % 4 == 0)
+        // Simulated reads take no time, so every eighth seed counts each read as slow.
+        if (seed % 8 == 2)
             tuning = tuning with { Tables = tuning.Tables with { SlowRead = TimeSpan.Zero } };
         return drawn with { Tuning = tuning };
     }

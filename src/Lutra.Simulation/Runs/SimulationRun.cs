@@ -41,7 +41,8 @@ public sealed class SimulationRun
         LutraNodeOptions? drawn = null;
         cluster = new SimulatedCluster(scenario.Seed, scenario.Voters, given =>
         {
-            drawn ??= WorkloadCatalogue.Tune(Area.Of(scenario.Area).Tune(RandomNodeOptions.Draw(given, options)), scenario.Workloads, scenario.Seed);
+            drawn ??= WorkloadCatalogue.Tune(
+                Area.Of(scenario.Area).Tune(RandomNodeOptions.Draw(given, options, scenario.Seed)), scenario.Workloads, scenario.Seed);
             var priority = priorities.Next(-priorityMax, priorityMax + 1);
             return drawn with { Label = given.Label, LabelGiven = given.LabelGiven, Address = given.Address, Peers = given.Peers, Join = given.Join, LeaderPriority = priority };
         }, scenario.Standby);

@@ -24,6 +24,7 @@ public sealed class ColdRequestTests
             RequestTimeoutMillis = 120_000,
             Tuning = new() { Files = files, Tables = new() { SlowRead = TimeSpan.Zero } },
         });
+        await node.WaitUntilReadyAsync();
         using var account = node.Clients.Open("127.0.0.1:1");
         var client = node.As(Caller.Inside).On(account);
         var puts = Enumerable.Range(0, 120).Select(key => new PutOperation(Key(key), Incompressible.Bytes(1500)));

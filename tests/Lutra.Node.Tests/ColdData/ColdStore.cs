@@ -15,9 +15,6 @@ internal sealed class ColdStore : IScheduler
 {
     public const int Keys = 2000;
 
-    /// <summary>Filters, roots and the state record are not read ahead.</summary>
-    public const int UnpredictedReadsMax = 30;
-
     private readonly SimulatedScheduler background = new(1);
     private readonly List<IStage> ready = [];
     private readonly Applier applier;

@@ -46,7 +46,7 @@ public sealed class ColdWriteTests
         var store = new ColdStore(cacheBytes: 4 << 20);
         store.Apply([new WriteCommand(new TransactionOperation([], [.. Scattered(100).Select(Put)], []))]);
         Assert.Equal(ReadAhead.ReadersDefault, store.ReadersPeak);
-        Assert.InRange(store.SerialReads, 0, UnpredictedReadsMax);
+        Assert.InRange(store.SerialReads, 0, store.ReadsAhead / 8);
     }
 
     [Fact]
