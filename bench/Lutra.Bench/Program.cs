@@ -19,6 +19,7 @@ return args switch
     ["users", var lutra, .. var rest] => await UsersBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["access-log", var lutra, .. var rest] => await AccessLogBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["compare", var lutra, .. var rest] => await CompareBench.RunAsync(lutra, rest),
+    ["cold", var lutra, .. var rest] => await new ColdBench(LoadOptions.Parse(rest)).RunAsync(lutra),
     ["aged", var lutra, .. var rest] => await AgedBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["kubernetes", var lutra, ("etcd" or "lutra") and var store, .. var rest] => await KubernetesBench.RunAsync(lutra, store, rest),
     ["recovery", var lutra, .. var rest] => await RecoveryBench.RunAsync(lutra, LoadOptions.Parse(rest)),
@@ -38,7 +39,7 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine("bench/run compare | kubernetes etcd | kubernetes lutra | recovery | scale | backup | noisy-neighbours | "
-        + "aged | access-log | slow | "
+        + "aged | cold | access-log | slow | "
         + "follow lag | follow cost | follow large | follow back | commit | caches | rest | lock | idle | watchers | leases | users");
     return 2;
 }

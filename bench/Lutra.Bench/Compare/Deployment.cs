@@ -9,7 +9,7 @@ internal sealed record Deployment(int Nodes, int RoundTripMillis)
     public Task<RealCluster> StartLutraAsync(string lutra, string folder, params string[] more) =>
         StartAsync([.. LutraProcess.CommandOf(lutra), "etcd"], folder, more);
 
-    private Task<RealCluster> StartAsync(string[] program, string folder, string[] more)
+    public Task<RealCluster> StartAsync(string[] program, string folder, string[] more)
     {
         var options = ClusterOptions.Etcd(Nodes, program) with { Folder = folder, Tls = MutualTls.ClientsAndPeers };
         return new Deployed(options, RoundTripMillis) { More = [.. Stores.EtcdFlags, .. more] }.StartedAsync<RealCluster>();
