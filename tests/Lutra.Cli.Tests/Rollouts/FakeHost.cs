@@ -29,6 +29,8 @@ internal sealed class FakeHost : ISupervisor, IAsyncDisposable
 
     public FakeJob? Job { get; private set; }
 
+    public bool AwaitsRestart { get; private set; }
+
     public CancellationToken Stopping => stopping.Token;
 
     public ExitCode StopCode => ExitCode.Ok;
@@ -76,7 +78,10 @@ internal sealed class FakeHost : ISupervisor, IAsyncDisposable
             }
 
             hasExited = true;
+            AwaitsRestart = true;
             await Task.Delay(RestartDelay, Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Poll.UntilAsync(() => !service.AreRestartsDelayed || Stopping.IsCancellationRequested);
+            AwaitsRestart = false;
         }
     }
 }

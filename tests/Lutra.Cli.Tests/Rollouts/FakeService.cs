@@ -25,11 +25,28 @@ internal sealed class FakeService(ILutraClient store, Random random) : IAsyncDis
 
     public bool IsStoreDown { get; private set; }
 
+    public bool AreRestartsDelayed { get; private set; }
+
     public async Task StartAsync()
     {
         var value = await ChangeAsync("ab");
         hosts.AddRange(Enumerable.Range(0, random.Next(2, 5)).Select(number => new FakeHost(this, number, 'a')));
         await CompletesAsync(value);
+    }
+
+    /// <summary>A second change arrives before the replica that the first one stopped is back, so only its hold protects others.</summary>
+    public async Task ChangeWhileOneIsDownAsync()
+    {
+        Rule.Log("the database is down, and restarts are delayed");
+        (IsDatabaseDown, AreRestartsDelayed) = (true, true);
+        await ChangeAsync("ab");
+        await Poll.UntilAsync(() => hosts.Exists(host => host.AwaitsRestart), Rule.ToString);
+        await ChangeAsync("ab");
+        await Poll.UntilAsync(
+            async () => (await ReadAsync()).First(ReplicaReport.Waiting) is not null || Rule.Turns > 1, Rule.ToString);
+        await PauseAsync();
+        Rule.Log("the database is up, and restarts resume");
+        (IsDatabaseDown, AreRestartsDelayed) = (false, false);
     }
 
     public async Task StepAsync()

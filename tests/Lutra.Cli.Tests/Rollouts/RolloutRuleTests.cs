@@ -17,6 +17,8 @@ public sealed class RolloutRuleTests
             await using var service = new FakeService(node, new Random(seed));
             service.Rule.Log($"seed {seed}");
             await service.StartAsync();
+            if (!service.ProgramsHang)
+                await service.ChangeWhileOneIsDownAsync();
             for (var step = 0; step < 15; step++)
                 await service.StepAsync();
             await service.RecoverAsync();

@@ -62,7 +62,16 @@ internal sealed class RolloutStatusCommand : ClientCommand
                 // Nothing is written under a mistyped prefix.
                 if (progress.Replicas.Count > 0)
                     request ??= await store.RequestReportsAsync(cancellationToken);
-                progress = await ReadAsync();
+                var latest = await ReadAsync();
+
+                // A failure can end with the last replica that it halted, so the others are asked again when one has left.
+                if (latest.Code == ExitCode.Error && latest.Replicas.Count < progress.Replicas.Count)
+                {
+                    request = await store.RequestReportsAsync(cancellationToken);
+                    latest = await ReadAsync();
+                }
+
+                progress = latest;
                 line = $"{progress.Ready} of {Math.Max(progress.Replicas.Count, expected ?? 0)} replicas are ready.";
                 if (progress is { Code: ExitCode.UnknownOutcome, WaitingFor: { } awaited })
                     line += $" {ResultWriter.Text(awaited)}";
