@@ -107,7 +107,8 @@ internal static class HostConnector
     /// <summary>The system's own texts, such as "Resource temporarily unavailable", do not say that a name was looked up.</summary>
     private static SocketException Unresolved(string host, SocketException failure) => new(
         (int)failure.SocketErrorCode,
-        $"the name {host} cannot be resolved{(failure.SocketErrorCode == SocketError.TryAgain ? ", because DNS failed or timed out" : "")}");
+        $"the name {host} cannot be resolved"
+        + (failure.SocketErrorCode == SocketError.TryAgain ? ", because DNS failed or timed out" : ""));
 
     /// <summary>The more informative failure: "refused" says less than others, and a missing address family says nothing.</summary>
     private static Exception? Worse(Exception? one, Exception? other)

@@ -26,7 +26,8 @@ internal sealed class StatusCommand : ClientCommand
         var fault = rows.Any(row => row.Status is not null) ? null : rows[0].Fault;
         if (fault is not null && rows.All(row => row.Fault!.Message == fault.Message))
             throw fault;
-        if (rows.Any(row => row.Missing is not null) && await (reporting ?? ReportAsync(reports, endpoints, cancellationToken)) is { } known)
+        if (rows.Any(row => row.Missing is not null)
+            && await (reporting ?? ReportAsync(reports, endpoints, cancellationToken)) is { } known)
             rows = [.. rows.Select(row => row.CompletedBy(known))];
 
         if (writer.IsJson)
@@ -44,7 +45,8 @@ internal sealed class StatusCommand : ClientCommand
     {
         var waiting = rows.SelectMany(row => row.Status?.Waiting ?? []).Distinct();
         return rows.Where(row => row.ReportedBy is not null).ToArray() is [var first, ..] reported
-            ? waiting.Append($"Node {first.ReportedBy} reported the status of {ClusterView.Nodes(reported.Select(row => row.Status!.Label))}, "
+            ? waiting.Append($"Node {first.ReportedBy} reported the status of "
+                + $"{ClusterView.Nodes(reported.Select(row => row.Status!.Label))}, "
                 + "which this machine cannot reach at the advertised address.")
             : waiting;
     }

@@ -28,7 +28,8 @@ internal sealed record StatusRow(string Address, NodeStatus? Status, LutraExcept
         {
             { Report: { Hangs: false } own } when RoleOf(own) is { } role =>
                 new StatusRow(Address, StatusOf(own, role, report), null) { ReportedBy = report.Node.Name },
-            { IsSilent: true } when Fault is not null => Failed(Address, $"{Fault.Message} Node {report.Node.Name} cannot reach it either."),
+            { IsSilent: true } when Fault is not null =>
+                Failed(Address, $"{Fault.Message} Node {report.Node.Name} cannot reach it either."),
             _ => this,
         };
     }

@@ -49,6 +49,10 @@ public sealed class RenderingTests
     }
 
     [Fact]
+    public void With_a_generated_certificate_commands_in_a_pod_need_no_DNS() =>
+        Assert.Contains("LUTRA_ENDPOINTS, value: \"https://localhost:2379\"", Render("--set=tls.mode=generated"), StringComparison.Ordinal);
+
+    [Fact]
     public void Pods_do_not_name_the_namespace_of_the_release()
     {
         var set = KubernetesYaml.LoadAllFromString(Render("--namespace=original")).OfType<V1StatefulSet>().Single();

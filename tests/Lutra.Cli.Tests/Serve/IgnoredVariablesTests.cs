@@ -8,6 +8,7 @@ public sealed class IgnoredVariablesTests
 {
     [Theory]
     [InlineData("ETCD_LISTEN_CLIENT_URLS", "run 'lutra etcd'")]
+    [InlineData("ETCD_ADVERTISE_CLIENT_URLS", "run 'lutra etcd'")]
     [InlineData("ETCD_ROOT_PASSWORD", "does not enable authentication. .* set LUTRA_INITIAL_ROOT_PASSWORD\\.")]
     [InlineData("ETCD_ROOT_PASSWORD_FILE", "set LUTRA_INITIAL_ROOT_PASSWORD_FILE\\.")]
     public void Serve_warns_of_a_variable_that_it_ignores(string variable, string advice)
@@ -30,6 +31,9 @@ public sealed class IgnoredVariablesTests
             ["ETCD_ROOT_PASSWORD"] = "hunter2",
         };
         Assert.StartsWith("ETCD_ROOT_PASSWORD ", Assert.Single(EtcdCommand.Parse([], variables, []).Warnings), StringComparison.Ordinal);
+
+        variables["LUTRA_INITIAL_ROOT_PASSWORD"] = "";
+        Assert.Contains(" is empty", EtcdCommand.Parse([], variables, []).Warnings[^1], StringComparison.Ordinal);
 
         variables["LUTRA_INITIAL_ROOT_PASSWORD"] = "hunter2";
         var options = EtcdCommand.Parse([], variables, []);

@@ -152,8 +152,10 @@ spec:
               valueFrom: { configMapKeyRef: { name: {{ $name }}-state, key: join } }
             # The controller stops a pod for a rollout even while another one is down. A variable, which older images ignore.
             - { name: LUTRA_KEEP_MAJORITY, value: "true" }
+            {{- /* DNS may still have the address of a pod's predecessor, but the user's own certificate may lack localhost. */}}
+            {{- $ownNode := ternary $address "localhost:2379" (has $mode (list "secret" "perPod")) }}
             # For client commands in "kubectl exec".
-            - { name: LUTRA_ENDPOINTS, value: "{{ include "lutra.scheme" . }}://{{ $address }}" }
+            - { name: LUTRA_ENDPOINTS, value: "{{ include "lutra.scheme" . }}://{{ $ownNode }}" }
             {{- if ne $mode "disabled" }}
             - { name: LUTRA_CACERT, value: /certs/ca.crt }
             {{- end }}
