@@ -1,5 +1,3 @@
-using static Lutra.Acceptance.Jobs.JobSite;
-
 namespace Lutra.Acceptance.Jobs;
 
 public sealed class FallbackFileTests : IAsyncLifetime
