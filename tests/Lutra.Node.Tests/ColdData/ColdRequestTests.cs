@@ -27,20 +27,25 @@ public sealed class ColdRequestTests
         await node.WaitUntilReadyAsync();
         using var account = node.Clients.Open("127.0.0.1:1");
         var client = node.As(Caller.Inside).On(account);
-        var puts = Enumerable.Range(0, 120).Select(key => new PutOperation(Key(key), Incompressible.Bytes(1500)));
+        var puts = Enumerable.Range(0, 10).Select(key => new PutOperation(Key(key), Incompressible.Bytes(9000)));
         await client.TransactAsync(new TransactionOperation([], [.. puts], []));
+
+        // A single member checks the keys of writes once its log has lost the first segment. These entries change nothing.
+        var filler = new TransactionOperation([], [], [new PutOperation(Key(99), Incompressible.Bytes(1_000_000))]);
+        for (var entry = 0; entry < 14; entry++)
+            await client.TransactAsync(filler);
         var tables = node.Host.Keyspace.Tables;
         var applied = tables.Applied.Index;
         tables.RequestFlush();
-        await Poll.UntilAsync(() => tables.Durable.Index >= applied);
+        await Poll.UntilAsync(() => tables.Durable.Index >= applied && node.Host.Writes.ChecksKeys);
         await GetAsync(0);
 
         reading.Reset();
         Task[] cold;
         try
         {
-            // Pairs of requests need the same block.
-            cold = [.. Enumerable.Range(2, 16).Select(at => writes ? client.PutAsync(Put(at / 2 * 12)).AsTask() : GetAsync(at / 2 * 12))];
+            // Pairs of requests need the same value. Each value has a block of its own, which no background work caches.
+            cold = [.. Enumerable.Range(2, 16).Select(at => writes ? RewriteAsync(at / 2) : GetAsync(at / 2))];
             await Poll.UntilAsync(() => Volatile.Read(ref waiting) >= 8 || cold.Any(request => request.IsCompleted));
             await GetAsync(0);
             Assert.DoesNotContain(cold, request => request.IsCompleted);
@@ -54,6 +59,8 @@ public sealed class ColdRequestTests
         await Task.WhenAll(cold);
 
         async Task GetAsync(int key) => Assert.Single((await client.RangeAsync(new RangeOperation(KeyRange.Single(Key(key))))).KeyValues);
+
+        async Task RewriteAsync(int key) => await client.PutAsync(new PutOperation(Key(key), default) { IgnoreValue = true });
 
         void WaitIfReadAhead()
         {
