@@ -18,7 +18,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
     private volatile Batch? ownBatch;
     private MachineCopy? copy;
     private Revision loadedAt;
-    private Revision? foreignChange;
+    private KeyValue? foreignChange;
     private Revision? differingHead;
 
     /// <summary>Begins the names of this process's batches.</summary>
@@ -190,7 +190,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
                     end++;
                 if (stored.Advance(at, changes.Events.AsSpan()[start..end], out var batch) is not { } next)
                 {
-                    foreignChange = revision;
+                    foreignChange = changes.Events[start].Current;
                     Unload();
                     return null;
                 }
@@ -275,15 +275,17 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
         return true;
     }
 
-    private StateMachineException ForeignKeys() => new(foreignChange is { } revision
-        ? $"Something else changed its keys at revision {revision}. "
-            + $"{RevertBefore(revision)} brings it back."
-        : "Its prefix has other keys, or something else has changed its own, such as an import or an unfinished revert. "
-            + $"Choose an empty prefix, or go back to before that change with \"lutra revert --prefix '{stored.Prefix}' --to REVISION\" "
-            + "or RevertStateMachineAsync.");
+    private StateMachineException ForeignKeys() => new(foreignChange switch
+    {
+        { } change when stored.BeginsRevert(change) => "It is being reverted. If that revert was interrupted, repeat it.",
+        { ModRevision: var at } => $"Something else changed its keys at revision {at}. {RevertBefore(at)} brings it back.",
+        null => "Its prefix has other keys, or something else has changed its own, such as an import or an unfinished revert. "
+            + $"Choose an empty prefix, or go back to before that change with \"lutra revert --to REVISION --prefix '{stored.Prefix}'\" "
+            + "or RevertStateMachineAsync.",
+    });
 
     private string RevertBefore(Revision bad) =>
-        $"\"lutra revert --prefix '{stored.Prefix}' --to {bad.Value - 1}\" or RevertStateMachineAsync with revision {bad.Value - 1}";
+        $"\"lutra revert --to {bad.Value - 1} --prefix '{stored.Prefix}'\" or RevertStateMachineAsync with revision {bad.Value - 1}";
 
     // A repair ends with a new head. Other causes, such as a missing permission, can pass without one.
     private async Task WaitForRepairAsync(CancellationToken ending)

@@ -7,6 +7,7 @@ namespace Lutra.StateMachines;
 /// <summary>The keys of one state machine, and the transactions on them (docs/formats.md, docs/decisions/state-machines.md).</summary>
 internal sealed class StoredMachine
 {
+    private const string Reverting = "reverting";
     private const int ChunkBytes = 256 * 1024;
 
     private readonly ILutraClient client;
@@ -165,11 +166,13 @@ internal sealed class StoredMachine
                 : null;
     }
 
+    public bool BeginsRevert(KeyValue change) => change.KeyText() == headKey && change.Text() == Reverting;
+
     /// <summary>Makes them the newest snapshot, without the application's types.</summary>
     public async Task RevertAsync(Past past, CancellationToken cancellationToken)
     {
         // An invalid head stops all appends, so the tail keeps its version.
-        var stop = client.Transaction().Then(Do.Put(headKey, "reverting"), Do.Get(headKey), Do.Get(tailKey));
+        var stop = client.Transaction().Then(Do.Put(headKey, Reverting), Do.Get(headKey), Do.Get(tailKey));
         var stopped = await stop.RunAsync(cancellationToken).ConfigureAwait(false);
         var (headVersion, tailVersion) = (stopped.ReadKey(1)!.Version, stopped.ReadKey(2)?.Version ?? 0);
         var head = past.Head with { Generation = headVersion + 1, Position = tailVersion + 1, Revision = 0 };

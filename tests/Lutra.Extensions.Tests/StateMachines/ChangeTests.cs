@@ -62,6 +62,15 @@ public sealed class ChangeTests(RunningStore running) : JournalTest(running)
     }
 
     [Fact]
+    public async Task During_a_revert_a_copy_does_not_advise_going_back_to_before_it()
+    {
+        await OpenAsync<Journal>(Reporting());
+        await Store.Node.PutAsync(Prefix + "log/head", "reverting");
+        await Poll.UntilAsync(() => !problems.IsEmpty);
+        Assert.EndsWith("It is being reverted. If that revert was interrupted, repeat it.", Assert.Single(problems));
+    }
+
+    [Fact]
     public async Task A_changed_initial_state_does_not_affect_an_existing_state_machine()
     {
         await (await OpenAsync()).SubmitAsync("a");
