@@ -37,7 +37,7 @@ public sealed class RenderingTests
     }
 
     [Theory]
-    [InlineData("image.tag=1", "Never")]
+    [InlineData("image.tag=next", "Never")]
     [InlineData("image.repository=registry.example.org/lutra", "IfNotPresent")]
     [InlineData("image.pullPolicy=Always", "Always")]
     public void An_image_with_the_default_name_is_not_pulled_unless_the_user_says_so(string value, string policy)
