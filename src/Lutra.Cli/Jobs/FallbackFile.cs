@@ -54,7 +54,7 @@ internal sealed partial class FallbackFile(string path, StoredEnvironment enviro
     {
         try
         {
-            using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            using var file = OpenForReading();
             var content = file.Length <= SizeBytesMax ? JsonSerializer.Deserialize(file, Json.Default.Content) : null;
             if (content is not { Version: FormatVersion } || content.Layers.Any(layer => layer is null || layer.Keys.ContainsValue(null!)))
                 throw new JsonException();
@@ -72,6 +72,9 @@ internal sealed partial class FallbackFile(string path, StoredEnvironment enviro
     {
         try
         {
+            if (HasOtherContent())
+                throw new IOException("It is not a fallback file. Delete it, or name another file.");
+
             // Replicas on one machine may share the file, so each needs a temporary name of its own.
             using var replacement = FileReplacement.Begin(OutputFile.ResolveLink(path), $".{Guid.NewGuid():N}");
             replacement.Append(JsonSerializer.SerializeToUtf8Bytes(content, Json.Default.Content));
@@ -87,6 +90,19 @@ internal sealed partial class FallbackFile(string path, StoredEnvironment enviro
 
         return !hasFailed;
     }
+
+    // The option is easily mistaken for one that reads a settings file.
+    private bool HasOtherContent()
+    {
+        if (!File.Exists(path))
+            return false;
+        var expected = """{"version":"""u8;
+        var start = new byte[expected.Length];
+        using var file = OpenForReading();
+        return !expected.StartsWith(start.AsSpan(0, file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)));
+    }
+
+    private FileStream OpenForReading() => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
     private sealed record Content(int Version, DateTimeOffset Saved, Layer[] Layers);
 

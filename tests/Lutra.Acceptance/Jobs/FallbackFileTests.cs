@@ -56,6 +56,14 @@ public sealed class FallbackFileTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_file_of_another_kind_is_not_overwritten()
+    {
+        await site.RunAsync("echo 'V: mine' >saved");
+        Assert.Matches("not a fallback file", await site.RunAsync($"{Run} -- true"));
+        Assert.Equal("V: mine", await site.RunAsync("cat saved"));
+    }
+
+    [Fact]
     public async Task A_refused_login_or_certificate_is_no_outage_even_if_another_server_is_down()
     {
         await site.RunAsync($"{Run} -- true");

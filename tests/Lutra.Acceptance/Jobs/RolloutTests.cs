@@ -133,6 +133,19 @@ public sealed class RolloutTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_withdrawn_settings_of_a_canary_do_not_stay_the_good_ones()
+    {
+        await StartAsync(1);
+        await site.RunAsync("touch bad.new.1");
+        var canarys = await SetAsync("new");
+        await StatusAsync(1);
+        await cluster.Client.PutAsync("roll/good", $"{canarys}");
+        var withdrawal = await SetAsync("old");
+        await StatusAsync(0);
+        Assert.Equal($"{withdrawal}", (await cluster.Client.GetAsync("roll/good"))!.Text());
+    }
+
+    [Fact]
     public async Task A_replica_that_cannot_return_is_named_and_holds_the_others_until_it_is_replaced()
     {
         var replicas = await StartAsync(2);

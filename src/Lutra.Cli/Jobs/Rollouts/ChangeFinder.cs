@@ -65,8 +65,8 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
         if (isReady)
             fallback?.Save(program.Settings.Layers);
         state = await ReviewFailureAsync(state, current, isCurrent && isReady, cancellationToken);
-        if (isCurrent && isReady && state.Good < program.Settings.Revision)
-            await store.RecordGoodAsync(Math.Min(program.Settings.Revision, current.Revision), cancellationToken);
+        if (isCurrent && isReady)
+            await ConfirmAsync(program.Settings.Revision, current, state, cancellationToken);
 
         // A program that has just become ready takes the place of one that is down.
         if (isReady && lastReady != program && state.Down is not null)
@@ -120,6 +120,22 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
             throw current.Fault!;
         currentAtStart ??= current;
         return (state, current);
+    }
+
+    // Records that the current settings work. The program has had them since the given revision.
+    private async Task ConfirmAsync(long since, SettingsVersion current, RolloutState state, CancellationToken cancellationToken)
+    {
+        if (state.Good < since)
+        {
+            await store.RecordGoodAsync(Math.Min(since, current.Revision), cancellationToken);
+        }
+        else if (state.Good > since && state.Failure is null)
+        {
+            // Other settings may have become the good ones meanwhile, on a canary, and been withdrawn before this replica took them.
+            var good = await history.ReadAsync(state.Good, cancellationToken);
+            if (!good.IsGone && (await history.ChangesAsync(good, current, cancellationToken)).Changes is [.., var withdrawal])
+                await store.RecordGoodAsync(withdrawal, cancellationToken);
+        }
     }
 
     // A failure does not bind a replica that serves nothing. One that serves from its file still catches up with the last good settings.
