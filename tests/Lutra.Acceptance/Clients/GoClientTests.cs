@@ -1,5 +1,4 @@
 using Lutra.Acceptance.Faults;
-using Lutra.Acceptance.Processes;
 using Lutra.Client;
 
 namespace Lutra.Acceptance.Clients;
@@ -7,7 +6,6 @@ namespace Lutra.Acceptance.Clients;
 /// <summary>Connections of etcd's Go client (<c>go/main.go</c>) to nodes that restart or pause.</summary>
 public sealed class GoClientTests(ITestOutputHelper output)
 {
-    private const string GoPath = "/usr/share/gocode";
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     [Fact]
@@ -67,17 +65,8 @@ public sealed class GoClientTests(ITestOutputHelper output)
         Assert.Matches($@"{calls} calls, [1-9]\d* expired, 1 connection", go.Output);
     }
 
-    private static string Build()
-    {
-        Tools.Require("go");
-        if (!Directory.Exists($"{GoPath}/src/go.etcd.io/etcd/clientv3"))
-            Tools.Missing("golang-etcd-server-dev is not installed", "go");
-        var program = Path.Combine(AppContext.BaseDirectory, "go-client");
-        var source = Path.Combine(Repository.Root(), "tests", "Lutra.Acceptance", "Clients", "go", "main.go");
-        var (code, errors) = Tool.Run("env", "GO111MODULE=off", $"GOPATH={GoPath}", "go", "build", "-o", program, source);
-        Assert.True(code == 0, errors);
-        return program;
-    }
+    private static string Build() =>
+        GoProgram.Build(Path.Combine(Repository.Root(), "tests", "Lutra.Acceptance", "Clients", "go", "main.go"), "go-client");
 
     private static async Task<LutraProcess> StartAsync(string program, RealCluster cluster, params string[] more)
     {

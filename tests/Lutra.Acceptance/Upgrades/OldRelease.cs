@@ -91,7 +91,8 @@ internal sealed class OldRelease
         }
 
         IEnumerable<string> SampleNames() =>
-            new DirectoryInfo(Path.Combine(work, "source", "samples")).GetDirectories().Select(sample => sample.Name);
+            new DirectoryInfo(Path.Combine(work, "source", "samples")).GetDirectories()
+                .Where(sample => sample.GetFiles("*.csproj").Length > 0).Select(sample => sample.Name);
 
         string OutputOf(string project) => Path.Combine(work, "source", project, "bin", "Release", "net10.0");
 
