@@ -178,6 +178,25 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    public async Task The_shell_reads_the_prefix_of_an_advised_revert_unchanged()
+    {
+        Tools.Require("chromium");
+        await using var cluster = await RealCluster.StartAsync(1);
+        await using var console = await ConsolePage.OpenAsync(cluster.Urls[0], "history");
+        foreach (var prefix in (string[])["ann's $HOME \\ \"seats\"/", "two  spaces/", "it's\t1\nü/"])
+        {
+            var put = await cluster.Client.PutAsync($"{prefix}log/batches/0000000001/{Guid.Empty:N}-1", "{}");
+            await cluster.Client.PutAsync("app/a", prefix);
+            await console.Page.ReloadAsync();
+            await console.Button($"Revert revision {put.Revision} and later ones").ClickAsync();
+            var advice = await console.Page.GetByText("run: lutra revert").InnerTextAsync();
+
+            var (_, words) = Tool.Run("bash", "-c", $"printf '[%s]' {advice.Split("run: lutra revert")[1]}");
+            Assert.Equal($"[--prefix][{prefix}][--to][{put.Revision.Value - 1}]", words.Trim());
+        }
+    }
+
+    [Fact]
     public async Task The_changes_of_one_user_are_reverted()
     {
         Tools.Require("chromium");

@@ -49,6 +49,14 @@ export function show(bytes) {
   });
 }
 
+/** A text as one word of a shell command. What a page would hide or collapse is escaped, in the $'…' of bash and zsh. */
+export function shellWord(text) {
+  if (text.search(hidden) < 0 && !/ {2}|[^\S ]/.test(text))
+    return `'${text.replaceAll("'", "'\\''")}'`;
+  const escaped = letters => Array.from(encode(letters), byte => `\\${byte.toString(8).padStart(3, '0')}`).join('');
+  return `$'${text.replace(/[^\w/.-]+/g, escaped)}'`;
+}
+
 /** Whether people can edit the bytes in a text field, which keeps neither controls nor mixed line ends. */
 export function isEditableText(bytes) {
   const text = decode(bytes);

@@ -19,7 +19,7 @@ export class ChangesPage {
     this.rows = h('tbody');
     this.hint = h('p', { class: 'soft' }, 'No changes yet. New ones appear here at once.');
     place.append(h('section', {}, h('div', { class: 'title' }, h('h1', {}, 'Changes'), this.state), h('div', { class: 'tools' }, this.prefix, this.pause),
-      h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Changes' }, h('table', { class: 'changes' },
+      h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Changes' }, h('table', { class: 'changes stacked' },
         h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Seen at'), h('th', { scope: 'col' }, 'Revision'), h('th', { scope: 'col' }, 'Change'), h('th', { scope: 'col' }, 'Key'), h('th', { scope: 'col' }, 'Value'))),
         this.rows)), this.hint));
     this.follow();
@@ -91,7 +91,8 @@ export class ChangesPage {
       const key = field(event.kv, 'key');
       const value = event.type === 'delete' ? event.previous && field(event.previous, 'value') : field(event.kv, 'value');
       const kind = event.type === 'delete' ? 'deleted' : event.kv.version === 1 ? 'created' : 'changed';
-      return h('tr', {}, h('td', { class: 'soft' }, clock(seen)), h('td', { class: 'number' }, count(revision)), h('td', {}, h('span', { class: `kind ${kind}` }, kind)),
+      return h('tr', {}, h('td', { class: 'soft' }, clock(seen)), h('td', { class: 'number', 'data-label': 'Revision' }, count(revision)),
+        h('td', {}, h('span', { class: `kind ${kind}` }, kind)),
         h('td', {}, h('a', { href: `#data/${toUrl(key)}` }, h('bdi', {}, show(key)))),
         h('td', { class: 'preview' }, value && h('bdi', {}, event.type === 'delete' ? 'was: ' : '', preview(key, value))));
     });

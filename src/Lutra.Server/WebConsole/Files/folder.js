@@ -159,9 +159,10 @@ export class FolderPane {
       return h('tr', {},
         h('td', {}, h('span', { class: `kind ${kind}` }, kind)),
         h('td', {}, h('bdi', {}, show(key.subarray(this.prefix.length)))),
-        ['before', 'after'].map(side => h('td', { class: 'whole' }, h('bdi', {}, preview(key, field(one, side), Infinity)))));
+        ['before', 'after'].map(side => h('td', { class: 'whole', 'data-label': `${side}:` },
+          h('bdi', {}, preview(key, field(one, side), Infinity)))));
     });
-    return h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Differences' }, h('table', {},
+    return h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Differences' }, h('table', { class: 'stacked' },
       h('thead', {}, h('tr', {}, ['Change', 'Key', 'Before', 'After'].map(name => h('th', { scope: 'col' }, name)))),
       h('tbody', {}, rows)));
   }

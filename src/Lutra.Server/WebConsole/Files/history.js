@@ -70,7 +70,8 @@ export class HistoryPage {
     [this.fromLabel.textContent, this.toLabel.textContent] = [view.from ?? '', view.to];
     const rows = h('tbody');
     const table = h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': view.label, hidden: true },
-      h('table', { class: 'changes' }, h('thead', {}, h('tr', {}, view.columns.map(name => h('th', { scope: 'col' }, name || h('span', { class: 'unseen' }, 'Undo or revert'))))), rows));
+      h('table', { class: 'changes stacked' }, h('thead', {}, h('tr', {}, view.columns.map(name =>
+        h('th', { scope: 'col' }, name || h('span', { class: 'unseen' }, 'Undo or revert'))))), rows));
     const end = h('p', { class: 'soft', role: 'status' });
     const above = h('div');
     this.result.replaceChildren(above, table, end);
@@ -105,9 +106,11 @@ const keyCell = body => {
   return h('td', {}, h('a', { href: `#history/${toUrl(key)}` }, h('bdi', {}, show(key))));
 };
 
-const valueCell = (body, lead) => h('td', { class: 'preview' },
+const valueCell = (body, label, lead) => h('td', { class: 'preview', 'data-label': label },
   body && h('bdi', {}, lead, preview(field(body, 'key'), field(body, 'value'))),
   Number(body?.lease) ? h('div', {}, `lease ${body.lease}`) : null);
+
+const revisionCell = revision => h('td', { 'data-label': 'Revision' }, count(revision));
 
 const kindCell = (kind, text = kind) => h('td', {}, h('span', { class: `kind ${kind}` }, text));
 
@@ -149,9 +152,10 @@ function revisionRows(changes, button) {
   const [{ revision, time, user }] = changes;
   const blank = () => h('td', { colspan: 3 });
   const rows = changes.slice(0, keysShown).reverse().map(({ type, kv, previous }, at) => h('tr', { class: at > 0 && 'same' },
-    at > 0 ? blank() : [h('td', {}, count(revision)), h('td', { title: time }, time ? dateAndTime(time) : '–'), h('td', {}, h('bdi', {}, user ? show(encode(user)) : '–'))],
+    at > 0 ? blank() : [revisionCell(revision), h('td', { title: time }, time ? dateAndTime(time) : '–'),
+      h('td', { 'data-label': 'User' }, h('bdi', {}, user ? show(encode(user)) : '–'))],
     type === 'put' ? kindCell(kv.version === 1 ? 'created' : 'changed') : kindCell('deleted', type === 'delete' ? 'deleted' : type.replace('_', ' ')),
-    keyCell(kv), type === 'put' ? valueCell(kv) : valueCell(previous, 'was: '),
+    keyCell(kv), type === 'put' ? valueCell(kv) : valueCell(previous, null, 'was: '),
     h('td', { class: 'actions' }, at === 0 && [
       button('Undo …', `Undo revision ${revision}`, range => undo(revision, range)),
       button('Revert …', `Revert revision ${revision} and later ones`, range => revertFrom(revision, user, range))])));
@@ -167,7 +171,8 @@ async function* readDifferences({ range, from, to, signal, button }) {
   for (let query = { ...range, from_time: from, to_time: to, limit: rowsAtOnce }; ;) {
     const { differences, next, from_revision: first, revision } = await get('diff', query, signal);
     const rows = differences.map(({ before, after }) =>
-      h('tr', {}, kindCell(!before ? 'created' : !after ? 'deleted' : 'changed'), keyCell(after ?? before), valueCell(before), valueCell(after)));
+      h('tr', {}, kindCell(!before ? 'created' : !after ? 'deleted' : 'changed'), keyCell(after ?? before),
+        valueCell(before, 'Before:'), valueCell(after, 'After:')));
     action ||= rows.length > 0 && button('Revert these differences …', null, keys => revert({ to: first, until: revision }, keys));
     if (!next)
       return { rows, action, note: `Revision ${count(first)} was compared with ${count(revision)}.` };
@@ -183,7 +188,7 @@ async function* readKeys({ range, to, signal }) {
   const { revision } = await get('revision', { at: to }, signal);
   for (let after; ;) {
     const { keys, more } = await get('keys', { ...range, revision, limit: rowsAtOnce, after_base64: after }, signal);
-    const rows = keys.map(kv => h('tr', {}, keyCell(kv), valueCell(kv), h('td', {}, count(kv.revision))));
+    const rows = keys.map(kv => h('tr', {}, keyCell(kv), valueCell(kv), revisionCell(kv.revision)));
     if (!more)
       return { rows, note: `The store was at revision ${count(revision)}.` };
     after = toUrl(field(keys.at(-1), 'key'));

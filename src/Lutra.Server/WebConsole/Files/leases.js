@@ -61,7 +61,8 @@ export class LeasesPage {
       h('div', { class: 'title' }, h('h1', {}, 'Leases'), this.total !== undefined && h('span', { class: 'soft' }, counted(this.total, 'lease'))),
       h('p', { class: 'soft' }, 'A lease expires when nobody renews it, and its keys are deleted. Locks, elections and keys with a time to live use leases.'),
       this.fault && h('p', { class: 'notice' }, this.fault),
-      this.leases.length > 0 && h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Leases' }, h('table', {},
+      this.leases.length > 0
+      && h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Leases' }, h('table', { class: 'stacked' },
         h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Lease'), h('th', { scope: 'col', class: 'number' }, 'Remaining'), h('th', { scope: 'col', class: 'number' }, 'Granted'), h('th', { scope: 'col' }, 'Keys'), h('th', {}, h('span', { class: 'unseen' }, 'Changes')))),
         h('tbody', {}, this.leases.map(lease => this.renderLease(lease))))),
       this.total === 0 && h('p', { class: 'soft' }, 'There are no leases.'),
@@ -74,8 +75,8 @@ export class LeasesPage {
   renderLease({ lease, ttl, end, granted_ttl: granted, keys }) {
     return h('tr', { 'data-key': lease },
       h('th', { scope: 'row' }, lease),
-      h('td', { class: 'number', 'data-end': end }, duration(ttl)),
-      h('td', { class: 'number' }, duration(granted)),
+      h('td', { class: 'number', 'data-label': 'Remaining', 'data-end': end }, duration(ttl)),
+      h('td', { class: 'number', 'data-label': 'Granted' }, duration(granted)),
       h('td', {}, keys.slice(0, keysMax).map(one => {
         const key = field(one, 'key');
         return h('div', {}, h('a', { href: `#data/${toUrl(key)}` }, h('bdi', {}, show(key))));

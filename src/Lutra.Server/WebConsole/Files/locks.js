@@ -56,7 +56,7 @@ export class LocksPage {
     update(this.place, h('section', {},
       h('div', { class: 'title' }, h('h1', {}, 'Locks'), !note && h('span', { class: 'soft' }, counted(locks.length, 'lock'))),
       h('p', { class: 'soft' }, note || 'Waiters get a lock in this order. The leader of an election is the holder of its lock.'),
-      !note && h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Locks' }, h('table', {},
+      !note && h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Locks' }, h('table', { class: 'stacked' },
         h('thead', {}, h('tr', {}, ['Lock', 'State', 'Value', 'Fencing token', 'Lease'].map(name => h('th', { scope: 'col' }, name)))),
         h('tbody', {}, locks.map(([name, entries]) => renderQueue(name, entries)))))));
   }
@@ -70,8 +70,8 @@ function renderQueue(name, entries) {
       h('th', { scope: 'row' }, h('bdi', { class: at > 0 && 'unseen' }, name)),
       h('td', {}, h('span', { class: at === 0 ? 'role leader' : 'role' }, at === 0 ? 'holder' : `waiter ${at}`)),
       h('td', {}, h('bdi', {}, isSecret('', value) ? mask : show(value))),
-      h('td', {}, entry.create_revision),
-      h('td', {}, h('a', { href: `#data/${urlOf(entry.key)}` }, entry.lease)));
+      h('td', { 'data-label': 'Fencing token' }, entry.create_revision),
+      h('td', { 'data-label': 'Lease' }, h('a', { href: `#data/${urlOf(entry.key)}` }, entry.lease)));
   });
   const more = entries.length - shown.length;
   return [rows, more > 0 && h('tr', {}, h('td'), h('td', { colspan: 4, class: 'soft' }, `and ${counted(more, 'more waiter')}`))];

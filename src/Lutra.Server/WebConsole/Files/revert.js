@@ -1,7 +1,7 @@
 // Undoes a revision, or reverts keys to one: shows what would happen, asks, and writes page by page.
 
 import { change } from './api.js';
-import { encode, field, show } from './bytes.js';
+import { encode, field, shellWord, show } from './bytes.js';
 import { ask, h, tell } from './dom.js';
 import { count, counted } from './format.js';
 
@@ -109,7 +109,7 @@ async function run(route, query, goesOn) {
 }
 
 const machineAdvice = ({ machine, to }) => machine
-  && `To take a state machine back, dropping all later commands, run: lutra revert --prefix '${show(encode(machine))}' --to ${to}`;
+  && `To take a state machine back, dropping all later commands, run: lutra revert --prefix ${shellWord(machine)} --to ${to}`;
 
 function summary(tally) {
   const { actions } = tally;

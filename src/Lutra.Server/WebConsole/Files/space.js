@@ -89,13 +89,14 @@ export class SpacePage {
   }
 
   renderTable({ entries, rest, total }) {
+    const columns = ['Share', 'Live', 'History', 'Keys'];
     const row = (entry, name) => h('tr', {},
       h('th', { scope: 'row' }, name),
       [percent(bytesOf(entry), bytesOf(total)), marked(entry, size(entry.live_bytes)), marked(entry, size(entry.history_bytes)),
-        marked(entry, count(entry.keys))].map(text => h('td', { class: 'number' }, text)));
-    return h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Folders and keys' }, h('table', {},
+        marked(entry, count(entry.keys))].map((text, at) => h('td', { class: 'number', 'data-label': columns[at] }, text)));
+    return h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Folders and keys' }, h('table', { class: 'stacked' },
       h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Name'),
-        ['Share', 'Live', 'History', 'Keys'].map(title => h('th', { scope: 'col', class: 'number' }, title)))),
+        columns.map(title => h('th', { scope: 'col', class: 'number' }, title)))),
       h('tbody', {},
         entries.map(entry => row(entry, h('a', { href: linkOf(entry) }, h('bdi', {}, this.nameOf(entry))))),
         rest && row(rest, 'Others'), row(total, 'Total'))));
