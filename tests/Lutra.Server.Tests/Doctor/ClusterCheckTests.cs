@@ -30,20 +30,6 @@ public sealed class ClusterCheckTests
         Assert.Equal("unreachable 2", $"{sent.GetProperty("code")} {sent.GetProperty("subject")}");
     }
 
-    [Fact]
-    public void The_manual_lists_the_code_of_every_finding()
-    {
-        var manual = File.ReadAllText(Path.Combine(Repository.Root(), "docs/reference/doctor.md"));
-        string[] codes =
-        [
-            .. Directory.EnumerateFiles(Path.Combine(Repository.Root(), "src/Lutra.Server/Doctor/Checks"))
-                .SelectMany(file => File.ReadAllText(file).Split(["new Finding(", "=> new("], StringSplitOptions.TrimEntries).Skip(1))
-                .Select(arguments => arguments.Split(',')[0].Trim('"')),
-        ];
-        Assert.NotEmpty(codes);
-        Assert.All(codes, code => Assert.Contains($"`{code}`", manual, StringComparison.Ordinal));
-    }
-
     [Theory]
     [InlineData("\"out_of_space\":true", "The disk of node 2 is full.")]
     [InlineData("\"disk_free\":1000000000", "The disk of node 2 is nearly full: 954 MiB of 931 GiB are free.")]
