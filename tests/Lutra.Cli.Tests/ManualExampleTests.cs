@@ -48,7 +48,7 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     [InlineData("docs/reference/rest.md")]
     [InlineData("docs/operating/tls.md")]
     [InlineData("docs/operating/troubleshooting.md")]
-    [InlineData("docs/operating/upgrading.md")]
+    [InlineData("docs/reference/upgrades.md")]
     public Task The_examples_work(string page) => RunExamplesAsync(page, line => line);
 
     [Fact]

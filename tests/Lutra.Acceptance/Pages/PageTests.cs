@@ -15,6 +15,8 @@ public sealed class PageTests
         ("docs/etcd/containers.md", "", "They need Docker or a kubelet. tests/hosts runs them."),
         ("docs/operating/two-sites.md", "lutra serve --id=3 --peer-addr", "ThirdVoterTests runs it beside embedded nodes."),
         ("docs/operating/kubernetes.md", "", "They need Kubernetes. The tests in Deployments run most of them."),
+        ("docs/reference/upgrades.md", "sed ", "It needs Kubernetes. ManifestTests runs it."),
+        ("docs/reference/upgrades.md", "helm ", "It needs Kubernetes. ManifestTests runs it."),
         ("docs/internals/testing.md", "", "They run the tests."),
         ("docs/formats.md", "", "Its blocks are layouts, not commands."),
         ("docs/reference/command-reference.md", "", "Its examples are not a procedure. HelpTests parses them."),
