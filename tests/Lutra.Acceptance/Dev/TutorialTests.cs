@@ -41,6 +41,18 @@ public sealed partial class TutorialTests : IDisposable
         Assert.Equal(0, dev.ExitCode);
     }
 
+    [Fact]
+    public async Task The_first_example_of_the_readme_prints_what_it_shows()
+    {
+        var page = ReservePorts(await File.ReadAllTextAsync(Path.Combine(Repository.Root(), "README.md")));
+        dev = folder.Add(LutraProcess.Run(Bash($"exec {QuotedProgram()} dev")));
+
+        await FollowDevAsync($"{Block().Match(page).Groups["text"].Value}\n{DevPrompt}exit");
+
+        await dev.ExitedAsync(Timeout);
+        Assert.Equal(0, dev.ExitCode);
+    }
+
     private static string QuotedProgram() => string.Join(' ', LutraProcess.Program.Select(word => $"\"{word}\""));
 
     private string[] Bash(string script) => ["bash", "-c", $"cd '{folder.Path}' && {script}"];

@@ -70,7 +70,7 @@ public sealed class RunAndWatchTests(JobNode node) : IClassFixture<JobNode>, IDi
     }
 
     [Fact]
-    public async Task The_first_example_of_the_readme_works()
+    public async Task The_example_of_locks_and_settings_in_the_readme_works()
     {
         var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root(), "README.md"));
         site.Script("example", "set -e\n" + page.Split("```sh\n")[1].Split("```")[0].Replace("shop", "readme", StringComparison.Ordinal));
