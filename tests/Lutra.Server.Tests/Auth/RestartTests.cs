@@ -52,6 +52,7 @@ public sealed class RestartTests : IDisposable
 
         await second.StartAsync(folder, "2", peers);
         await first.Node.WaitUntilReadyAsync();
+        Assert.True(first.Node.HasCaughtUp);
         GrpcEnd end;
         do
         {
@@ -59,7 +60,6 @@ public sealed class RestartTests : IDisposable
         }
         while (end.Status == 14);
         Assert.Equal((3, "etcdserver: user name is empty"), (end.Status, end.Message));
-        Assert.True(first.Node.HasCaughtUp);
     }
 
     [Fact]

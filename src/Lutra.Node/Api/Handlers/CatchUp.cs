@@ -13,9 +13,8 @@ internal sealed class CatchUp(NodeLoop loop, ReadHandler reads, NodeClock clock,
     public const int TimeoutElections = 5;
 
     private readonly long deadlineMillis = clock.NowMillis + (TimeoutElections * options.ElectionTimeoutMillis);
-    private volatile bool isDone;
 
-    public bool IsDone => isDone;
+    public bool IsDone => reads.WasUpToDate;
 
     /// <inheritdoc cref="Context.ReplicaStorage.IsReplaying"/>
     public bool IsReplaying => loop.Replica is { Storage.IsReplaying: true };
@@ -28,7 +27,7 @@ internal sealed class CatchUp(NodeLoop loop, ReadHandler reads, NodeClock clock,
     public async ValueTask WaitAsync(CancellationToken cancellationToken)
     {
         await ReplayAsync(cancellationToken).ConfigureAwait(false);
-        while (!isDone && loop.Replica is { } replica)
+        while (!IsDone && loop.Replica is { } replica)
         {
             var left = deadlineMillis - clock.NowMillis;
             var mustKnow = replica.Storage.IsAuthStateBehind || replica.Keyspace.Configuration.Members.Length == 1 || replica.Standing is { LeaderMember: not 0, Role: not NodeRole.Learner };
@@ -38,7 +37,6 @@ internal sealed class CatchUp(NodeLoop loop, ReadHandler reads, NodeClock clock,
             {
                 var confirmed = reads.UpToDate().AsTask();
                 await ((mustKnow ? confirmed.WaitAsync(cancellationToken) : confirmed.WaitAsync(TimeSpan.FromMilliseconds(left), cancellationToken)).ConfigureAwait(false));
-                isDone = true;
             }
             catch (TimeoutException)
             {

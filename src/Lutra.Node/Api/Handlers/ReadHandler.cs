@@ -16,8 +16,12 @@ internal sealed class ReadHandler(NodeLoop loop, NodeClock clock, LutraNodeOptio
     private readonly ReadAdmission admission = new(loop, options);
     private readonly Completions completions = new();
     private readonly RequestMetrics measures = loop.Metrics.Reads;
+    private volatile bool wasUpToDate;
 
     public RequestCounts Counts => admission.Counts;
+
+    /// <summary>Whether a leader has confirmed any read, be it a client's or that of a check for readiness.</summary>
+    public bool WasUpToDate => wasUpToDate;
 
     /// <summary>This node has had no leader for so long that waiting for one is of no use.</summary>
     public bool IsCutOff => loop.Replica?.Standing is { LeaderMember: 0 } standing
@@ -35,6 +39,7 @@ internal sealed class ReadHandler(NodeLoop loop, NodeClock clock, LutraNodeOptio
 
     internal void UpToDate(PooledRead request)
     {
+        wasUpToDate = true;
         measures.Took.Stop(request.BeganAt);
         Finished(request);
     }

@@ -25,13 +25,12 @@ internal sealed class StartupWait(NodeLifecycle lifecycle, LutraNodeOptions opti
 
     // One probe for each stage, shared by all calls that wait for it.
     private readonly Dictionary<StartupStage, Task> probes = [];
-    private volatile NodeHost? ready;
 
     public bool HasReached(StartupStage stage) => lifecycle.Running is { } host && stage switch
     {
         StartupStage.Running => true,
         StartupStage.Member => host.Standing is not null && !host.CatchUp.IsReplaying,
-        _ => host == ready || host.CatchUp.IsDone,
+        _ => host.CatchUp.IsDone,
     };
 
     /// <summary>Waits at most for the request timeout. Throws <see cref="LutraException"/>: unavailable, stopped.</summary>
@@ -107,7 +106,6 @@ internal sealed class StartupWait(NodeLifecycle lifecycle, LutraNodeOptions opti
         try
         {
             await host.Reads.UpToDate().ConfigureAwait(false);
-            ready = host;
             return true;
         }
         catch (LutraException failure) when (failure.Error is LutraError.Unavailable or LutraError.Stopped)
