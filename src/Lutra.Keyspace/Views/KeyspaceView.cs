@@ -131,6 +131,11 @@ public sealed class KeyspaceView : IDisposable
     /// <summary>Estimates the size of the current versions in a range. It reads a bounded number of blocks, and no large values.</summary>
     internal long LiveBytesOf(KeyRange range) => (long)KeyUsage.Of(tables, range, withHistory: false).LiveBytes;
 
+    /// <summary>The size of a key's value after compression; null if the key does not exist.</summary>
+    internal int? StoredBytesOf(ReadOnlySpan<byte> key) =>
+        tables.TryGet([TableKeys.User, .. key], (ulong)State.Revision, out var revision, out var bytes)
+        && KeyVersion.Read(revision, bytes) is { IsTombstone: false } version ? version.StoredValue.Length : null;
+
     /// <inheritdoc cref="UsageSurvey.Step"/>
     internal PrefixUsage? Step(UsageSurvey survey) => survey.Step(tables);
 

@@ -47,6 +47,25 @@ public sealed class PrefixQuotaTests
         Assert.True(cluster.Scheduler.RunUntil(() => cluster.Nodes.All(node => UseAt(node).IsFull), Long));
     }
 
+    [Fact]
+    public void A_full_prefix_accepts_puts_that_take_no_more_space()
+    {
+        Fill();
+        SetQuota("shop/", 1);
+        var larger = new PutOperation(Bytes("shop/1"), Incompressible.Bytes(ValueBytes + 1));
+        var delete = new DeleteOperation(KeyRange.Single(Bytes("shop/2")));
+        foreach (var node in cluster.Nodes)
+        {
+            Assert.True(Write(node, new TransactionOperation([], [delete, Put("shop/0"), Put("pay/new")], [])).IsDone);
+            Assert.Equal(LutraError.QuotaExceeded, Write(node, new TransactionOperation([], [Put("shop/0")], [larger])).Error);
+            Assert.Equal(LutraError.QuotaExceeded, Write(node, new PutOperation(Bytes("shop/2"), default)).Error);
+        }
+
+        // Sizes are compared after compression.
+        Assert.True(Write(Follower, new PutOperation(Bytes("shop/3"), new byte[2 * ValueBytes])).IsDone);
+        Assert.Equal(LutraError.QuotaExceeded, Write(Follower, Put("shop/3")).Error);
+    }
+
     [Theory]
     [InlineData("delete")]
     [InlineData("raise")]

@@ -37,7 +37,8 @@ internal sealed class ReplicaMaintenance : IDisposable
         var disk = new DiskSpace(storage.Log, storage.Tables, context.Files, options.SegmentSizeBytes);
         Quotas = new QuotaMeter(replica, storage.Keyspace, raft);
         Space = new SpaceMonitor(
-            raft, disk, new Quota(options.QuotaBytes, storage.Tables), new PrefixQuotas(Quotas),
+            raft, disk, new Quota(options.QuotaBytes, storage.Tables),
+            new PrefixQuotas(Quotas, new GrowthLookups(replica, storage.Keyspace)),
             new GarbageCollection(storage.Tables, storage.Keyspace), replica);
         History = new HistoryAges(replica, storage.Keyspace);
         HistorySize = new HistorySize(options, storage.Tables, storage.Keyspace, History);

@@ -38,7 +38,7 @@ internal static class QuotaCheck
         return new Finding(
             "prefix_quota", prefix, use.IsFull ? FindingLevel.Problem : FindingLevel.Warning,
             $"The prefix {prefix} uses {Figures.Size(use.UsedBytes)}, and its quota is {Figures.Size(use.Quota.Bytes)}.",
-            (use.IsFull ? "Puts into it are refused. " : "")
+            (use.IsFull ? "Puts of new keys and larger values are refused. " : "")
             + "Find its large keys with 'lutra du' and delete them, or raise the quota with 'lutra auth apply'.")
         {
             Over = $"The prefix {prefix} is no longer near a quota.",

@@ -6,9 +6,10 @@ namespace Lutra.Node.Maintenance;
 
 /// <summary>
 /// The leader's check of puts against the quotas of their prefixes. Only an estimate can refuse a put, because the accepted bytes may have
-/// replaced others. They bound the overshoot instead: once they could fill the quota and its margin, puts wait for an estimate. Loop only.
+/// replaced others. They bound the overshoot instead: once they could fill the quota and its margin, puts wait for an estimate.
+/// A full prefix still accepts puts that do not enlarge it. Loop only.
 /// </summary>
-internal sealed class PrefixQuotas(QuotaMeter meter)
+internal sealed class PrefixQuotas(QuotaMeter meter, GrowthLookups lookups)
 {
     /// <summary>The margin is a tenth of the quota.</summary>
     private const int MarginDivisor = 10;
@@ -16,50 +17,56 @@ internal sealed class PrefixQuotas(QuotaMeter meter)
     // The sender repeats a write with this error after a heartbeat interval, and holds up no other write meanwhile.
     private static readonly ForwardResult Later = new(LutraError.Unavailable, "The use of a quota is being estimated.");
 
-    private readonly List<(QuotaAccount Account, long Bytes)> puts = [];
+    private readonly List<QuotaPut> puts = [];
 
     /// <summary>The reason to refuse or postpone a command, or null.</summary>
     public ForwardResult? RefusalOf(ReadOnlyMemory<byte> command)
     {
         var accounts = meter.Accounts;
-        if (accounts.Length == 0 || CommandCodec.DecodeWithBody(command, verifiesValues: false).Command is not WriteCommand write)
+        if (accounts.Length == 0)
             return null;
-        puts.Clear();
+        var decoded = CommandCodec.DecodeWithBody(command, verifiesValues: false);
+        if (decoded.Command is not WriteCommand write)
+            return null;
         Collect(write.Operation, accounts);
-        foreach (var (account, _) in puts)
-        {
-            if (RefusalOf(account) is { } refusal)
-                return refusal;
-        }
-
-        foreach (var (account, bytes) in puts)
-            account.AcceptedBytes += bytes;
-        return null;
+        var refusal = RefusalOfPuts(decoded.Envelope.Proposal);
+        if (refusal is null)
+            puts.ForEach(static put => put.Account.AcceptedBytes += KeyUsage.OfPut(put.Key.Length, put.StoredBytes));
+        puts.Clear();
+        return refusal;
     }
 
-    private ForwardResult? RefusalOf(QuotaAccount account)
+    private ForwardResult? RefusalOfPuts(ProposalId request)
     {
-        var (prefix, limitBytes) = account.Quota;
-        var isCurrent = meter.IsCurrent(account);
-        if (isCurrent && account.Estimate!.Bytes >= limitBytes)
+        var isAnyFull = false;
+        foreach (var (account, _, _) in puts)
         {
-            return new ForwardResult(
-                LutraError.QuotaExceeded,
-                $"The prefix {PrintableText.Of(prefix)} uses {account.Estimate.Bytes} bytes, and its quota is {limitBytes}. "
-                + "Nothing was changed. Delete keys there, or raise the quota, to resume writes.");
+            if (IsFull(account))
+                isAnyFull = true;
+            else if (!meter.IsCurrent(account) || account.BytesMax - account.Quota.Bytes > account.Quota.Bytes / MarginDivisor)
+            {
+                account.IsAwaited = true;
+                return Later;
+            }
         }
 
-        if (isCurrent && account.BytesMax - limitBytes <= limitBytes / MarginDivisor)
+        if (!isAnyFull)
             return null;
-        account.IsAwaited = true;
-        return Later;
+        if (lookups.TakeOrBegin(request, puts) is not { } growing)
+            return Later;
+        return Array.Find(growing, IsFull) is not { } full ? null : new ForwardResult(
+            LutraError.QuotaExceeded,
+            $"The prefix {PrintableText.Of(full.Quota.Prefix)} uses {full.Estimate!.Bytes} bytes, and its quota is {full.Quota.Bytes}. "
+            + "Nothing was changed. Delete keys there, or raise the quota, to resume writes.");
     }
+
+    private bool IsFull(QuotaAccount account) => meter.IsCurrent(account) && account.Estimate!.Bytes >= account.Quota.Bytes;
 
     // The leader cannot know which branch of a transaction will run.
     private void Collect(Operation operation, QuotaAccount[] accounts)
     {
         if (operation is PutOperation { IgnoreValue: false } put && Find(accounts, put.Key.Span) is { } account)
-            puts.Add((account, KeyUsage.OfPut(put.Key.Length, CompressedValue.EncodingOf(put.Value).Bytes.Length)));
+            puts.Add(new QuotaPut(account, put.Key, CompressedValue.EncodingOf(put.Value).Bytes.Length));
         if (operation is not TransactionOperation transaction)
             return;
         foreach (var inner in transaction.Then)

@@ -21,7 +21,7 @@ internal sealed class QuotaMeter(ReplicaContext context, KeyspaceStore keyspace,
     // Bounds the time for which estimates that nobody awaits can delay others.
     private const int UnawaitedMax = 4;
 
-    private readonly EstimateStage stage = new(keyspace, context.Node.Scheduler);
+    private readonly QuotaStage stage = new("quota estimates", keyspace, context.Node.Scheduler);
     private ImmutableSortedDictionary<string, PrefixQuota>? quotas;
     private QuotaAccount[] accounts = [];
     private volatile QuotaUse[] uses = [];
@@ -62,7 +62,8 @@ internal sealed class QuotaMeter(ReplicaContext context, KeyspaceStore keyspace,
         var (revision, startMillis) = (keyspace.Revision, NowMillis);
         foreach (var (account, coveredBytes) in round.Accounts)
         {
-            stage.Add(account.Quota.Range, bytes =>
+            var range = account.Quota.Range;
+            stage.Add<long?>(view => view.LiveBytesOf(range), bytes =>
             {
                 var tookMillis = NowMillis - startMillis;
                 context.OnLoop(() =>

@@ -5,20 +5,20 @@ using Lutra.Storage.Scheduling;
 
 namespace Lutra.Node.Maintenance;
 
-/// <summary>Estimates the live bytes of ranges in the background, one in each step.</summary>
-internal sealed class EstimateStage(KeyspaceStore keyspace, IScheduler scheduler) : IStage
+/// <summary>Reads the tables for quotas in the background, one job in each step.</summary>
+internal sealed class QuotaStage(string name, KeyspaceStore keyspace, IScheduler scheduler) : IStage
 {
-    private readonly ConcurrentQueue<(KeyRange Range, Action<long?> Done)> jobs = new();
+    private readonly ConcurrentQueue<Action> jobs = new();
 
-    public string Name => "quota estimates";
+    public string Name => name;
 
     // Writes may wait for it, so it must not wait for merges.
     public StageKind Kind => StageKind.Dedicated;
 
     /// <param name="done">Called from the stage; with null if the tables cannot be read.</param>
-    public void Add(KeyRange range, Action<long?> done)
+    public void Add<T>(Func<KeyspaceView, T> read, Action<T?> done)
     {
-        jobs.Enqueue((range, done));
+        jobs.Enqueue(() => done(Read(read)));
         scheduler.Ready(this);
     }
 
@@ -26,21 +26,21 @@ internal sealed class EstimateStage(KeyspaceStore keyspace, IScheduler scheduler
     {
         if (!jobs.TryDequeue(out var job))
             return false;
-        job.Done(Estimate(job.Range));
+        job();
         return true;
     }
 
-    private long? Estimate(KeyRange range)
+    private T? Read<T>(Func<KeyspaceView, T> read)
     {
         try
         {
             using var view = keyspace.Pin();
-            return view.LiveBytesOf(range);
+            return read(view);
         }
         catch (DiskException)
         {
             // The scrubber reports the damage.
-            return null;
+            return default;
         }
     }
 }
