@@ -11,6 +11,9 @@ internal sealed class ClientsCommand : ClientCommand
 {
     private const int LimitDefault = 30;
 
+    // On a narrower terminal, columns of zeros are left out.
+    private const int FullWidthMin = 120;
+
     // A kind of request is named if it causes at least this part of its client's cost.
     private const double KindShareMin = 0.2;
 
@@ -18,9 +21,12 @@ internal sealed class ClientsCommand : ClientCommand
     {
         ["cost"] = client => client.Cost,
         ["requests"] = client => client.Requests,
+        ["failed"] = client => client.Failed,
         ["time"] = client => client.Millis,
         ["sent"] = client => client.SentBytes,
+        ["connections"] = client => client.Connections,
         ["watches"] = client => client.Watches,
+        ["scanned"] = client => client.Scanned,
         ["leases"] = client => client.Leases,
     };
 
@@ -57,11 +63,23 @@ internal sealed class ClientsCommand : ClientCommand
         var totalCost = all.Clients.Sum(one => one.Cost);
         if (writer.IsJson)
             ResultWriter.Json(JsonSerializer.SerializeToNode(all with { Clients = shown }, DoctorJson.Format.ClientsReply)!);
+        else if (writer.IsTable)
+            WriteTable(writer, [.. shown.Select(one => Array.ConvertAll(Row(one, totalCost), ResultWriter.Text))]);
         else
-            writer.CompactRows(
-                ["user", "address", "cost", "requests", "time", "sent", "watches", "leases", "busiest"],
-                shown.Select(one => Array.ConvertAll(writer.IsTable ? Row(one, totalCost) : PlainRow(one), ResultWriter.Text)));
+            writer.CompactRows([], shown.Select(one => Array.ConvertAll(PlainRow(one), ResultWriter.Text)));
 
+        if (!writer.IsJson)
+        {
+            foreach (var fleet in all.Fleets ?? [])
+                ErrorOutput.Hint(ResultWriter.Text($"Fleet: {fleet}"));
+
+            // Scripts rely on the number of fields in a pipe.
+            if (!writer.IsTable && all.Clients.MaxBy(one => one.Failed) is { Failed: > 0 } worst)
+                ErrorOutput.Hint(ResultWriter.Text($"{worst.Address} has the most failed requests: {worst.Failed}{ErrorOf(worst)}."));
+        }
+
+        if (all.Fleets is null)
+            ErrorOutput.Hint("The node that responded runs a release before 0.7.0, so failures, connections and scans are missing.");
         if (shown.Length < all.Clients.Length)
             ErrorOutput.Hint($"{shown.Length} of {all.Clients.Length} clients are listed. --limit 0 lists all.");
         if (all.Restricted)
@@ -71,12 +89,22 @@ internal sealed class ClientsCommand : ClientCommand
         return ExitCode.Ok;
     }
 
+    private static void WriteTable(ResultWriter writer, string[][] rows)
+    {
+        string[] names =
+            ["user", "address", "cost", "requests", "failed", "time", "sent", "conns", "watches", "scanned", "leases", "busiest"];
+        var keepsZeros = writer.Width >= FullWidthMin || rows.Length == 0;
+        int[] kept = [.. Enumerable.Range(0, names.Length).Where(at => keepsZeros || rows.Any(row => row[at] != "0"))];
+        writer.CompactRows([.. kept.Select(at => names[at])], rows.Select(row => Array.ConvertAll(kept, at => row[at])));
+    }
+
     private static string[] Row(ClusterClient client, long totalCost) =>
     [
-        client.User ?? "-", client.Address, Percent(client.Cost, totalCost), Figures.Count(client.Requests), Figures.Millis(client.Millis),
-        Figures.Size(client.SentBytes), Figures.Count(client.Watches), Figures.Count(client.Leases),
+        client.User ?? "-", client.Address, Percent(client.Cost, totalCost), Figures.Count(client.Requests), Figures.Count(client.Failed),
+        Figures.Millis(client.Millis), Figures.Size(client.SentBytes), Figures.Count(client.Connections), Figures.Count(client.Watches),
+        Figures.Count(client.Scanned), Figures.Count(client.Leases),
         string.Join(", ", client.Kinds.Where((kind, rank) => rank == 0 || kind.Cost >= client.Cost * KindShareMin)
-            .Select(kind => $"{kind.Request} {kind.Prefix}".TrimEnd())),
+            .Select(kind => $"{kind.Request} {kind.Prefix}".TrimEnd())) + ErrorOf(client),
     ];
 
     private static string[] PlainRow(ClusterClient client) =>
@@ -84,6 +112,8 @@ internal sealed class ClientsCommand : ClientCommand
         client.User ?? "-", client.Address, $"{client.Cost}", $"{client.Requests}", $"{(long)client.Millis}",
         $"{client.SentBytes}", $"{client.Watches}", $"{client.Leases}", client.Request, client.Prefix,
     ];
+
+    private static string ErrorOf(ClusterClient client) => client.LastError is { } code ? $" (last error: {code})" : "";
 
     private static string Percent(long part, long whole) => $"{Figures.Count(100.0 * part / Math.Max(1, whole))} %";
 }

@@ -172,8 +172,8 @@ internal static class HelpTopics
         ["clients"] = new(
             ["lutra clients", "lutra clients --sort leases", "lutra clients --limit 0 -o json"],
             "0 done, even if some members did not report; 5 no server available; 6 denied.",
-            "A client is a user on a host. Requests, time and bytes are those of the last 30 to 60 seconds; watches and leases are "
-            + "those that it has now. Only the role root sees the clients of other users."),
+            "A client is a user on a host. Connections, watches and leases are those that it has now; the other figures cover "
+            + "the last 30 to 60 seconds. Only the role root sees the clients of other users."),
         ["leader"] = new(["lutra leader", "lutra leader transfer 2"], "0; 5 there is no leader, or no server available."),
         ["leader transfer"] = new(["lutra leader transfer            to the most up-to-date voter", "lutra leader transfer 2"], "0; 1 refused; 3 no such member; 5 there is no leader."),
         ["member"] = new(["lutra member list", "lutra member add localhost:8004 --id 4"]),

@@ -34,7 +34,10 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
     public string Host { get; }
 
     /// <summary>The method or route of its latest request, which is known before the request is admitted and counted.</summary>
-    public string LatestRequest { get; set; } = "connections";
+    public string LatestRequest { get; set; } = LoadKind.NoRequest;
+
+    /// <summary>False for the embedding program and for the stream of a peer.</summary>
+    public bool IsClientConnection { get; set; } = true;
 
     /// <summary>Aborts calls of this connection that are charged about this many bytes. Null if they cannot be aborted.</summary>
     public Action<long>? Shed { get; set; }
@@ -49,8 +52,11 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
     /// <summary>Whether it has long reads under way. Its next reads then take turns from their first key on.</summary>
     public bool IsBusy => Turns > SliceScheduler.BusyTurns || responses.Bytes > AdmissionLimits.BusyBytes;
 
-    /// <summary>Whether its latest kind of request is still reported.</summary>
-    public bool IsActive => load is { IsRetired: false };
+    /// <summary>Whether it holds memory, or its latest kind of request is still reported.</summary>
+    public bool IsActive => HeldBytes > 0 || load is { IsRetired: false };
+
+    /// <summary>The kind under which it is reported while it is not active.</summary>
+    public LoadKind IdleKind => new(Host, load?.Kind.User, LoadKind.NoRequest, "");
 
     /// <summary>The counts for its latest kind of request, to which its memory and time are attributed.</summary>
     public ClientLoad Load => LoadOf(load is { Kind: var kind } && kind.Request == LatestRequest ? kind : new LoadKind(Host, load?.Kind.User, LatestRequest, ""));

@@ -28,6 +28,7 @@ internal sealed class ClientAccounts
         Streams = new StreamPool(Limits.StreamPoolBytes, time, () => All);
         Loads = new ClientLoads(time);
         Embedded = Open("in-process");
+        Embedded.IsClientConnection = false;
     }
 
     public LutraNodeOptions Options { get; }

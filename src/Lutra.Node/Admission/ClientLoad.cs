@@ -1,5 +1,6 @@
 using System.Text;
 using Lutra.Keyspace;
+using Lutra.Node.Watches;
 
 namespace Lutra.Node.Admission;
 
@@ -7,6 +8,12 @@ namespace Lutra.Node.Admission;
 /// <param name="Request">The gRPC method or the REST route.</param>
 internal readonly record struct LoadKind(string Host, string? User, string Request, string Prefix)
 {
+    /// <summary>The host of the sums of clients for which a table or a report has no room.</summary>
+    public const string OtherHosts = "others";
+
+    /// <summary>The request of connections that have sent none lately.</summary>
+    public const string NoRequest = "connections";
+
     private const int PrefixBytesMax = 64;
     private const int FoldersMax = 2;
 
@@ -60,10 +67,12 @@ internal enum LoadCount
     Ticks,
     SentBytes,
     Events,
+    Failed,
+    Scanned,
 }
 
 /// <summary>Counts one kind of requests in the current and the previous interval. Thread-safe.</summary>
-internal sealed class ClientLoad(LoadKind kind, string address)
+internal sealed class ClientLoad(LoadKind kind, string address, TimeProvider time) : IScanAccount
 {
     private static readonly int Counts = Enum.GetValues<LoadCount>().Length;
 
@@ -81,6 +90,10 @@ internal sealed class ClientLoad(LoadKind kind, string address)
 
     public GrantedLeases Leases { get; } = new();
 
+    public string? LastError { get; private set; }
+
+    public DateTimeOffset LastErrorAt { get; private set; }
+
     public bool IsIdle => !current.AsSpan().ContainsAnyExcept(0) && Watches == 0 && Leases.Count == 0;
 
     /// <summary>Set when it leaves the table.</summary>
@@ -91,6 +104,15 @@ internal sealed class ClientLoad(LoadKind kind, string address)
     public void Add(LoadCount count, long amount = 1) => Interlocked.Add(ref current[(int)count], amount);
 
     public void AddWatches(int more) => Interlocked.Add(ref watches, more);
+
+    public void AddScanned(long changes) => Add(LoadCount.Scanned, changes);
+
+    /// <param name="code">Never a message, which could quote the request.</param>
+    public void AddFailure(string code)
+    {
+        (LastError, LastErrorAt) = (code, time.GetUtcNow());
+        Add(LoadCount.Failed);
+    }
 
     public void NextInterval() => (previous, current) = (current, new long[Counts]);
 }

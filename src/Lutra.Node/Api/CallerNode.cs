@@ -136,7 +136,7 @@ public sealed class CallerNode : ILutraClient
     public async IAsyncEnumerable<WatchBatch> WatchAsync(
         WatchOperation watch, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await foreach (var shared in WatchAsync(watch, abort: null, cancellationToken).ConfigureAwait(false))
+        await foreach (var shared in WatchAsync(watch, abort: null, scans: null, cancellationToken).ConfigureAwait(false))
             yield return shared.Value!.Batch;
     }
 
@@ -264,11 +264,12 @@ public sealed class CallerNode : ILutraClient
         cancellationToken);
 
     /// <inheritdoc cref="WatchHandler.WatchAsync"/>
-    internal IAsyncEnumerable<StrongBox<SharedBatch?>> WatchAsync(WatchOperation watch, Action? abort, CancellationToken cancellationToken)
+    internal IAsyncEnumerable<StrongBox<SharedBatch?>> WatchAsync(
+        WatchOperation watch, Action? abort, IScanAccount? scans, CancellationToken cancellationToken)
     {
         var access = PathFor("watch", watch.Range).AuthorizeStream(watch.Range);
         path.Record?.WatchBegins(Revision);
-        return path.Node.Host.Watches.WatchAsync(watch, Client, access, abort, cancellationToken);
+        return path.Node.Host.Watches.WatchAsync(watch, Client, access, abort, scans, cancellationToken);
     }
 
     internal WatchReader OpenWatchReader(WatchOperation watch, Action signal)

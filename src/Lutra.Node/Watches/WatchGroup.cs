@@ -18,9 +18,13 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position, Re
     private readonly List<Watcher> touched = [];
     private HistoryHold? history;
     private ReadWindow window = new();
+    private long unchargedChanges;
 
     /// <summary>The first change that was not scanned. It lies within a revision only if that has more changes than a step scans.</summary>
     public ChangePosition Position { get; set; } = position;
+
+    /// <summary>Whether it serves the watches that have caught up. Writes cause that scan, so the watches do not pay for it.</summary>
+    public bool IsLive { get; set; }
 
     public int Count => members.Count;
 
@@ -102,7 +106,9 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position, Re
         {
             if (IsBeyondWindow(Position.Revision) && TryReadAhead(view, floor, end.Revision, leaveBehind))
                 return;
-            isLarge = Collect(view, floor, end.Revision);
+            var work = new Work();
+            isLarge = Collect(view, floor, end.Revision, work);
+            Charge(work.Changes);
             ShareWithTwins();
             Deliver();
             if (leaveBehind is not null && Position.IsBefore(end))
@@ -113,6 +119,18 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position, Re
 
         if (isLarge)
             Locate(view, floor);
+    }
+
+    /// <summary>Divides scanned changes evenly. It waits until there is one for each watch, and so costs less than the scan.</summary>
+    private void Charge(int changes)
+    {
+        if (IsLive || Count == 0)
+            return;
+        (var share, unchargedChanges) = Math.DivRem(unchargedChanges + changes, Count);
+        if (share == 0)
+            return;
+        foreach (var watcher in members)
+            watcher.ScanAccount?.AddScanned(share);
     }
 
     private void KeepOlder(HistoryHold? other)
@@ -171,10 +189,9 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position, Re
     }
 
     /// <summary>Collects the events of whole revisions. True if it stopped at a large one.</summary>
-    private bool Collect(KeyspaceView view, long floor, long endRevision)
+    private bool Collect(KeyspaceView view, long floor, long endRevision, Work work)
     {
         using var changes = view.ChangesFrom(Position, floor);
-        var work = new Work();
         while (changes.Position.Revision is var revision && revision < endRevision
             && work.Changes < tuning.StepChanges && work.Bytes < tuning.StepBytes && work.Matches < tuning.StepMatches)
         {
@@ -288,7 +305,8 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position, Re
         var (puts, deletes) = (new ChangedKeys(), new ChangedKeys());
         while (HasMore())
         {
-            for (var bytes = 0; bytes <= tuning.RevisionBytesMax && HasMore(); changes.Next())
+            var scanned = 0;
+            for (var bytes = 0; bytes <= tuning.RevisionBytesMax && HasMore(); changes.Next(), scanned++)
             {
                 (isFiltered && changes.ReadVersion().IsTombstone ? deletes : puts).Add(changes.Key, changes.Position);
                 bytes += changes.Key.Length;
@@ -302,6 +320,7 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position, Re
                     deletes.Locate(watcher);
             }
 
+            Charge(scanned);
             puts.Clear();
             deletes.Clear();
         }

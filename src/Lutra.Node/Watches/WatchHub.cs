@@ -43,6 +43,7 @@ internal sealed class WatchHub : IStage
         (this.keyspace, this.scheduler, limit, Tuning) = (keyspace, scheduler, new WatchLimit(watchesMax), tuning);
         var ahead = new ReadAhead(keyspace.Tables, scheduler.Ready);
         live = NewGroup(default);
+        live.IsLive = true;
         behind = new CatchUpScans(keyspace, live, NewGroup);
         RecentParts = new RecentParts(tuning.RecentPartsBytes);
 

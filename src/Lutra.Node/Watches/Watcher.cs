@@ -57,6 +57,9 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     /// <summary>The same for all watches of a connection.</summary>
     public IWatchMemory? Account => memory;
 
+    /// <summary>Set before the first batch is taken; null if nobody is charged.</summary>
+    public IScanAccount? ScanAccount { get; set; }
+
     public KeyRange Range => watch.Range;
 
     public bool WantsPrevious => watch.ReturnPrevious;

@@ -53,26 +53,26 @@ internal static class AccessRecords
 
     public static void End(this AccessRecord record, Exception failure)
     {
-        switch (failure)
-        {
-            case LutraException refused:
-                record.End(ErrorMap.ToProblem(refused));
-                break;
-            case RefusedException refused:
-                record.End(refused.Problem);
-                break;
-            case BadHttpRequestException:
-                record.End(ProblemCodes.InvalidArgument);
-                break;
-            default:
-                record.End(failure is OperationCanceledException or IOException ? AccessRecord.Cancelled : ProblemCodes.InternalError);
-                break;
-        }
+        if (ProblemOf(failure) is { } problem)
+            record.End(problem);
+        else
+            record.End(CodeOf(failure));
     }
 
+    public static string CodeOf(Exception failure) => ProblemOf(failure)?.Code ?? failure switch
+    {
+        BadHttpRequestException => ProblemCodes.InvalidArgument,
+        OperationCanceledException or IOException => AccessRecord.Cancelled,
+        _ => ProblemCodes.InternalError,
+    };
+
+    public static string CodeOf(GrpcStatusCode status) => JsonNamingPolicy.SnakeCaseLower.ConvertName(status.ToString());
+
     public static void End(this AccessRecord record, GrpcStatusCode status, string message) => record.End(
-        JsonNamingPolicy.SnakeCaseLower.ConvertName(status.ToString()),
-        status is GrpcStatusCode.PermissionDenied or GrpcStatusCode.Unauthenticated ? message : null);
+        CodeOf(status), status is GrpcStatusCode.PermissionDenied or GrpcStatusCode.Unauthenticated ? message : null);
+
+    private static Problem? ProblemOf(Exception failure) =>
+        failure is LutraException refused ? ErrorMap.ToProblem(refused) : (failure as RefusedException)?.Problem;
 
     // The details of other problems may quote a value.
     private static void End(this AccessRecord record, Problem problem) => record.End(

@@ -9,38 +9,50 @@ internal static class ClusterClients
 {
     private const int KindsMax = 5;
 
-    /// <returns>The costliest first.</returns>
-    public static IEnumerable<ClusterClient> Of(IEnumerable<MemberReport> reports) => reports
-        .SelectMany(node => node.ClientUses ?? [], (node, use) => (Node: node.Name, Use: use))
-        .GroupBy(one => (one.Use.Host, one.Use.User))
-        .Select(client => Join([.. client.Select(one => one.Use)], [.. client.Select(one => one.Node).Distinct()]))
-        .OrderByDescending(client => client.Cost);
+    /// <summary>The costliest <see cref="Fleets"/>, including those of one host.</summary>
+    public static IEnumerable<(long Cost, string Text)> Top(IEnumerable<MemberReport> reports) => Costliest(Fleets.Of(UsesOf(reports)));
 
     /// <param name="onlyUser">Null for root, who sees all.</param>
-    public static ClientsReply ReplyOf(ClusterView cluster, string? onlyUser) => new(
-        [.. Of(cluster.Reports).Where(client => onlyUser is null || client.User == onlyUser)],
-        [.. cluster.Members.Where(member => member.Member.HasStarted).Select(member => GapOf(member, onlyUser is null)).OfType<string>()],
-        Restricted: onlyUser is not null);
+    public static ClientsReply ReplyOf(ClusterView cluster, string? onlyUser)
+    {
+        ClientUse[] uses = [.. UsesOf(cluster.Reports).Where(use => onlyUser is null || use.User == onlyUser)];
+        var started = cluster.Members.Where(member => member.Member.HasStarted);
+        return new ClientsReply(
+            [.. uses.GroupBy(use => (use.Host, use.User)).Select(client => Join([.. client])).OrderByDescending(client => client.Cost)],
+            [.. started.Select(member => GapOf(member, onlyUser is null)).OfType<string>()],
+            Restricted: onlyUser is not null,
+            [.. Costliest(Fleets.Of(uses).Where(fleet => Fleets.HostsOf(fleet) > 1)).Select(fleet => $"{fleet.Text}.")]);
+    }
+
+    private static IEnumerable<ClientUse> UsesOf(IEnumerable<MemberReport> reports) =>
+        reports.SelectMany(node => node.ClientUses ?? [], (node, use) => use with { Node = node.Name });
+
+    private static IEnumerable<(long Cost, string Text)> Costliest(IEnumerable<ClientUse[]> fleets) => fleets
+        .Select(fleet => (Uses: fleet, Cost: fleet.Sum(use => use.Cost)))
+        .Where(fleet => fleet.Cost >= HeaviestClients.WeightMin).OrderByDescending(fleet => fleet.Cost).Take(HeaviestClients.ShownMax)
+        .Select(fleet => (fleet.Cost, Describe(Join(fleet.Uses), Fleets.DescribeHosts(fleet.Uses))));
 
     /// <summary>What a client mostly does, and its figures.</summary>
-    public static string Describe(ClusterClient client) =>
-        $"{ClientText.Describe(client.Address, client.User, client.Request, client.Prefix)}: "
+    private static string Describe(ClusterClient client, string? hosts) =>
+        $"{ClientText.Describe(hosts ?? client.Address, client.User, client.Request, client.Prefix)}: "
         + $"{Figures.Count(client.Requests, "request")} and {Figures.Size(client.SentBytes)} sent in the last minute"
+        + (client.Failed > 0 ? $", {Figures.Count(client.Failed)} failed ({client.LastError})" : "")
+        + (client.Connections > 1 ? $", {Figures.Count(client.Connections, "connection")}" : "")
         + (client.Watches > 0 ? $", {Figures.Count(client.Watches)} {(client.Watches == 1 ? "watch" : "watches")}" : "")
         + (client.Events > 0 ? $", {Figures.Count(client.Events, "event")}" : "")
+        + (client.Scanned > 0 ? $", {Figures.Count(client.Scanned, "old change")} scanned" : "")
         + (client.Leases > 0 ? $", {Figures.Count(client.Leases, "lease")}" : "")
         + $", on {(client.Nodes.Length == 1 ? "node" : "nodes")} {string.Join(", ", client.Nodes)}";
 
-    private static ClusterClient Join(ClientUse[] uses, string[] nodes)
+    private static ClusterClient Join(ClientUse[] uses)
     {
-        var all = uses.Aggregate((sum, use) => sum.Plus(use));
-        ClientKind[] kinds = [.. uses.Where(use => use.Request.Length > 0).GroupBy(use => (use.Request, use.Prefix))
-            .Select(kind => new ClientKind(kind.Key.Request, kind.Key.Prefix, kind.Sum(use => use.Cost)))
-            .OrderByDescending(kind => kind.Cost).Take(KindsMax)];
+        var all = ClientUse.Sum(uses);
+        string[] nodes = [.. uses.Select(use => use.Node).Distinct()];
+        ClientKind[] kinds = [.. Fleets.KindsOf(uses).Take(KindsMax)];
         var busiest = kinds.FirstOrDefault();
         return new ClusterClient(
             all.Address, nodes, all.Cost, all.Requests, Math.Round(all.Millis, 3), all.SentBytes, all.Events, all.Watches, all.Leases,
-            busiest?.Request ?? "", busiest?.Prefix ?? "", kinds, all.User);
+            busiest?.Request ?? "", busiest?.Prefix ?? "", kinds, all.User, all.Failed, all.LastError, all.Connections, all.Scanned);
     }
 
     private static string? GapOf(ReportedMember member, bool isForRoot) => member.Report switch
@@ -49,7 +61,10 @@ internal static class ClusterClients
         { ClientUses: null } old =>
             $"The clients of node {member.Name} are missing, because it runs release {old.Version}."
             + (isForRoot && old.Clients is [var heaviest, ..] ? $" Its heaviest: {heaviest.Text}." : ""),
-        { OmitsClients: true } => $"Node {member.Name} has too many clients to report them all. The lightest are missing.",
+        { Version: ['0', '.', '6', '.', ..] } old =>
+            $"Node {member.Name} runs release {old.Version}, which does not count failures, connections or the scans of watches."
+            + (old.OmitsClients == true ? " Its lightest clients are missing." : ""),
+        { OmitsClients: true } => $"Node {member.Name} has too many clients to report them all. The lightest are summed as 'others'.",
         _ => null,
     };
 }
@@ -57,11 +72,13 @@ internal static class ClusterClients
 /// <summary>The response to <c>GET /clients</c>.</summary>
 /// <param name="Gaps">A sentence for each member whose clients are missing.</param>
 /// <param name="Restricted">Only the caller's own clients are listed.</param>
-internal sealed record ClientsReply(ClusterClient[] Clients, string[] Gaps, bool Restricted = false)
+/// <param name="Fleets">A sentence for each of the costliest fleets of several hosts. Null before 0.7.0.</param>
+internal sealed record ClientsReply(ClusterClient[] Clients, string[] Gaps, bool Restricted = false, string[]? Fleets = null)
 {
     /// <exception cref="JsonException">The JSON is not such a response.</exception>
     public static ClientsReply Read(JsonElement json) =>
-        json.Deserialize(DoctorJson.Format.ClientsReply) is { } reply && reply.Gaps.All(gap => gap is not null)
+        json.Deserialize(DoctorJson.Format.ClientsReply) is { } reply
+        && reply.Gaps.Concat(reply.Fleets ?? []).All(text => text is not null)
         && reply.Clients.All(client => client?.Kinds.All(kind => kind is not null) == true)
             ? reply
             : throw DoctorJson.Malformed();
@@ -71,6 +88,7 @@ internal sealed record ClientsReply(ClusterClient[] Clients, string[] Gaps, bool
 /// <param name="Kinds">The costliest first.</param>
 internal sealed record ClusterClient(
     string Address, string[] Nodes, long Cost, long Requests, double Millis, long SentBytes, long Events, long Watches, long Leases,
-    string Request, string Prefix, ClientKind[] Kinds, string? User = null);
+    string Request, string Prefix, ClientKind[] Kinds, string? User = null, long Failed = 0, string? LastError = null,
+    long Connections = 0, long Scanned = 0);
 
 internal sealed record ClientKind(string Request, string Prefix, long Cost);

@@ -83,7 +83,7 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
     private static IEnumerable<ClusterFact> TopClients(IReadOnlyList<MemberReport> reports) => reports
         .Where(node => node.ClientUses is null)
         .SelectMany(node => node.Clients, (node, client) => (Cost: client.Weight, Text: $"{client.Text}, on node {node.Name}"))
-        .Concat(ClusterClients.Of(reports).Take(HeaviestClients.ShownMax).Select(one => (one.Cost, Text: ClusterClients.Describe(one))))
+        .Concat(ClusterClients.Top(reports))
         .Where(one => one.Cost >= HeaviestClients.WeightMin)
         .OrderByDescending(one => one.Cost)
         .Take(HeaviestClients.ShownMax)

@@ -14,28 +14,46 @@ internal static class HeaviestClients
     /// <summary>How many clients a finding or the summary names.</summary>
     public const int ShownMax = 3;
 
-    // These bound the size of a report. Kinds beyond the first limit are summed by client.
+    // These bound the size of a report. Kinds beyond the first limit are summed by client, and clients beyond the second by fleet.
     private const int KindsMax = 200;
     private const int LightClientsMax = 300;
+    private const int LightFleetsMax = 100;
 
     /// <param name="clients">The heaviest first.</param>
     public static void AddTo(MemberReport report, IReadOnlyList<ClientReport> clients)
     {
         ClientUse[] uses = [.. clients.Where(client => client.Weight > 0).Select(UseOf)];
-        ClientUse[] light = [.. uses.Skip(KindsMax).GroupBy(use => (use.Host, use.User))
-            .Select(client => client.Aggregate((sum, use) => sum.Plus(use))).OrderByDescending(use => use.Cost)];
-        report.ClientUses = [.. uses.Take(KindsMax), .. light.Take(LightClientsMax)];
-        report.OmitsClients = light.Length > LightClientsMax ? true : null;
+        var detailed = uses.Take(KindsMax).Select(use => (use.Host, use.User)).ToHashSet();
+        var light = Fleets.ClientsOf(uses.Skip(KindsMax)).OrderByDescending(client => client.Sum(use => use.Cost)).ToArray();
+        var ofClients = light.Take(LightClientsMax)
+            .Select(client => detailed.Contains((client[0].Host, client[0].User)) ? ClientUse.Sum(client) : SumUnderBusiest(client));
+        var unnamed = light.Skip(LightClientsMax).SelectMany(client => client).ToHashSet();
+        var ofFleets = Fleets.Of(uses).Where(unnamed.Overlaps).Select(fleet => SumUnderBusiest([.. fleet.Where(unnamed.Contains)]) with
+        {
+            Host = LoadKind.OtherHosts,
+            Address = LoadKind.OtherHosts,
+            FleetHosts = Fleets.HostsOf(fleet),
+        });
+        report.ClientUses = [.. uses.Take(KindsMax), .. ofClients, .. ofFleets.OrderByDescending(use => use.Cost).Take(LightFleetsMax)];
+        report.OmitsClients = unnamed.Count > 0 ? true : null;
         report.Clients = Among(clients);
+    }
+
+    // Without a user, only the busiest kind tells to which fleet a sum belongs.
+    private static ClientUse SumUnderBusiest(ClientUse[] uses)
+    {
+        var busiest = Fleets.KindsOf(uses)[0];
+        return ClientUse.Sum(uses) with { Request = busiest.Request, Prefix = busiest.Prefix };
     }
 
     private static ClientUse UseOf(ClientReport client)
     {
-        var (load, kind) = (client.Load, client.Load.Kind);
+        var (load, kind, failed) = (client.Load, client.Load.Kind, client.Load[LoadCount.Failed]);
         return new ClientUse(
             kind.Host, load.Address, kind.User, ClientText.NameOf(kind.Request), kind.Prefix, client.Weight, load[LoadCount.Requests],
             TimeSpan.FromTicks(load[LoadCount.Ticks]).TotalMilliseconds, load[LoadCount.SentBytes], load[LoadCount.Events], load.Watches,
-            load.Leases.Count);
+            load.Leases.Count, failed, failed > 0 ? load.LastError : null, failed > 0 ? load.LastErrorAt : null, client.Connections,
+            load[LoadCount.Scanned]);
     }
 
     private static ReportedClient[] Among(IReadOnlyList<ClientReport> clients)

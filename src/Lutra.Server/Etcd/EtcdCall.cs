@@ -144,7 +144,10 @@ internal sealed class EtcdCall(
     public ClientLoad Count(KeyRange range = default, CallerNode? caller = null)
     {
         Keys = new RequestedKeys(range);
-        return Load = client.Count(MethodPath, (caller ?? Node).Caller.Name, range.From.Span);
+        var user = (caller ?? Node).Caller.Name;
+
+        // Somebody who has not logged in must not choose what operators read.
+        return Load = client.Count(MethodPath, user, user is null && node.Auth.IsEnabled ? [] : range.From.Span);
     }
 
     /// <summary>Frees the memory of a request that has been executed, because its response may wait for the client.</summary>

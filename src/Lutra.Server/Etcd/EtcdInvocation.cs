@@ -63,7 +63,7 @@ internal sealed class EtcdInvocation(
 
             call.Record?.End(AccessRecord.Ok);
         }
-        catch (Exception failure) when (RecordAndPass(call?.Record, failure))
+        catch (Exception failure) when (RecordAndPass(method, call, failure))
         {
             throw;
         }
@@ -108,14 +108,21 @@ internal sealed class EtcdInvocation(
         }
     }
 
+    /// <summary>The code under which a failure is counted for its client.</summary>
+    public static string CodeOf(Exception failure) => failure is GrpcException { Refusal: null } error
+        ? AccessRecords.CodeOf(error.Code)
+        : AccessRecords.CodeOf((failure as GrpcException)?.Refusal ?? failure);
+
     // An exception filter that never matches, because a second throw would double the cost of a refusal.
-    private static bool RecordAndPass(AccessRecord? record, Exception failure)
+    private bool RecordAndPass(EtcdMethod method, EtcdCall? call, Exception failure)
     {
         if (failure is GrpcException { Refusal: null } error)
-            record?.End(error.Code, error.Message);
+            call?.Record?.End(error.Code, error.Message);
         else
-            record?.End((failure as GrpcException)?.Refusal ?? failure);
-        return false;
+            call?.Record?.End((failure as GrpcException)?.Refusal ?? failure);
+        var isLate = method.IsShort && failure is OperationCanceledException && deadline is { IsCancellationRequested: true };
+        var load = call?.Load ?? client.Count(method.Path, call?.Node.Caller.Name, key: []);
+        return load.CountFailure(isLate ? AccessRecords.CodeOf(GrpcStatusCode.DeadlineExceeded) : CodeOf(failure));
     }
 
     private LeaderTimeout? StartLeaderTimeout() => api.Node is { } node

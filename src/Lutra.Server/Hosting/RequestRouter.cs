@@ -32,9 +32,13 @@ internal sealed class RequestRouter(
             : ServeAsync(http, match);
     }
 
-    private void Record(HttpContext http, in RouteMatch match, Problem refusal) => AccessRecords.Refuse(
-        rest.LocalNode(), match.Route?.Name ?? PrintableText.Shorten($"{http.Request.Method} /{match.Target.FirstSegment}"),
-        rest.Accounts.Of(http), refusal);
+    private void Record(HttpContext http, in RouteMatch match, Problem refusal)
+    {
+        var client = rest.Accounts.Of(http);
+        var call = match.Route?.Name ?? PrintableText.Shorten($"{http.Request.Method} /{match.Target.FirstSegment}");
+        AccessRecords.Refuse(rest.LocalNode(), call, client, refusal);
+        client.CountFailure(match.Route?.Name ?? FailedCalls.UnknownRequest, refusal.Code);
+    }
 
     private async Task ServeAfterCreationAsync(HttpContext http, RouteMatch match, LutraNode starting)
     {

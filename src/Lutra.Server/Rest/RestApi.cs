@@ -111,10 +111,13 @@ internal sealed class RestApi
         var (target, path, route, values) = match;
         if (LocalNode() is { IsDegraded: true })
             http.Response.Headers[Protocol.LutraHeaders.Degraded] = "1";
-        if (path is null)
-            return target.FirstSegment.Span is "v2" ? EtcdV2.Refuse(http.Response) : throw new RefusedException(Problem.NoSuchPath);
         if (route is null)
-            throw new RefusedException(Problem.WrongMethod(http.Request.Method, path.Methods));
+        {
+            var problem = path is null ? Problem.NoSuchPath : Problem.WrongMethod(http.Request.Method, path.Methods);
+            Accounts.Of(http).CountFailure(FailedCalls.UnknownRequest, problem.Code);
+            return path is null && target.FirstSegment.Span is "v2" ? EtcdV2.Refuse(http.Response) : throw new RefusedException(problem);
+        }
+
         if (LocalNode() is not { } local)
             return new RestCall(http, this, route, values, target.Query, Node).HandleAsync();
         var isOpenEnded = route is { IsLongRunning: true, Method: "GET" };
@@ -144,15 +147,25 @@ internal sealed class RestApi
     {
         if (Authenticator.IsOpen(local))
             return local.As(Caller.Nobody);
-        var credentials = RequestCredentials.OfHeader(http.Request.Headers.Authorization, http.Features.Get<CallerCertificate>());
-        record?.Claim(credentials);
-        var caller = await Authenticator.AuthenticateAsync(local, Accounts.Of(http), credentials, showsData: !route.IsNodeStatus, http.RequestAborted);
-        record?.Identify(caller.Caller.Name, caller.Credential.Kind);
-        if (route.Access == RequiredAccess.Root)
-            caller.CheckRoot();
-        else
-            caller.CheckUser();
-        return caller;
+        var client = Accounts.Of(http);
+        client.LatestRequest = route.Name;
+        CallerNode? caller = null;
+        try
+        {
+            var credentials = RequestCredentials.OfHeader(http.Request.Headers.Authorization, http.Features.Get<CallerCertificate>());
+            record?.Claim(credentials);
+            caller = await Authenticator.AuthenticateAsync(local, client, credentials, showsData: !route.IsNodeStatus, http.RequestAborted);
+            record?.Identify(caller.Caller.Name, caller.Credential.Kind);
+            if (route.Access == RequiredAccess.Root)
+                caller.CheckRoot();
+            else
+                caller.CheckUser();
+            return caller;
+        }
+        catch (Exception failure) when (client.Count(route.Name, caller?.Caller.Name, key: []).CountFailure(failure))
+        {
+            throw;
+        }
     }
 
     private async Task FinishAsync(HttpContext http, Task answer)

@@ -2,6 +2,7 @@ using System.Globalization;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
 using Lutra.Protocol;
+using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Calls.Results;
@@ -52,6 +53,10 @@ internal sealed class RestCall(
         try
         {
             await route.Handle(this);
+        }
+        catch (Exception failure) when (Count().CountFailure(failure))
+        {
+            throw;
         }
         finally
         {

@@ -55,8 +55,12 @@ public sealed class HeaviestClientTests(EtcdNode node) : IClassFixture<EtcdNode>
     {
         var accounts = new ClientAccounts(new(), time);
         for (var number = 0; number < 10_000; number++)
-            accounts.Open($"host{number}:1").Count("Put", null, "key"u8);
-        Assert.InRange(accounts.Report().Count, 8000, 8193);
+        {
+            using var client = accounts.Open($"host{number}:1");
+            client.Count("Put", $"user{number}", "key"u8);
+        }
+
+        Assert.InRange(accounts.Report().Count, 9000, 9217);
         time.Advance(TimeSpan.FromSeconds(30));
         Assert.Equal(10_000, accounts.Report().Sum(client => client.Load[LoadCount.Requests]));
         time.Advance(TimeSpan.FromSeconds(30));

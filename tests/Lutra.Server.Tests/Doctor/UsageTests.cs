@@ -81,6 +81,59 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
     }
 
     [Fact]
+    public async Task Unauthenticated_requests_count_once_and_give_no_names()
+    {
+        await node.LoginAsync("root");
+        var (before, key) = ((await ClientAsync(null))!.Failed, EtcdNode.Bytes("claimed/a"));
+        await node.TryAsync("expired.1", "/etcdserverpb.KV/Range", new Pb.RangeRequest { Key = key });
+        await node.TryAsync(null, "/etcdserverpb.KV/claimed", new Pb.RangeRequest());
+        await node.TryAsync(null, "/etcdserverpb.Auth/Authenticate", new Pb.AuthenticateRequest { Name = "claimed", Password = "x" });
+        await GetAsync("claimed", "/key/claimed/a", status: 401);
+        await GetAsync("claimed", "/claimed", status: 404);
+        using var http = new HttpClient();
+        foreach (var json in (string[])["{}", "{"])
+        {
+            using var body = new StringContent(json);
+            using var response = await http.PostAsync($"http://{node.Served.Address}/v3/kv/range", body);
+        }
+
+        Assert.Equal(before + 7, (await ClientAsync(null))!.Failed);
+        using var stream = await node.Client.OpenAsync("/etcdserverpb.Watch/Watch");
+        await stream.SendAsync(new Pb.WatchRequest { CreateRequest = new() { Key = key } });
+        await Poll.UntilAsync(async () => (await ClientAsync(null))!.LastError == "user_required");
+        Assert.DoesNotContain(node.Node.Clients.Report(), one => $"{one.Load.Kind}".Contains("claimed", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Denied_requests_are_failures_of_their_user_and_missing_keys_are_not()
+    {
+        var token = await AddReaderAsync("curious");
+        await GetAsync("curious", "/key/m/missing", status: 404);
+        Assert.True(await ClientAsync("curious") is { Requests: 1, Failed: 0, LastError: null });
+        await node.TryAsync(token, "/etcdserverpb.KV/Put", new Pb.PutRequest { Key = EtcdNode.Bytes("m/a") });
+        await GetAsync("curious", "/key/secret", status: 403);
+        await GetAsync("curious", "/auth/accounts", status: 403);
+        Assert.True(await ClientAsync("curious") is { Requests: 4, Failed: 3, LastError: "denied" });
+    }
+
+    [Fact]
+    public async Task Watches_from_old_revisions_pay_for_their_scan()
+    {
+        var (token, from) = (await AddReaderAsync("late"), node.Node.Revision.Value + 1);
+        await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => node.Node.PutAsync("m/busy", "value").AsTask()));
+        using var stream = await node.Client.OpenAsync("/etcdserverpb.Watch/Watch", ("token", token));
+        await stream.SendAsync(new Pb.WatchRequest { CreateRequest = new() { Key = EtcdNode.Bytes("m/quiet"), StartRevision = from } });
+        await Poll.UntilAsync(async () => (await ClientAsync("late"))?.Scanned == 50);
+
+        using var http = new HttpClient { DefaultRequestHeaders = { Authorization = new("Bearer", token) } };
+        await using var events = await http.GetStreamAsync($"http://{node.Served.Address}/watch?key=m/busy&revision={from}");
+        await Poll.UntilAsync(async () => (await ClientAsync("late"))!.Events == 50);
+        await node.Node.PutAsync("m/busy", "live");
+        await Poll.UntilAsync(async () => (await ClientAsync("late"))!.Events == 51);
+        Assert.Equal(100, (await ClientAsync("late"))!.Scanned);
+    }
+
+    [Fact]
     public async Task Leases_count_for_their_client_until_they_end()
     {
         var token = await node.LoginAsync("writer");
@@ -152,7 +205,14 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
     public void Requests_are_counted_by_their_first_folders(string key, string prefix) =>
         Assert.Equal(prefix, LoadKind.PrefixOf(Encoding.UTF8.GetBytes(key), likely: ""));
 
-    private async Task<ClusterClient?> ClientAsync(string user) =>
+    private async Task<string> AddReaderAsync(string user)
+    {
+        await node.ChangeAsync(new AddUser(user, AuthNode.Password));
+        await node.ChangeAsync(new GrantRole(user, "reading"));
+        return await node.LoginAsync(user);
+    }
+
+    private async Task<ClusterClient?> ClientAsync(string? user) =>
         ClientsReply.Read(await GetAsync("root", "/clients")).Clients.SingleOrDefault(client => client.User == user);
 
     private async Task<JsonElement> GetAsync(string user, string path, int status = 200)

@@ -22,7 +22,8 @@ internal static class EmbeddedWatch
         {
             if (node.Running is { } host)
             {
-                var batches = host.Watches.WatchAsync(watch with { From = from }, client, access: null, abort: null, cancellationToken)
+                var batches = host.Watches
+                    .WatchAsync(watch with { From = from }, client, access: null, abort: null, scans: null, cancellationToken)
                     .GetAsyncEnumerator(cancellationToken);
                 await using (batches.ConfigureAwait(false))
                 {

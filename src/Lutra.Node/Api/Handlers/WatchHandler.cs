@@ -16,7 +16,7 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
     /// <param name="abort">See <see cref="WatchReader.Abort"/>.</param>
     /// <returns>Boxes that are emptied at the next step, because a waiting enumerator keeps its last element alive.</returns>
     public async IAsyncEnumerable<StrongBox<SharedBatch?>> WatchAsync(
-        WatchOperation watch, ClientAccount client, StreamAccess? access, Action? abort,
+        WatchOperation watch, ClientAccount client, StreamAccess? access, Action? abort, IScanAccount? scans,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         Check(watch);
@@ -27,6 +27,7 @@ internal sealed class WatchHandler(NodeLoop loop, ReadHandler reads, CorruptionG
         using var wait = new WatchSignal(watch.ProgressEvery);
         using var reader = Open(watch, client, access, wait.Call);
         reader.Abort = abort;
+        reader.Watcher.ScanAccount = scans;
         if (watch.ProgressRequests is { } requests)
             requests.Send = wait.RequestProgress;
         yield return ProgressAt(new Revision(reader.Watcher.Before));

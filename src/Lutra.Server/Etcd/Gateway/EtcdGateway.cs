@@ -35,12 +35,14 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
     {
         if (!routes.TryGetValue(Uri.UnescapeDataString($"/{target.Subpath}"), out var route))
         {
+            api.Accounts.Of(http).CountFailure(FailedCalls.UnknownRequest, Problem.NoSuchPath.Code);
             Refuse(http.Response, StatusCodes.Status404NotFound, GrpcStatusCode.NotFound, "Not Found", isStream: false);
             return;
         }
 
         if (http.Request.Method != HttpMethods.Post)
         {
+            api.Accounts.Of(http).CountFailure(route.MethodPath, AccessRecords.CodeOf(GrpcStatusCode.Unimplemented));
             Refuse(http.Response, StatusCodes.Status501NotImplemented, GrpcStatusCode.Unimplemented, "Method Not Allowed", isStream: false);
             return;
         }
@@ -56,6 +58,9 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
         }
         catch (Exception failure)
         {
+            // The type of the response is set just before the invocation, which counts its own failures.
+            if (http.Response.ContentType is null)
+                api.Accounts.Of(http).CountFailure(route.MethodPath, EtcdInvocation.CodeOf(failure));
             ended = Fail(http, route, failure);
         }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Lutra.Protocol;
+using Lutra.Server.Calls;
 using Lutra.Server.Transport.Http2;
 using Lutra.Server.Transport.Http2.Hpack;
 using Microsoft.AspNetCore.Http;
@@ -43,6 +44,7 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
         var reply = new GrpcMessageWriter(call, replyHeaders, counters);
         CancellationTokenSource? deadline = null;
         GrpcStatusCode? ended = GrpcStatusCode.Ok;
+        var isInvoked = false;
         try
         {
             var method = MethodOf(call);
@@ -52,6 +54,7 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
             deadline = DeadlineOf(call, method);
             if (method is SingleRequestMethod)
                 await requests.ReadOnlyMessageAsync(deadline?.Token ?? call.Aborted);
+            isInvoked = true;
             await new EtcdInvocation(api, client, call.Head.Find, call.Certificate, reply, deadline, call.Aborted).RunAsync(method, requests);
             reply.End(GrpcTrailers.Of(GrpcStatusCode.Ok, "", null));
         }
@@ -59,6 +62,8 @@ internal sealed class GrpcServer(EtcdApi api, ILogger logger)
         {
             var error = EtcdInvocation.ErrorOf(failure, call.Path, logger, deadline, call.Aborted);
             ended = error?.Code;
+            if (!isInvoked && error is not null)
+                call.Connection.Client.CountFailure(call.Method?.Path ?? FailedCalls.UnknownRequest, EtcdInvocation.CodeOf(error));
             if (error is null)
                 reply.Drop();
             else

@@ -37,6 +37,7 @@ internal sealed class StreamWatch(long id, bool wantsProgress, bool isFragmented
     public void Open(Func<Action, WatchReader> open, AccessRecord? record = null, ClientLoad? load = null)
     {
         (source, Record, Load) = (open(Signal), record, load);
+        source.Watcher.ScanAccount = load;
         load?.AddWatches(1);
     }
 

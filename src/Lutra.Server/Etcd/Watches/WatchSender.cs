@@ -86,6 +86,7 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
         {
             worked = true;
             FlushPending(watch);
+            watch.Load?.CountFailure(compacted);
             Remove(watch.Id);
             watch.Record?.End(compacted);
             SendCompacted(watch.Id, compacted);
@@ -95,6 +96,7 @@ internal sealed class WatchSender(MessageWriter reply, Func<Revision, ReplyHeade
             // The last watch ends its stream instead, because clients such as Patroni ignore a cancellation and would wait forever.
             worked = true;
             FlushPending(watch);
+            watch.Load?.CountFailure(denied);
             Remove(watch.Id);
             watch.Record?.End(denied);
             var reason = GrpcException.Of(denied, writes: false).Reason;

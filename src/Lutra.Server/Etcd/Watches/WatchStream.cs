@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Lutra.Node;
+using Lutra.Node.Admission;
 using Lutra.Node.Platform;
 using Lutra.Protocol;
 using Lutra.Server.Calls;
@@ -107,12 +108,13 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
     private async ValueTask CreateAsync(Pb.WatchCreateRequest request)
     {
         CallerNode node;
+        ClientLoad? load = null;
         var record = call.BeginRecord();
         try
         {
             node = (await call.AuthenticateAsync(record)).On(call.Client, record);
             wasAuthenticated = true;
-            call.Count(WatchCreation.RangeOf(request), node);
+            load = call.Count(WatchCreation.RangeOf(request), node);
             node.CheckWatch(WatchCreation.RangeOf(request));
         }
         catch (LutraException denied)
@@ -129,6 +131,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
                 throw;
             }
 
+            (load ?? call.Count()).CountFailure(denied);
             Refuse(GrpcException.Of(denied, writes: false).Reason);
             return;
         }
@@ -138,6 +141,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         if (refusal is not null)
         {
             record?.End(ProblemCodes.InvalidArgument);
+            load.CountFailure(ProblemCodes.InvalidArgument);
             Refuse(refusal);
             return;
         }
@@ -149,11 +153,12 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         };
         try
         {
-            watch.Open(signal => node.OpenWatchReader(creation.Operation, signal), record, call.Load);
+            watch.Open(signal => node.OpenWatchReader(creation.Operation, signal), record, load);
         }
         catch (LutraException compacted) when (compacted.Error == LutraError.Compacted)
         {
             record?.End(compacted);
+            load.CountFailure(compacted);
             SendStatus(watch.Id, created: true);
             sender.SendCompacted(watch.Id, compacted);
             return;
@@ -161,6 +166,7 @@ internal sealed class WatchStream : WatchWakeups.IReader, IDisposable
         catch (LutraException refused) when (refused.Error is LutraError.Overloaded or LutraError.TooLarge)
         {
             record?.End(refused);
+            load.CountFailure(refused);
             Refuse(GrpcException.Of(refused, writes: false).Message);
             return;
         }

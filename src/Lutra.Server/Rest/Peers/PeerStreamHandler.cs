@@ -35,6 +35,7 @@ internal sealed class PeerStreamHandler(Func<Stream, string, PeerProof, Task>? o
         var remote = new IPEndPoint(http.Connection.RemoteIpAddress ?? IPAddress.None, http.Connection.RemotePort).ToString();
         await using var stream = await upgrade.UpgradeAsync();
         Upgraded?.Invoke(http);
+        call.Client.IsClientConnection = false;
         TrustMonitor.Remove(http.Features.Get<CallerCertificate>()?.Client);
         await using var hangUp = stopping.UnsafeRegister(static state => ((HttpContext)state!).Abort(), http);
         try

@@ -44,7 +44,7 @@ internal static class WatchRoutes
         try
         {
             var batches = call.Node is CallerNode local
-                ? local.WatchAsync(watch, call.Http.Abort, either.Token)
+                ? local.WatchAsync(watch, call.Http.Abort, load, either.Token)
                 : call.Node.WatchAsync(watch, either.Token).Select(static each => new StrongBox<SharedBatch?>(SharedBatch.Uncharged(each)));
             await foreach (var batch in batches.WithCancellation(either.Token))
             {
@@ -57,6 +57,7 @@ internal static class WatchRoutes
         catch (LutraException ended) when (response.HasStarted)
         {
             call.Record?.End(ended);
+            load.CountFailure(ended);
             await stream.EndAsync(ErrorMap.ToProblem(ended), call.Aborted);
         }
         catch (OperationCanceledException) when (response.HasStarted && !call.Aborted.IsCancellationRequested)

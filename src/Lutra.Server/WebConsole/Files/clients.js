@@ -13,10 +13,13 @@ const kindShareMin = 0.1;
 const columns = [
   ['cost', 'Cost', percent],
   ['requests', 'Requests', count],
+  ['failed', 'Failed', count],
   ['millis', 'Time', milliseconds],
   ['sent_bytes', 'Sent', size],
+  ['connections', 'Connections', count],
   ['watches', 'Watches', count],
   ['events', 'Events', count],
+  ['scanned', 'Scanned', count],
   ['leases', 'Leases', count],
 ];
 
@@ -53,15 +56,16 @@ export class ClientsPage {
   }
 
   render() {
-    const { clients = [], gaps = [], restricted } = this.reply ?? {};
+    const { clients = [], gaps = [], fleets = [], restricted } = this.reply ?? {};
     const totalCost = clients.reduce((sum, client) => sum + client.cost, 0);
     const sorted = clients.toSorted((a, b) => b[this.order] - a[this.order]);
     const heading = title => h('th', { scope: 'col' }, title);
     update(this.place, h('section', {},
       h('div', { class: 'title' }, h('h1', {}, 'Clients'), this.reply && h('span', { class: 'soft' }, counted(clients.length, 'client'))),
-      h('p', { class: 'soft' }, 'A client is a user on a host. Requests, time, bytes and events are those of the last minute; ',
-        'watches and leases are those that it has now.', restricted && ' Only your own clients are listed.'),
+      h('p', { class: 'soft' }, 'A client is a user on a host. Connections, watches and leases are those that it has now; ',
+        'the other figures cover the last minute.', restricted && ' Only your own clients are listed.'),
       h('div', { class: 'notices' }, [this.fault, ...gaps].map(text => text && h('p', { class: 'notice' }, text))),
+      h('div', {}, fleets.map(text => h('p', {}, h('strong', {}, 'Fleet: '), text))),
       clients.length > 0 && h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Clients' }, h('table', {},
         h('thead', {}, h('tr', {}, heading('User'), heading('Address'), columns.map(([order, title]) =>
           h('th', { scope: 'col', class: 'number', 'aria-sort': this.order === order ? 'descending' : null },
@@ -77,7 +81,8 @@ function renderClient(client, totalCost) {
   return h('tr', {},
     h('th', { scope: 'row' }, client.user === undefined ? h('span', { class: 'soft' }, 'none') : h('bdi', {}, client.user)),
     h('td', {}, client.address),
-    columns.map(([name, , format]) => h('td', { class: 'number' }, format(client[name], totalCost))),
+    columns.map(([name, , format]) => h('td', { class: 'number' }, format(client[name], totalCost),
+      name === 'failed' && client.last_error && h('div', {}, h('code', {}, client.last_error)))),
     h('td', {}, kinds.map(({ request, prefix, cost }) => h('div', {},
       request, ' ', prefix && h('code', {}, h('bdi', {}, prefix)), kinds.length > 1 && h('small', {}, ` ${percent(cost, client.cost)}`)))),
     h('td', {}, client.nodes.join(', ')));

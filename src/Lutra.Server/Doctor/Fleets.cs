@@ -1,0 +1,42 @@
+using Lutra.Node.Admission;
+using Lutra.Node.Api;
+using Lutra.Server.Logging;
+
+namespace Lutra.Server.Doctor;
+
+/// <summary>Finds the replicas of a service: the clients of one user, or those without a user whose busiest kind is the same.</summary>
+internal static class Fleets
+{
+    public static IEnumerable<ClientUse[]> Of(IEnumerable<ClientUse> uses) => ClientsOf(uses)
+        .GroupBy(client => (client[0].User, client[0].User is null && KindsOf(client) is [var kind, ..] ? kind with { Cost = 0 } : null))
+        .Select(fleet => fleet.SelectMany(client => client).ToArray());
+
+    /// <summary>The sums of unnamed hosts stay apart by kind, because they may belong to different fleets.</summary>
+    public static IEnumerable<ClientUse[]> ClientsOf(IEnumerable<ClientUse> uses) => uses
+        .GroupBy(use => (use.Host, use.User, IsNamed(use) ? default : (use.Request, use.Prefix)))
+        .Select(client => client.ToArray());
+
+    /// <returns>The costliest first. All replicas break ties alike.</returns>
+    public static ClientKind[] KindsOf(IEnumerable<ClientUse> uses) =>
+    [
+        .. uses.Where(use => use.Request.Length > 0).GroupBy(use => (use.Request, use.Prefix))
+            .Select(kind => new ClientKind(kind.Key.Request, kind.Key.Prefix, kind.Sum(use => use.Cost)))
+            .OrderByDescending(kind => kind.Cost).ThenBy(kind => kind.Request + kind.Prefix, StringComparer.Ordinal),
+    ];
+
+    /// <summary>A lower bound if some hosts are unnamed, because several nodes may have counted the same ones.</summary>
+    public static int HostsOf(ClientUse[] fleet) =>
+        Math.Max(fleet.Where(IsNamed).DistinctBy(use => use.Host).Count(), fleet.Max(use => use.FleetHosts) ?? 1);
+
+    /// <summary>Such as "100 hosts", with the host that causes most of the cost, if there is one. Null for a single host.</summary>
+    public static string? DescribeHosts(ClientUse[] fleet)
+    {
+        var (hosts, cost) = (HostsOf(fleet), fleet.Sum(use => use.Cost));
+        if (hosts == 1)
+            return null;
+        var main = fleet.Where(IsNamed).GroupBy(use => use.Host).FirstOrDefault(host => host.Sum(use => use.Cost) > cost / 2);
+        return $"{(fleet.All(IsNamed) ? "" : "at least ")}{Figures.Count(hosts, "host")}{(main is null ? "" : $", mostly {main.Key}")}";
+    }
+
+    private static bool IsNamed(ClientUse use) => use.Host != LoadKind.OtherHosts;
+}
