@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using System.Xml.Linq;
 using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Gate;
@@ -9,7 +10,7 @@ public sealed partial class CheckScriptTests : IDisposable
     private const string Hang = "sleep 600 & echo $! >$TMPDIR/child; echo hanging; wait";
     private const string Failure = "echo 'Failed: 1, Passed: 9, Skipped: 0, Total: 10'; exit 1";
 
-    private readonly FakeCheckout checkout = new("check", "build/steps");
+    private readonly FakeCheckout checkout = new("check", "build/steps", "build/inputs");
 
     public CheckScriptTests()
     {
@@ -26,15 +27,15 @@ public sealed partial class CheckScriptTests : IDisposable
     public void Dispose() => checkout.Dispose();
 
     [Fact]
-    public async Task The_check_tier_counts_steps_and_tests_and_always_runs_every_step()
+    public async Task The_check_tier_counts_steps_and_tests_and_repeats_what_failed()
     {
         FakeDotnet("~Acceptance.Faults.*MaxParallelThreads", Failure);
-        for (var run = 0; run < 2; run++)
+        foreach (var calls in (int[])[9, 2])
         {
             var (exitCode, output) = await checkout.RunAsync("./check");
             Assert.Equal(1, exitCode);
             Assert.EndsWith("Failed steps: faults\n36 passed, 2 failed", output, StringComparison.Ordinal);
-            Assert.Equal(9, checkout.Calls.Length);
+            Assert.Equal(calls, checkout.Calls.Length);
         }
     }
 
@@ -75,6 +76,7 @@ public sealed partial class CheckScriptTests : IDisposable
     public async Task A_full_run_repeats_only_the_build_and_what_failed_and_reports_the_totals_of_a_whole_run()
     {
         var whole = await checkout.RunAsync("./check", "full");
+        Directory.Delete(checkout.PathOf("artifacts/check-progress"), recursive: true);
         FakeDotnet("~.PowerCutTests.)", Failure);
         Assert.Equal(1, (await checkout.RunAsync("./check", "full")).ExitCode);
 
@@ -104,14 +106,55 @@ public sealed partial class CheckScriptTests : IDisposable
     }
 
     [Fact]
-    public async Task Steps_that_were_run_by_name_count_also_after_a_page_was_edited()
+    public async Task Steps_that_were_run_by_name_count_unless_they_may_have_tested_older_binaries()
     {
-        await checkout.RunAsync("./check", "full", "format", "build", "files");
-        checkout.Write("docs/picture.png", "changed");
-        checkout.Write("README.md", "changed");
+        await checkout.RunAsync("./check", "tests", "format", "build", "faults", "packages", "simulation");
+        Assert.Equal(["build", "files", "tests", "acceptance", "faults"], StepsOf((await checkout.RunAsync("./check")).Output));
+    }
 
-        // A step before the build may have tested older binaries.
-        Assert.Equal(["build", "format", "tests-cluster"], await InterruptAsync("~Node.Tests.Cluster.)"));
+    [Fact]
+    public async Task A_change_repeats_only_the_expensive_steps_that_it_can_affect()
+    {
+        string[] expensive = ["packages", "faults-kills", "hosts-docker", "simulation", "models", "mutants-1"];
+        (string File, string[] Repeated)[] changes =
+        [
+            ("tests/Lutra.Acceptance/Jobs/NewTests.cs", []),
+            ("tests/Lutra.Acceptance/Links/Proxy.cs", ["faults-kills"]),
+            ("tests/models/new.pml", ["models"]),
+            ("docs/etcd/containers.md", ["packages", "hosts-docker"]),
+            ("src/Lutra.Cli/Client/New.cs", ["packages", "faults-kills", "hosts-docker"]),
+            ("src/Lutra.Raft/New.cs", ["packages", "faults-kills", "hosts-docker", "simulation", "mutants-1"]),
+            ("Directory.Packages.props", expensive),
+        ];
+        await checkout.RunAsync("./check", "full");
+        foreach (var (file, repeated) in changes)
+        {
+            checkout.Write(file, "changed");
+            var steps = StepsOf((await checkout.RunAsync("./check", "full")).Output);
+            Assert.Equal(repeated, steps.Intersect(expensive));
+            Assert.Contains("tests-other", steps);
+        }
+    }
+
+    [Theory]
+    [InlineData("simulation")]
+    [InlineData("mutants-1")]
+    [InlineData("tests-cluster")]
+    [InlineData("tests-keyspace")]
+    public void The_inputs_of_a_step_include_what_their_projects_reference(string step)
+    {
+        var root = Repository.Root();
+        Assert.SkipUnless(Path.Exists(Path.Combine(root, ".git")), "Inputs are tracked only in a git clone.");
+        var listed = Tool.Run("env", "-C", root, "bash", "-c", $"source build/inputs; inputs_of {step} | grep -z 'csproj$'").Output;
+        var projects = listed.Trim().Split('\0', StringSplitOptions.RemoveEmptyEntries).Select(path => Path.Combine(root, path)).ToList();
+
+        // Of the command line, these steps run only "lutra sim".
+        var referenced = projects.Where(project => Path.GetFileName(project) != "Lutra.Cli.csproj").SelectMany(ReferencesOf).ToList();
+        Assert.NotEmpty(referenced);
+        Assert.Empty(referenced.Except(projects));
+
+        static IEnumerable<string> ReferencesOf(string project) => XDocument.Load(project).Descendants("ProjectReference")
+            .Select(reference => Path.GetFullPath(reference.Attribute("Include")!.Value, Path.GetDirectoryName(project)!));
     }
 
     [Fact]
