@@ -8,6 +8,9 @@ public sealed class FallbackFileTests : IAsyncLifetime
     private RealCluster cluster = null!;
     private JobSite site = null!;
 
+    /// <summary>The command retries until its timeout.</summary>
+    private string Outage => $"-s {absent} --timeout 1";
+
     public async ValueTask InitializeAsync()
     {
         cluster = await RealCluster.StartAsync(1);
@@ -34,7 +37,7 @@ public sealed class FallbackFileTests : IAsyncLifetime
         Assert.DoesNotContain("hunter2", await site.RunAsync("cat saved"), StringComparison.Ordinal);
 
         cluster.Kill(0);
-        var wrapper = site.Start($"{WithKey} --restart -- sh -c 'echo $V $P >>log; exec sleep 300'");
+        var wrapper = site.Start($"{WithKey} --timeout 10 --restart -- sh -c 'echo $V $P >>log; exec sleep 300'");
         await site.LogsAsync(wrapper, "old hunter2");
         cluster.Start(0);
         await site.LogsAsync(wrapper, "new hunter2");
@@ -45,13 +48,13 @@ public sealed class FallbackFileTests : IAsyncLifetime
     public async Task Only_a_whole_file_for_the_same_prefixes_is_used()
     {
         const string Example = """{"version":1,"saved":"2020-01-01T00:00:00Z","layers":[{"prefix":"app/","keys":{"V":"kept"}}]}""";
-        Assert.Matches("cannot be used", await site.RunAsync($"{Run} -s {absent} -- true", 5));
+        Assert.Matches("cannot be used", await site.RunAsync($"{Run} {Outage} -- true", 5));
         await site.RunAsync($"echo '{Example}' >saved");
-        Assert.Matches(@"(?s)kept.*saved \d+ d \d+ h ago", await site.RunAsync($"{Run} -s {absent} -- printenv V"));
+        Assert.Matches(@"(?s)kept.*saved \d+ d \d+ h ago", await site.RunAsync($"{Run} {Outage} -- printenv V"));
         Assert.Equal(Example, await site.RunAsync("cat saved"));
-        Assert.Matches("other prefixes", await site.RunAsync($"{Run} --overrides host -s {absent} -- true", 5));
+        Assert.Matches("other prefixes", await site.RunAsync($"{Run} --overrides host {Outage} -- true", 5));
         await site.RunAsync("truncate -s 60 saved");
-        Assert.Matches("damaged", await site.RunAsync($"{Run} -s {absent} -- true", 5));
+        Assert.Matches("damaged", await site.RunAsync($"{Run} {Outage} -- true", 5));
         Assert.Matches("cannot be saved", await site.RunAsync($"{Run}/missing/file -- true"));
     }
 
@@ -69,12 +72,12 @@ public sealed class FallbackFileTests : IAsyncLifetime
         await site.RunAsync($"{Run} -- true");
         await site.RunAsync("sh -ec 'lutra user add root:pw; lutra user grant-role root root; lutra auth enable --user root:pw'");
         await site.RunAsync($"{Run} --user root:wrong -- true", 6);
-        await site.RunAsync($"{Run} --user root:pw -s {absent} -- true");
+        await site.RunAsync($"{Run} --user root:pw {Outage} -- true");
 
         await using var secured = await new RealCluster(new ClusterOptions(1) { Tls = MutualTls.Clients }).StartedAsync();
         foreach (var servers in (string[])[$"{secured.Endpoints},https://{absent}", $"https://{absent},{secured.Endpoints}"])
         {
-            Assert.Matches("not trusted", await site.RunAsync($"{Run} -s {servers} -- true", 5));
+            Assert.Matches("not trusted", await site.RunAsync($"{Run} -s {servers} --timeout 10 -- true", 5));
             Assert.Matches("certificate", await site.RunAsync($"{Run} -s {servers} --insecure-skip-tls-verify -- true", 6));
         }
     }

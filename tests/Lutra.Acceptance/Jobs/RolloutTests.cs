@@ -181,7 +181,7 @@ public sealed class RolloutTests : IAsyncLifetime
         await SetAsync("typo");
         var good = await cluster.Client.GetAsync("roll/good");
         cluster.Kill(0);
-        await SaysAsync(Start(1, Options), "Starting with the settings in");
+        await SaysAsync(Start(1, $"{Options} --timeout 10"), "Starting with the settings in");
         cluster.Start(0);
         await cluster.ReadyAsync(0);
         await StatusAsync(1, "--replicas 1");
