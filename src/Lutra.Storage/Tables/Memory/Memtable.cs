@@ -225,6 +225,7 @@ internal sealed class Memtable
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private uint After(uint node, int level) => Volatile.Read(ref Link(ref arena.At(node), level));
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int Compare(uint node, ReadOnlySpan<byte> key, ulong version)
     {
         ref var start = ref arena.At(node);
