@@ -213,7 +213,7 @@ public sealed class UsageTests(AuthNode node) : IClassFixture<AuthNode>
     }
 
     private async Task<ClusterClient?> ClientAsync(string? user) =>
-        ClientsReply.Read(await GetAsync("root", "/clients")).Clients.SingleOrDefault(client => client.User == user);
+        ClientsReply.Read(await GetAsync("root", "/clients")).Clients.SingleOrDefault(one => one.User == user && one.Address != "in-process");
 
     private async Task<JsonElement> GetAsync(string user, string path, int status = 200)
     {
