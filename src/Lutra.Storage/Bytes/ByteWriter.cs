@@ -121,10 +121,8 @@ public sealed class ByteWriter(int capacityBytes = 256, bool isPooled = false) :
         return buffer.AsSpan(Length);
     }
 
-    private static byte[] Allocate(int sizeBytes, bool isPooled) =>
-        isPooled && sizeBytes <= PooledBytesMax ? ArrayPool<byte>.Shared.Rent(sizeBytes) : GC.AllocateUninitializedArray<byte>(sizeBytes);
-
-    private void Reserve(int count)
+    /// <summary>Makes room for <paramref name="count"/> more bytes, so that writing them does not copy the buffer.</summary>
+    internal void Reserve(int count)
     {
         if (buffer.Length - Length >= count)
             return;
@@ -133,6 +131,9 @@ public sealed class ByteWriter(int capacityBytes = 256, bool isPooled = false) :
         ReturnBuffer();
         buffer = larger;
     }
+
+    private static byte[] Allocate(int sizeBytes, bool isPooled) =>
+        isPooled && sizeBytes <= PooledBytesMax ? ArrayPool<byte>.Shared.Rent(sizeBytes) : GC.AllocateUninitializedArray<byte>(sizeBytes);
 
     private void ReturnBuffer()
     {

@@ -30,6 +30,11 @@ internal static class AppendCodec
         writer.Index(request.Commit);
         writer.Varint(request.Round);
         writer.Varint((ulong)entries.Length);
+        var sizeBytes = 0;
+        foreach (ref readonly var entry in entries)
+            sizeBytes += entry.SizeBytes;
+        writer.Reserve(sizeBytes);
+
         var expected = request.Previous.Index.Next;
         foreach (ref readonly var entry in entries)
         {

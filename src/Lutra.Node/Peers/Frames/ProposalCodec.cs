@@ -20,6 +20,7 @@ internal static class ProposalCodec
         writer.Varint(propose.Request);
         writer.Term(propose.Term);
         writer.Varint((ulong)propose.Commands.Count);
+        writer.Reserve(propose.Commands.Sum(command => ByteReader.VarintBytesMax + command.Length));
         for (var place = 0; place < propose.Commands.Count; place++)
             writer.Bytes(propose.Commands[place].Span);
     }
