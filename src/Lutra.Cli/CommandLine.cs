@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Text;
 using Lutra.Cli.Alarms;
 using Lutra.Cli.Backup;
 using Lutra.Cli.Bench;
@@ -105,7 +104,7 @@ internal static class CommandLine
             args = [.. args[1..], "--help"];
         args = TrailingPrefix.Move(LeadingOptions.Move(args, root), Parse);
         var parsed = Parse(args);
-        if (FaultsOf(args, parsed) is { Count: > 0 } faults)
+        if (FaultsOf(root, args, parsed) is { Count: > 0 } faults)
         {
             foreach (var fault in faults)
                 ErrorOutput.Write(fault);
@@ -186,48 +185,36 @@ internal static class CommandLine
         return root;
     }
 
-    private static IReadOnlyList<string> FaultsOf(string[] args, ParseResult parsed)
+    private static IReadOnlyList<string> FaultsOf(RootCommand root, string[] args, ParseResult parsed)
     {
+        if (parsed.Errors.Count > 0 && FaultOfGroup(root, args) is { } fault)
+            return [fault];
         if (UnknownOptions.FindFlag(args, parsed) is { } flag)
             return [$"{flag}: this option must be true or false."];
 
         // An unknown option takes the place of an argument, and the parser then blames a later word.
-        if (UnknownOptions.Find(parsed) is { } stray)
-            return [$"This command has no option {stray}. If it is a key or value, put -- before it."];
-        return parsed.Errors.Count > 0 && FaultOfGroup(parsed) is { } fault ? [fault] : [.. parsed.Errors.Select(ParseErrors.Explain)];
+        if (UnknownOptions.Find(parsed) is not { } stray)
+            return [.. parsed.Errors.Select(ParseErrors.Explain)];
+        var (command, name) = (parsed.CommandResult.Command, Shown(stray.Split('=')[0]));
+        var advice = Suggestions.ForOption(Root(), command, name)
+            ?? (command.Arguments.Count > 0 ? "If it is a key or value, put -- before it." : "");
+        return [$"This command has no option {name}. {advice}".TrimEnd()];
     }
 
-    /// <summary>For a command group without a subcommand: names the subcommands. Returns null for other errors.</summary>
-    private static string? FaultOfGroup(ParseResult parsed)
+    /// <summary>Explains a missing or unknown command. Returns null for other errors.</summary>
+    private static string? FaultOfGroup(RootCommand root, string[] args)
     {
-        if (parsed.CommandResult.Command is not { Action: null, Subcommands.Count: > 0 } group)
+        var (group, length) = root.Descend(args);
+        if (group.Subcommands.Count == 0 || group.Arguments.Count > 0)
             return null;
-        var path = group is RootCommand ? "" : CommandPage.PathOf(group) + " ";
-        if (group is RootCommand && parsed.UnmatchedTokens is [var guess, ..] && CommandFor(guess) is { } meant)
-            return $"There is no command \"lutra {guess}\". Use: lutra {meant}";
+        var path = string.Join(' ', args[..length].Prepend("lutra"));
         var known = string.Join(", ", group.Subcommands.Where(each => !each.Hidden).Select(each => each.Name));
-        return parsed.UnmatchedTokens.Count > 0
-            ? $"There is no command \"lutra {path}{Shown(parsed.UnmatchedTokens[0])}\". Commands: {known}."
-            : $"lutra {path}needs one of these commands: {known}.";
+        if (args[length..] is not [var word, ..] || (length > 0 && word.StartsWith('-')))
+            return group.Action is null ? $"{path} needs one of these commands: {known}." : null;
+        return $"There is no command \"{path} {Shown(word)}\". {Suggestions.ForCommand(group, Shown(word)) ?? $"Commands: {known}."}";
     }
 
-    // The names of other tools.
-    private static string? CommandFor(string guess) => guess switch
-    {
-        "list" or "dir" or "tree" => "keys [PREFIX]",
-        "read" or "cat" => "get KEY",
-        "write" or "add" or "create" or "update" => "put KEY VALUE",
-        "remove" or "unset" => "del KEY",
-        "load" or "sync" or "config" => "apply FILE --prefix PREFIX",
-        "elect" => "lock NAME -- COMMAND",
-        "unlock" => "lock NAME --show, and then: lutra lease revoke LEASE",
-        "exec" or "env" => "run --prefix PREFIX -- COMMAND",
-        "endpoint" or "health" => "status",
-        "alarms" => "alarm list",
-        _ => null,
-    };
-
-    private static string Shown(string word) => ResultWriter.Text(Encoding.UTF8.GetBytes(word.Length > 40 ? word[..40] + "..." : word));
+    private static string Shown(string word) => ResultWriter.Text(PrintableText.Shorten(word));
 
     private static string CommandPath(ParseResult parsed)
     {

@@ -1,41 +1,28 @@
 using System.CommandLine;
+using Lutra.Cli.Input;
 
 namespace Lutra.Cli;
 
-/// <summary>
-/// Lets client options stand before the command: <c>lutra --server URL put a b</c> means <c>lutra put --server URL a b</c>.
-/// </summary>
+/// <summary>Lets options stand before the command: <c>lutra --server URL put a b</c> means <c>lutra put --server URL a b</c>.</summary>
 internal static class LeadingOptions
 {
-    private static readonly HashSet<string> WithValue = new(StringComparer.Ordinal)
-    {
-        "--endpoints", "--server", "-s", "--output", "-o", "--timeout", "--cacert", "--cert", "--key", "--token-file", "--token-command",
-    };
-
     public static string[] Move(string[] args, Command root)
     {
         var end = 0;
-        while (end < args.Length && NameOf(args[end]) is { } name && WithValue.Contains(name))
-            end += args[end].Length == name.Length ? 2 : 1;
-        if (end == 0 || end >= args.Length)
+        while (end < args.Length - 1 && UnknownOptions.IsOption(args[end]) && root.FindOption(args[end]) is null)
+            end += TakesNext(root, args[end], args[end + 1]) ? 2 : 1;
+        if (end == 0)
             return args;
 
-        var behind = end;
-        var command = root;
-        while (behind < args.Length && command.Subcommands.FirstOrDefault(each => each.Name == args[behind] || each.Aliases.Contains(args[behind])) is { } inner)
-        {
-            command = inner;
+        // A mistyped command goes first as well, so that the error names it.
+        var (command, behind) = root.Descend(args, end);
+        if (command.Action is null && args[behind..] is [[not '-', ..], ..])
             behind++;
-        }
-
-        return behind == end ? args : [.. args[end..behind], .. args[..end], .. args[behind..]];
+        return [.. args[end..behind], .. args[..end], .. args[behind..]];
     }
 
-    private static string? NameOf(string word)
-    {
-        if (!word.StartsWith('-'))
-            return null;
-        var end = word.AsSpan().IndexOfAny('=', ':');
-        return end < 0 ? word : word[..end];
-    }
+    private static bool TakesNext(Command root, string word, string next) =>
+        root.Descendants().Select(each => each.FindOption(word)).OfType<Option>().FirstOrDefault() is { } known
+            ? known.Arity.MinimumNumberOfValues > 0
+            : !word.AsSpan().ContainsAny('=', ':') && !next.StartsWith('-') && root.FindCommand(next) is null;
 }

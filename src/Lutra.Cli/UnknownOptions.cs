@@ -29,10 +29,12 @@ internal static class UnknownOptions
         var meant = parsed.Tokens.SkipWhile(token => token.Type != TokenType.DoubleDash).ToHashSet(ReferenceEqualityComparer.Instance);
         foreach (var token in parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(argument => argument.Tokens))
         {
-            if (token.Value is ['-', not (>= '0' and <= '9'), ..] && !meant.Contains(token))
+            if (IsOption(token.Value) && !meant.Contains(token))
                 return token.Value;
         }
 
-        return null;
+        return parsed.Errors.Count > 0 && meant.Count == 0 ? parsed.UnmatchedTokens.FirstOrDefault(IsOption) : null;
     }
+
+    public static bool IsOption(string word) => word is ['-', not (>= '0' and <= '9'), ..] and not "--";
 }

@@ -146,7 +146,7 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     [GeneratedRegex("lutra (dev|etcd|member (add|remove|replace))|/members |https://")]
     private static partial Regex NeedsOtherServers();
 
-    [GeneratedRegex("(?<=--time )'.+'")]
+    [GeneratedRegex("(?<=--at )'.+'")]
     private static partial Regex QuotedTime();
 
     [GeneratedRegex(@"(?:user add|--user) \w+$")]

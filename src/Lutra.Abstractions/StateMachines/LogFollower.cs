@@ -280,12 +280,13 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
         { } change when stored.BeginsRevert(change) => "It is being reverted. If that revert was interrupted, repeat it.",
         { ModRevision: var at } => $"Something else changed its keys at revision {at}. {RevertBefore(at)} brings it back.",
         null => "Its prefix has other keys, or something else has changed its own, such as an import or an unfinished revert. "
-            + $"Choose an empty prefix, or go back to before that change with \"lutra revert --to REVISION --prefix '{stored.Prefix}'\" "
-            + "or RevertStateMachineAsync.",
+            + $"Choose an empty prefix, or go back to before that change with {RevertLine("REVISION")} or RevertStateMachineAsync.",
     });
 
     private string RevertBefore(Revision bad) =>
-        $"\"lutra revert --to {bad.Value - 1} --prefix '{stored.Prefix}'\" or RevertStateMachineAsync with revision {bad.Value - 1}";
+        $"{RevertLine($"{bad.Value - 1}")} or RevertStateMachineAsync with revision {bad.Value - 1}";
+
+    private string RevertLine(string to) => $"\"lutra revert --to {to} --prefix {ShellWord.Quote(stored.Prefix)}\"";
 
     // A repair ends with a new head. Other causes, such as a missing permission, can pass without one.
     private async Task WaitForRepairAsync(CancellationToken ending)

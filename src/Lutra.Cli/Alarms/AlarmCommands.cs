@@ -25,7 +25,7 @@ internal abstract class AlarmCommand : ClientCommand
         if (writer.IsJson)
             ResultWriter.Json(new JsonArray([.. rows.Select(row => new JsonObject { ["alarm"] = row[0], ["member_id"] = row[1] })]));
         else if (rows.Length > 0)
-            writer.Rows(["alarm", "member"], rows);
+            writer.CompactRows(["alarm", "member"], rows);
     }
 }
 
@@ -44,13 +44,13 @@ internal sealed class AlarmListCommand() : AlarmCommand("list", "Lists the activ
 
 internal sealed class AlarmClearCommand : AlarmCommand
 {
-    private readonly Option<bool> yes = new("--yes", "-y") { Description = "Clear the alarm CORRUPT without confirmation" };
+    private readonly Confirmation confirmation = new("Print the alarms", "Clear the alarm CORRUPT without confirmation");
 
     public AlarmClearCommand()
         : base("clear", "Clears all alarms, and prints those that it cleared")
     {
         Aliases.Add("disarm");
-        Add(yes);
+        confirmation.AddTo(this);
     }
 
     protected override async Task<ExitCode> RunAsync(
@@ -58,7 +58,13 @@ internal sealed class AlarmClearCommand : AlarmCommand
     {
         var cluster = (LutraClient)client;
         var alarms = await cluster.AlarmAsync(AlarmAction.Get, default, cancellationToken);
-        if (alarms.Any(alarm => alarm.Kind == AlarmKind.Corrupt) && !parsed.GetValue(yes))
+        if (confirmation.IsDryRun(parsed))
+        {
+            Print(writer, [.. alarms]);
+            return ExitCode.Ok;
+        }
+
+        if (alarms.Any(alarm => alarm.Kind == AlarmKind.Corrupt) && !confirmation.IsGiven(parsed))
         {
             ErrorOutput.Note("a standby that takes over raises CORRUPT in its source. If you clear that, both clusters accept writes.");
             if (!await Confirmation.AskAsync("Clear the alarm CORRUPT?", cancellationToken))

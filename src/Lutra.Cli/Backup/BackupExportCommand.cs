@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Transfer;
 
@@ -9,7 +9,7 @@ internal sealed class BackupExportCommand : ArchiveCommand
 {
     private readonly Argument<string> file = ExportFile.Argument();
     private readonly PointOptions point = new();
-    private readonly RangeOptions range = new();
+    private readonly KeySelection range = new(KeyForms.Range);
     private readonly Option<string> workDirectory = BackupCommand.WorkDirectory();
 
     public BackupExportCommand()

@@ -22,7 +22,8 @@ internal sealed class BackupListCommand() : ArchiveCommand("list", "Shows the in
             return exitCode;
         }
 
-        writer.CompactRows(["Timeline", "From", "To", "Revisions"], surveys.SelectMany(survey => survey.Intervals.Select(interval => (string[])
+        string[] columns = ["timeline", "from", "to", "revisions"];
+        writer.CompactRows(columns, surveys.SelectMany(survey => survey.Intervals.Select(interval => (string[])
             [survey.Timeline.Name.ToString(), PointInTime.Format(interval.Start.Time), PointInTime.Format(interval.End.Time), $"{interval.Start.Revision} to {interval.End.Revision}"])));
         ErrorOutput.Hint(live is null
             ? "No timeline is the successor of all others: several clusters have written here. Choose one with --timeline."

@@ -9,18 +9,18 @@ namespace Lutra.Cli.Backup;
 internal sealed class BackupPruneCommand : ArchiveCommand
 {
     private readonly RetentionOption retention = new("How much to keep before the end of the timeline");
-    private readonly Option<bool> yes = new("--yes", "-y") { Description = "Delete, after reading back the oldest base copy that is kept" };
+    private readonly Confirmation confirmation = new("Show the plan", "Delete, after reading back the oldest base copy that is kept");
 
     public BackupPruneCommand()
         : base("prune", "Shows what a retention would delete from a timeline. Deletes it only with --yes")
     {
         retention.AddTo(this);
-        Add(yes);
+        confirmation.AddTo(this);
     }
 
     protected override ExitCode RunOnBackup(ParseResult parsed, ResultWriter writer)
     {
-        var (period, deletes) = (retention.Of(parsed), parsed.GetValue(yes));
+        var (period, deletes) = (retention.Of(parsed), confirmation.IsGiven(parsed));
         var result = With(parsed, tools => tools.Prune(TimelineOf(parsed), period, deletes));
         if (writer.IsJson)
             ResultWriter.Json(Json(result, deletes));

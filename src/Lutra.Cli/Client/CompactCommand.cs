@@ -1,12 +1,19 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Client;
 
 internal sealed class CompactCommand : ClientCommand
 {
-    private readonly Argument<long?> revision = new("revision") { Description = "Compact up to this revision, which stays readable", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> revision = new("revision")
+    {
+        Description = "Compact up to this revision or time, which stays readable",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private readonly Confirmation confirmation = new("Print the revision", Confirmation.NeverAsks);
     private readonly Option<long?> keep = new("--keep") { Description = "Keep this many revisions before the current one instead; 0 keeps only the current values", HelpName = "NUMBER" };
 
     private CompactCommand()
@@ -16,6 +23,7 @@ internal sealed class CompactCommand : ClientCommand
         Aliases.Add("compaction");
         Add(revision);
         Add(keep);
+        confirmation.AddTo(this);
     }
 
     public static Command Create() => new CompactCommand();
@@ -24,15 +32,18 @@ internal sealed class CompactCommand : ClientCommand
     {
         var target = (parsed.GetValue(revision), parsed.GetValue(keep)) switch
         {
-            ({ } given, null) when given > 0 => given,
+            ({ } given, null) =>
+                (await Moment.Parse(Name, given).InPast("The time").ResolveAsync(client.History, default, cancellationToken)).Value,
             (null, { } kept) when kept >= 0 => await LastAsync(client, cancellationToken) - kept,
-            ({ }, null) or (null, { }) => throw new LutraException(LutraError.InvalidArgument, "The revision must be at least 1, and --keep at least 0."),
+            (null, { }) => throw new LutraException(LutraError.InvalidArgument, "--keep must be at least 0."),
             _ => throw new LutraException(LutraError.InvalidArgument, "Specify either a revision or --keep."),
         };
         target = Math.Max(target, 0);
         try
         {
-            if (target > 0)
+            if (confirmation.IsDryRun(parsed))
+                ErrorOutput.Hint($"Would compact up to revision {target}.");
+            else if (target > 0)
                 await client.CompactAsync(new Revision(target), cancellationToken);
         }
         catch (LutraException done) when (done.Error == LutraError.Compacted && parsed.GetValue(keep) is not null)
@@ -41,7 +52,7 @@ internal sealed class CompactCommand : ClientCommand
         }
 
         if (writer.IsJson)
-            ResultWriter.Json(new JsonObject { ["compacted"] = target });
+            ResultWriter.Json(new JsonObject { [confirmation.IsDryRun(parsed) ? "would_compact" : "compacted"] = target });
         else
             Console.Out.WriteLine(target);
         return ExitCode.Ok;

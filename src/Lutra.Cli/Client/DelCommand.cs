@@ -2,66 +2,76 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Spectre.Console;
 
 namespace Lutra.Cli.Client;
 
 internal sealed class DelCommand : ClientCommand
 {
+    private const int KeysShown = 10;
+
     // Millions of keys take longer than the usual timeout.
     private static readonly TimeSpan RangeTimeout = TimeSpan.FromMinutes(10);
 
-    private readonly Argument<string?> key = new("key") { Description = "The key", Arity = ArgumentArity.ZeroOrOne };
-    private readonly RangeOptions range = new();
-    private readonly Option<bool> yes = new("--yes", "-y") { Description = "Delete a range without confirmation" };
+    private readonly KeySelection keys = new(KeyForms.KeyArgument | KeyForms.Range, isRequired: true);
+    private readonly Confirmation confirmation = new("Count the keys, show the first ones", "Delete a range without confirmation");
 
     private DelCommand()
         : base("del", "Deletes a key, or a range of keys")
     {
         Aliases.Add("delete");
         Aliases.Add("rm");
-        Add(key);
-        range.AddTo(this);
-        Add(yes);
+        keys.AddTo(this);
+        confirmation.AddTo(this);
     }
 
     public static Command Create() => new DelCommand();
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        var single = parsed.GetValue(key);
-        if (single is null == !range.IsGiven(parsed))
-            throw new LutraException(LutraError.InvalidArgument, "Specify either a key, or a range with --prefix, --from or --to.");
-        if (single is null && !parsed.GetValue(yes) && !await ConfirmAsync(client, range.Of(parsed), cancellationToken))
-            return ExitCode.Error;
+        var what = keys.Of(parsed, notesFolder: false);
+        if (confirmation.IsDryRun(parsed))
+            return ExitCodeOf(parsed, await PreviewAsync(client, what, keys.Describe(parsed), writer, cancellationToken));
+        if (!what.IsSingleKey && !confirmation.IsGiven(parsed))
+        {
+            var count = (await client.RangeAsync(new RangeOperation(what, CountOnly: true), default, cancellationToken)).Count;
+            if (count > 0 && !await Confirmation.AskAsync($"Delete {Plural.Of(count, "key")} {keys.Describe(parsed)}?", cancellationToken))
+                return ExitCode.Error;
+        }
 
-        var what = single is null ? range.Of(parsed) : KeyRange.Single(TextFormat.ToBytes(single));
         var done = await client.DeleteAsync(new DeleteOperation(what), default, cancellationToken);
         if (writer.IsJson)
             ResultWriter.Json(new JsonObject { ["deleted"] = done.Deleted, ["revision"] = done.Revision.Value });
         else
             Console.Out.WriteLine(done.Deleted);
-        if (single is null && done.Deleted > 0 && writer.IsTable && CanUndo(client))
+        if (!what.IsSingleKey && done.Deleted > 0 && writer.IsTable && CanUndo(client))
             ErrorOutput.Hint($"To get the keys back: lutra undo {done.Revision}");
-        if (done.Deleted == 0 && single is [.., '/' or '*'])
-            ErrorOutput.Hint($"To delete all keys with a prefix: lutra del --prefix '{ResultWriter.Text(single.TrimEnd('*'))}'");
-        return done.Deleted == 0 && single is not null ? ExitCode.NotFound : ExitCode.Ok;
+        return ExitCodeOf(parsed, done.Deleted);
     }
 
-    protected override TimeSpan TimeoutOf(ParseResult parsed) => range.IsGiven(parsed) && !HasTimeout(parsed) ? RangeTimeout : base.TimeoutOf(parsed);
+    protected override TimeSpan TimeoutOf(ParseResult parsed) =>
+        keys.KeyOf(parsed) is null && !HasTimeout(parsed) ? RangeTimeout : base.TimeoutOf(parsed);
 
-    private static async Task<bool> ConfirmAsync(ILutraClient client, KeyRange what, CancellationToken cancellationToken)
+    private static async Task<long> PreviewAsync(
+        ILutraClient client, KeyRange what, string description, ResultWriter writer, CancellationToken cancellationToken)
     {
-        var counted = await client.RangeAsync(new RangeOperation(what, CountOnly: true), default, cancellationToken);
-        if (counted.Count == 0)
-            return true;
-        var keys = Plural.Of(counted.Count, "key");
-        if (Console.IsInputRedirected || Console.IsOutputRedirected)
-        {
-            ErrorOutput.Write($"This would delete {keys}. Confirm with --yes, because standard input is not a terminal.");
-            return false;
-        }
+        var found = await client.RangeAsync(new RangeOperation(what, KeysShown, KeysOnly: true), default, cancellationToken);
+        ErrorOutput.Hint($"Would delete {Plural.Of(found.Count, "key")} {description}.");
+        foreach (var each in found.KeyValues)
+            ErrorOutput.Hint($"  {ResultWriter.Text(each.Key.Span)}");
+        if (found.Count > found.KeyValues.Length)
+            ErrorOutput.Hint($"  ... and {Plural.Of(found.Count - found.KeyValues.Length, "more key")}; lutra keys lists all");
+        if (writer.IsJson)
+            ResultWriter.Json(new JsonObject { ["deleted"] = 0, ["revision"] = found.Revision.Value, ["would_delete"] = found.Count });
+        else
+            Console.Out.WriteLine(found.Count);
+        return found.Count;
+    }
 
-        return ResultWriter.Styled.Confirm($"Delete {keys}?", defaultValue: false);
+    private ExitCode ExitCodeOf(ParseResult parsed, long count)
+    {
+        if (count > 0 || keys.KeyOf(parsed) is null)
+            return ExitCode.Ok;
+        keys.NoteFolder(parsed);
+        return ExitCode.NotFound;
     }
 }

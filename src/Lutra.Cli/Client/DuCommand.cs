@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Text;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Keyspace;
 using Lutra.Server.Doctor;
@@ -14,12 +14,7 @@ internal sealed class DuCommand : ClientCommand
     // With a cold cache, the node reads some thousand blocks from its disk.
     private static readonly TimeSpan UsualTimeout = TimeSpan.FromMinutes(1);
 
-    private readonly Argument<string?> prefix = new("prefix")
-    {
-        Description = "The folder to look into [default: all keys]",
-        Arity = ArgumentArity.ZeroOrOne,
-    };
-
+    private readonly KeySelection keys = new(KeyForms.PrefixArgument);
     private readonly Option<int?> limit = new("--limit")
     {
         Description = $"List at most this many folders and keys, up to {UsageRoute.EntriesMax} [default: {UsageRoute.EntriesDefault}]",
@@ -30,7 +25,7 @@ internal sealed class DuCommand : ClientCommand
         : base("du", "Shows the keys, live bytes and history of each folder")
     {
         HasNoTransport();
-        Add(prefix);
+        keys.AddTo(this);
         Add(limit);
     }
 
@@ -43,14 +38,14 @@ internal sealed class DuCommand : ClientCommand
         if (entriesMax is < 1 or > UsageRoute.EntriesMax)
             throw new ArgumentException($"--limit is {entriesMax}, but must be from 1 to {UsageRoute.EntriesMax}.");
         await using var reports = ReportsOf(parsed, UsualTimeout);
-        var folder = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
+        var folder = keys.Of(parsed).From.ToArray();
         var (_, usage, json) = await reports.UsageAsync(EndpointsOf(parsed), folder, entriesMax, cancellationToken);
         if (writer.IsJson)
             ResultWriter.Json(JsonObject.Create(json)!);
         else if (writer.IsTable)
             WriteTable(usage, writer);
         else
-            writer.Rows([], usage.Entries.Select(PlainRow));
+            writer.CompactRows([], usage.Entries.Select(PlainRow));
 
         foreach (var quota in writer.IsJson ? [] : usage.Quotas.Take(entriesMax))
             Remark(Describe(quota), writer);

@@ -9,8 +9,8 @@ namespace Lutra.Cli.Client;
 
 internal sealed class GetCommand : ClientCommand
 {
-    private readonly Argument<string?> key = new("key") { Description = "The key", Arity = ArgumentArity.ZeroOrOne };
-    private readonly Option<string?> prefix = new("--prefix") { Description = "List all keys with this prefix, with their values" };
+    private readonly KeySelection keys = new(KeyForms.KeyArgument | KeyForms.Range, isRequired: true);
+    private readonly Option<long> limit = new("--limit") { Description = "The maximum number of keys; 0: all" };
     private readonly Option<DocumentFormat?> format = new("--format")
     {
         Description = "With --prefix: write a settings file for lutra apply. A missing / is added to the prefix",
@@ -19,19 +19,19 @@ internal sealed class GetCommand : ClientCommand
     private readonly Option<bool> typed = new("--typed") { Description = "With --format json: write booleans and numbers without quotes" };
     private readonly Option<bool> decrypt = new("--decrypt") { Description = "Print secrets in plain text. Needs their private key" };
     private readonly SecretKeyOption secretKey = new();
-    private readonly RevisionOptions revision = RevisionOptions.OfRead();
-    private readonly Option<bool> local = new("--local") { Description = "Read from the connected node without contacting the leader; may be stale" };
+    private readonly MomentOption at = MomentOption.At();
+    private readonly LocalOption local = new();
 
     private GetCommand()
         : base("get", "Prints the value of a key, or the keys and values of a prefix")
     {
-        Add(key);
-        Add(prefix);
+        keys.AddTo(this);
+        Add(limit);
         Add(format);
         Add(typed);
         Add(decrypt);
         Add(secretKey);
-        revision.AddTo(this);
+        Add(at);
         Add(local);
     }
 
@@ -39,9 +39,9 @@ internal sealed class GetCommand : ClientCommand
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        var (single, start, asFile) = (parsed.GetValue(key), parsed.GetValue(prefix), parsed.GetValue(format));
-        if (single is null == start is null)
-            throw new LutraException(LutraError.InvalidArgument, "Specify either a key, or --prefix PREFIX.");
+        var (wanted, start, asFile) = (keys.Of(parsed, notesFolder: false), keys.PrefixOf(parsed), parsed.GetValue(format));
+        if (asFile is not null && parsed.GetValue(limit) != 0)
+            throw new LutraException(LutraError.InvalidArgument, "--format writes a whole prefix, and cannot be combined with --limit.");
         if (asFile is not null && start is null)
             throw new LutraException(LutraError.InvalidArgument, "--format needs --prefix. For one key as JSON, use -o json.");
         if (asFile is not (null or DocumentFormat.Json) && writer.IsJson)
@@ -52,26 +52,29 @@ internal sealed class GetCommand : ClientCommand
             throw new LutraException(LutraError.InvalidArgument, $"{secretKey.Name} needs --decrypt.");
 
         var secrets = parsed.GetValue(decrypt) ? secretKey.Of(parsed) : null;
-        var options = new ReadOptions(parsed.GetValue(local) ? Consistency.Local : Consistency.Linearizable);
-        var at = await revision.ResolveAsync(client, parsed, options, cancellationToken);
-        if (start is not null)
+        var options = local.Of(parsed);
+        var moment = at.Of(parsed);
+        var revision = await moment.ResolveAsync(client.History, options, cancellationToken);
+        var range = new RangeOperation(wanted, parsed.GetValue(limit), revision);
+        if (!wanted.IsSingleKey)
         {
-            var all = new RangeOperation(KeyRange.Prefix(TextFormat.ToBytes(start)), Revision: at);
-            var keys = asFile is { } chosen
-                ? Print(await StoredSettings.ReadAsync(client, start, options, at, cancellationToken), chosen, parsed.GetValue(typed), secrets)
-                : await KeyListing.PrintAsync(client, all, options, writer, secrets, cancellationToken);
-            if (keys == 0)
-                ErrorOutput.Write($"No key begins with {SettingNames.Quote(asFile is null ? start : SettingNames.Folder(start))}.");
-            return keys == 0 ? ExitCode.NotFound : ExitCode.Ok;
+            var stored = asFile is null ? null : await StoredSettings.ReadAsync(client, start!, options, revision, cancellationToken);
+            var count = stored is null
+                ? await KeyListing.PrintAsync(client, range, options, writer, secrets, cancellationToken)
+                : Print(stored, asFile!.Value, parsed.GetValue(typed), secrets);
+            if (count > 0)
+                return ExitCode.Ok;
+            ErrorOutput.Write(start is null
+                ? $"There is no key {keys.Describe(parsed)}."
+                : $"No key begins with {SettingNames.Quote(asFile is null ? start : SettingNames.Folder(start))}.");
+            return ExitCode.NotFound;
         }
 
-        var range = new RangeOperation(KeyRange.Single(TextFormat.ToBytes(single!)), Revision: at);
         var found = await client.RangeAsync(range, options, cancellationToken);
         if (found.KeyValues.IsEmpty)
         {
-            ErrorOutput.Write(revision.IsTime(parsed) ? $"Key not found at that time (revision {range.Revision})" : "Key not found");
-            if (single is [.., '/' or '*'])
-                ErrorOutput.Hint($"To read all keys with a prefix: lutra get --prefix '{ResultWriter.Text(single.TrimEnd('*'))}'");
+            ErrorOutput.Write(moment.Time is not null ? $"Key not found at that time (revision {range.Revision})" : "Key not found");
+            keys.NoteFolder(parsed);
             return ExitCode.NotFound;
         }
 

@@ -1,32 +1,26 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Client;
 
 internal sealed class KeysCommand : ClientCommand
 {
-    private readonly Argument<string?> prefix = new("prefix")
-    {
-        Description = "Only keys with this prefix [default: all keys]",
-        Arity = ArgumentArity.ZeroOrOne,
-    };
-
-    private readonly RangeOptions range = new();
+    private readonly KeySelection keys = new(KeyForms.PrefixArgument | KeyForms.Range);
     private readonly Option<long> limit = new("--limit") { Description = "The maximum number of keys; 0: all" };
-    private readonly RevisionOptions revision = RevisionOptions.OfRead();
+    private readonly MomentOption moment = MomentOption.At();
     private readonly Option<bool> values = new("--values") { Description = "Also show the values" };
     private readonly Option<bool> count = new("--count") { Description = "Only count the keys" };
-    private readonly Option<bool> local = new("--local") { Description = "Read from the connected node without contacting the leader; may be stale" };
+    private readonly LocalOption local = new();
 
     private KeysCommand()
         : base("keys", "Lists keys in order")
     {
         Aliases.Add("ls");
-        Add(prefix);
-        range.AddTo(this);
+        keys.AddTo(this);
         Add(limit);
-        revision.AddTo(this);
+        Add(moment);
         Add(values);
         Add(count);
         Add(local);
@@ -36,9 +30,9 @@ internal sealed class KeysCommand : ClientCommand
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        var options = new ReadOptions(parsed.GetValue(local) ? Consistency.Local : Consistency.Linearizable);
-        var wanted = range.Of(parsed, parsed.GetValue(prefix));
-        var at = await revision.ResolveAsync(client, parsed, options, cancellationToken);
+        var options = local.Of(parsed);
+        var wanted = keys.Of(parsed);
+        var at = await moment.Of(parsed).ResolveAsync(client.History, options, cancellationToken);
         if (parsed.GetValue(count))
         {
             var counted = await client.RangeAsync(new RangeOperation(wanted, CountOnly: true, Revision: at), options, cancellationToken);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Documents;
 
@@ -21,7 +22,12 @@ internal sealed class ApplyCommand : ClientCommand
         Description = "The format of the file [default: by its name, or else by its content]",
     };
 
-    private readonly ApplyOptions options = new("Also delete the keys under the prefix that the file lacks, unless they have a lease");
+    private readonly Option<bool> prune = new("--prune")
+    {
+        Description = "Also delete the keys under the prefix that the file lacks, unless they have a lease",
+    };
+
+    private readonly Confirmation confirmation = new("Show the whole difference");
     private readonly ShowValuesOption showValues = new();
     private readonly Option<bool> checkSecrets = new("--check-secrets")
     {
@@ -34,7 +40,8 @@ internal sealed class ApplyCommand : ClientCommand
         Add(file);
         Add(prefix);
         Add(format);
-        options.AddTo(this);
+        Add(prune);
+        confirmation.AddTo(this);
         Add(showValues);
         Add(checkSecrets);
     }
@@ -43,11 +50,11 @@ internal sealed class ApplyCommand : ClientCommand
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         // After an empty shell variable, the parser would take --dry-run for the prefix.
-        if (parsed.GetRequiredValue(prefix) is var given && Options.Any(option => option.Name == given || option.Aliases.Contains(given)))
+        if (parsed.GetRequiredValue(prefix) is var given && this.FindOption(given) is not null)
             throw new LutraException(LutraError.InvalidArgument, $"--prefix needs a value, but is followed by {given}.");
 
         var document = await DocumentFile.ReadAsync(parsed.GetRequiredValue(file), parsed.GetValue(format), cancellationToken);
-        var plan = await SettingsPreview.CreateAsync(client, given, document, options.Prunes(parsed), cancellationToken);
+        var plan = await SettingsPreview.CreateAsync(client, given, document, parsed.GetValue(prune), cancellationToken);
 
         // This comes before the preview, which could show the plain value.
         List<string> faults = [.. SecretCheck.FaultsOf(document, plan, SettingNames.Folder(given))];
@@ -60,12 +67,12 @@ internal sealed class ApplyCommand : ClientCommand
 
         // Standard output has only JSON, if that was asked for.
         var text = writer.IsJson ? Console.Error : Console.Out;
-        ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, isWhole: options.IsDryRun(parsed), showValues.Of(parsed));
+        ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, confirmation.IsDryRun(parsed), showValues.Of(parsed));
         foreach (var note in faults.Concat(NotesOf(plan, document, CanUndo(client))))
             ErrorOutput.Note(note);
 
-        var writes = plan.Changes.Count > 0 && !options.IsDryRun(parsed);
-        if (writes && !await options.ConfirmAsync(parsed, plan.Changes.Count, cancellationToken))
+        var writes = plan.Changes.Count > 0 && !confirmation.IsDryRun(parsed);
+        if (writes && !await confirmation.GetAsync(parsed, $"Apply {Plural.Of(plan.Changes.Count, "change")}?", cancellationToken))
             return ExitCode.Error;
         if ((writes ? await WriteAsync(plan, cancellationToken) : plan.Revision) is not { } revision)
         {

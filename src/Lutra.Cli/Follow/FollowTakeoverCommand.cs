@@ -17,13 +17,13 @@ internal sealed class FollowTakeoverCommand : FollowClientCommand
         Description = "Take over from a source that is lost. Its last writes may be missing, and the revision jumps ahead",
     };
 
-    private readonly Option<bool> yes = new("--yes", "-y") { Description = "Do not ask for confirmation" };
+    private readonly Confirmation confirmation = new("Show the plan");
 
     public FollowTakeoverCommand()
         : base("takeover", "Freezes the source, applies its last revisions and begins to accept writes")
     {
         Add(force);
-        Add(yes);
+        confirmation.AddTo(this);
     }
 
     protected override async Task<ExitCode> RunAsync(
@@ -36,7 +36,9 @@ internal sealed class FollowTakeoverCommand : FollowClientCommand
                 await ShowForcedPlanAsync(cluster, state, text);
             else if (!await ShowPlanAsync(cluster, text))
                 return ExitCode.Error;
-            if (!parsed.GetValue(yes) && !await Confirmation.AskAsync("Take over?", cancellationToken))
+            if (confirmation.IsDryRun(parsed))
+                return ExitCode.Ok;
+            if (!await confirmation.GetAsync(parsed, "Take over?", cancellationToken))
                 return ExitCode.Error;
             await cluster.RequestAsync(isForced ? OperatorPaths.FollowForce : OperatorPaths.FollowTakeover);
         }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Help;
@@ -102,7 +103,7 @@ internal static class CompletionCommand
     {
         var command = root;
         foreach (var word in typed.SkipLast(1))
-            command = command.Subcommands.FirstOrDefault(each => each.Name == word || each.Aliases.Contains(word)) ?? command;
+            command = command.FindCommand(word) ?? command;
         var last = typed.Count == 0 ? "" : typed[^1].Trim('"');
         return Candidates(command, typed.Count > 1 ? typed[^2] : "", last).Where(each => each.StartsWith(last, StringComparison.Ordinal)).Distinct().Order(StringComparer.Ordinal);
     }
@@ -110,7 +111,7 @@ internal static class CompletionCommand
     /// <summary>After an option its values, after a dash the options, otherwise the subcommands and the values of the arguments.</summary>
     private static IEnumerable<string> Candidates(Command command, string before, string last)
     {
-        if (command.Options.FirstOrDefault(each => each.Name == before || each.Aliases.Contains(before)) is { } option && option.ValueType != typeof(bool))
+        if (command.FindOption(before) is { } option && option.ValueType != typeof(bool))
             return Values(option.GetCompletions(CompletionContext.Empty));
         if (last.StartsWith('-'))
             return command.Options.Where(each => !each.Hidden).Select(each => each.Name);

@@ -66,7 +66,7 @@ internal static class HelpTopics
             + "7 unknown: it may or may not have been applied."),
         ["get"] = new(
             [
-                "lutra get name", "lutra get logo > logo.png", "lutra get name --revision 42", "lutra get name --at '10m ago'",
+                "lutra get name", "lutra get logo > logo.png", "lutra get name --at 42", "lutra get name --at '10m ago'",
                 "lutra get name -o json", "lutra get --prefix shop/", "lutra get --prefix shop/ --format yaml > shop.yaml",
             ],
             "0; 2 invalid command line, or a key that the format cannot hold; 3 no such key; 5 no server available."),
@@ -98,7 +98,7 @@ internal static class HelpTopics
         ["alarm clear"] = new(
             ["lutra alarm clear"], "0 no alarm is left; 1 not confirmed, or one is still active; 5 no server available; 6 denied."),
         ["del"] = new(
-            ["lutra del name", "lutra del --prefix user/            asks for confirmation", "lutra del --from a --to c --yes"],
+            ["lutra del name", "lutra del --prefix user/            asks for confirmation", "lutra del --from a --to c --dry-run"],
             "0 done; 1 not confirmed; 3 no such key; 5 not done; 7 unknown: it may or may not have been applied.",
             "Prints the number of deleted keys."),
         ["keys"] = new(
@@ -122,7 +122,7 @@ internal static class HelpTopics
             "0; 1 the revision is compacted; 2 invalid command line; 5 no server available; 6 denied.",
             "Prints revision, time, user, change, key and value, oldest first, as far back as revisions are retained."),
         ["diff"] = new(
-            ["lutra diff --from '10m ago'", "lutra diff --prefix user/ --from '2026-03-14 14:00' --to '2026-03-14 15:00'", "lutra diff name --from-revision 42"],
+            ["lutra diff --from '10m ago'", "lutra diff --prefix user/ --from '2h ago' --to '1h ago'", "lutra diff name --from 42"],
             "0; 1 the revision is compacted; 2 invalid command line; 5 no server available; 6 denied."),
         ["undo"] = new(
             ["lutra undo 42                       shows the plan and asks", "lutra undo 42 --prefix user/ --yes", "lutra undo 42 --dry-run -o json"],
@@ -132,7 +132,7 @@ internal static class HelpTopics
         ["revert"] = new(
             [
                 "lutra revert --to '15m ago' --prefix app/      shows the plan and asks",
-                "lutra revert --to 42 --prefix app/ --user deploy --yes",
+                "lutra revert --to 42 --prefix app/ --by deploy --yes",
                 "lutra revert --to '2d ago' --prefix app/ --from-backup /mnt/backup",
             ],
             "0 done, or nothing differs; 1 not confirmed, compacted, or the backup cannot be read; 2 invalid command line; 4 some keys "
@@ -248,10 +248,10 @@ internal static class HelpTopics
             ["lutra backup acknowledge", "lutra backup acknowledge -o json"], "0; 5 no server available.",
             "It covers what 'lutra doctor' reports now: gaps, the damage that the last verification found, and other timelines."),
         ["backup restore"] = new(
-            ["lutra backup restore /mnt/backup --id 1 --dir new", "lutra backup restore /mnt/backup --time '2026-03-14 14:01'"], Backups,
+            ["lutra backup restore /mnt/backup --id 1 --dir new", "lutra backup restore /mnt/backup --at '2026-03-14 14:01'"], Backups,
             "The data directory needs room for two copies of the store during the restore."),
-        ["backup export"] = new(["lutra backup export /mnt/backup --time '10m ago' --prefix app/ app.jsonl"], Backups),
-        ["backup snapshot"] = new(["lutra backup snapshot /mnt/backup --time '10m ago' store.db"], Backups),
+        ["backup export"] = new(["lutra backup export /mnt/backup --at '10m ago' --prefix app/ app.jsonl"], Backups),
+        ["backup snapshot"] = new(["lutra backup snapshot /mnt/backup --at '10m ago' store.db"], Backups),
         ["snapshot"] = new(["lutra snapshot save store.lutra", "lutra snapshot inspect store.lutra"]),
         ["snapshot save"] = new(
             ["lutra snapshot save store.lutra", "lutra snapshot save store.lutra --force --local"], "0; 1 the file cannot be written; 5 no server available.",

@@ -46,7 +46,7 @@ internal static class JobTopics
         [
             "lutra watch name",
             "lutra watch --prefix user/ --prev",
-            "lutra watch name --revision 42 -o json",
+            "lutra watch name --at 42 -o json",
             "lutra watch --prefix nginx/ -- ./reload.sh",
             "lutra watch motd -- sh -c 'cat >motd.txt'",
         ],

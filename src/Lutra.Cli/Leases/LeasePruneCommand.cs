@@ -16,19 +16,19 @@ internal sealed class LeasePruneCommand : ClientCommand
     private const int ProgressLinesFrom = 1000;
 
     private readonly DurationOption idle = new("--idle", "Keep leases that were granted or renewed within this time [default: 10m]");
-    private readonly Option<bool> dryRun = new("--dry-run") { Description = "Only count the leases" };
+    private readonly Confirmation confirmation = new("Count the leases", Confirmation.NeverAsks);
 
     public LeasePruneCommand()
         : base("prune", "Revokes leases that have no keys and are not being renewed")
     {
         Add(idle);
-        Add(dryRun);
+        confirmation.AddTo(this);
     }
 
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var idleSeconds = DurationText.WholeSeconds(parsed.GetValue(idle) ?? TimeSpan.FromMinutes(10));
-        var (revokes, unused) = (!parsed.GetValue(dryRun), 0);
+        var (revokes, unused) = (!confirmation.IsDryRun(parsed), 0);
         var leases = await client.LeasesAsync(cancellationToken);
         await TransferProgress.ShowAsync("prune", leases.Length, PruneAllAsync, leases.Length >= ProgressLinesFrom ? ErrorOutput.Hint : null);
         if (writer.IsJson)

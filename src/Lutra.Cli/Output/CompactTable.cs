@@ -11,15 +11,19 @@ internal static class CompactTable
     public static IEnumerable<string> Lines(IReadOnlyList<string> columns, IReadOnlyList<IReadOnlyList<string>> rows, int width)
     {
         IReadOnlyList<string>[] all = [columns, .. rows];
-        int[] widths = [.. Enumerable.Range(0, columns.Count - 1).Select(column => all.Max(row => row[column].Length) + Gap.Length)];
-        return widths.Sum() + columns[^1].Length <= width
+        int[] widths = [.. Enumerable.Range(0, columns.Count - 1).Select(column => all.Max(row => row[column].Length))];
+        return Padded(columns, widths).Length + columns[^1].Length <= width
             ? all.SelectMany(row => Aligned(row, widths, width))
             : rows.SelectMany(row => Fields(columns, row, width));
     }
 
+    /// <summary>The cells before the last column. A table that streams its rows chooses the widths itself.</summary>
+    public static string Padded(IReadOnlyList<string> row, int[] widths) =>
+        string.Concat(widths.Select((cellWidth, column) => row[column].PadRight(cellWidth) + Gap));
+
     private static IEnumerable<string> Aligned(IReadOnlyList<string> row, int[] widths, int width)
     {
-        var start = string.Concat(widths.Select((cellWidth, column) => row[column].PadRight(cellWidth)));
+        var start = Padded(row, widths);
         return start.Length + row[^1].Length <= width
             ? [(start + row[^1]).TrimEnd()]
             : [start.TrimEnd(), .. TextLayout.Wrap(row[^1], width - Gap.Length).Select(line => Gap + line)];

@@ -60,28 +60,12 @@ internal sealed class ResultWriter(OutputFormat asked)
         json["revision"] = found.ModRevision.Value;
         json["create_revision"] = found.CreateRevision.Value;
         json["version"] = found.Version;
+        if (found.Lease != 0)
+            json["lease"] = found.Lease;
         return json;
     }
 
     /// <summary>Writes a table, or lines with tabs between the cells.</summary>
-    public void Rows(IReadOnlyList<string> columns, IEnumerable<IReadOnlyList<string>> rows)
-    {
-        if (!IsTable)
-        {
-            foreach (var row in rows)
-                Console.Out.WriteLine(string.Join('\t', row));
-            return;
-        }
-
-        var table = new Table { Border = TableBorder.Rounded };
-        foreach (var column in columns)
-            table.AddColumn(new TableColumn(new Markup($"[bold]{Markup.Escape(column)}[/]")));
-        foreach (var row in rows)
-            table.AddRow(row.Select(cell => new Markup(Markup.Escape(PrintableText.Of(cell, keepsLines: true)))).ToArray());
-        Styled.Write(table);
-    }
-
-    /// <summary>Like <see cref="Rows"/>, for cells that must not be split, such as addresses.</summary>
     public void CompactRows(IReadOnlyList<string> columns, IEnumerable<IReadOnlyList<string>> rows)
     {
         foreach (var line in IsTable ? CompactTable.Lines(columns, [.. rows], Width) : rows.Select(row => string.Join('\t', row)))

@@ -5,7 +5,6 @@ using Lutra.Cli.Snapshots;
 using Lutra.Node;
 using Lutra.Node.Hosting;
 using Lutra.Node.Restore;
-using Spectre.Console;
 
 namespace Lutra.Cli.Recover;
 
@@ -30,7 +29,7 @@ internal sealed class RecoverCommand : OfflineCommand
 
     private readonly Option<long?> jump = new(OptionTable.RevisionJump.Flag) { Description = OptionTable.RevisionJump.Help };
 
-    private readonly Option<bool> yes = new("--yes", "-y") { Description = "Do not ask for confirmation" };
+    private readonly Confirmation confirmation = new("Show what can be recovered");
 
     private RecoverCommand()
         : base("recover", "Creates a new cluster from the remaining directories after a majority of the nodes is lost. The nodes must be stopped")
@@ -39,7 +38,7 @@ internal sealed class RecoverCommand : OfflineCommand
         Add(to);
         Add(snapshot);
         Add(jump);
-        Add(yes);
+        confirmation.AddTo(this);
     }
 
     public static Command Create() => new RecoverCommand();
@@ -74,11 +73,14 @@ internal sealed class RecoverCommand : OfflineCommand
         var directory = parsed.GetValue(to) ?? Path.GetDirectoryName(best.Folder) + "-recovered";
         if (target?.Exists == true)
             throw new LutraException(LutraError.InvalidArgument, $"{target.Path} already exists. Specify another file.");
-        if (!parsed.GetValue(yes) && !Confirm(target is null ? $"Create a new cluster from {best.Folder}, in {Path.Combine(directory, best.Label)}?" : $"Write the state of {best.Folder} into {target.Path}?"))
+        var question = target is null
+            ? $"Create a new cluster from {best.Folder}, in {Path.Combine(directory, best.Label)}?"
+            : $"Write the state of {best.Folder} into {target.Path}?";
+        if (!confirmation.IsDryRun(parsed) && !confirmation.GetAsync(parsed, question, CancellationToken.None).GetAwaiter().GetResult())
             return ExitCode.Error;
 
-        var made = target is null
-            ? MakeNode(recovery, options with { Directory = directory }, writer)
+        var made = confirmation.IsDryRun(parsed) ? null
+            : target is null ? MakeNode(recovery, options with { Directory = directory }, writer)
             : MakeSnapshot(recovery, target, writer);
         if (writer.IsJson)
         {
@@ -92,14 +94,6 @@ internal sealed class RecoverCommand : OfflineCommand
         }
 
         return ExitCode.Ok;
-    }
-
-    private static bool Confirm(string question)
-    {
-        if (!Console.IsInputRedirected && !Console.IsOutputRedirected)
-            return ResultWriter.Styled.Confirm(Markup.Escape(question), defaultValue: false);
-        ErrorOutput.Write($"{question} Confirm with --yes, because standard input is not a terminal. Nothing was changed.");
-        return false;
     }
 
     private static JsonObject MakeNode(Recovery recovery, RestoreOptions options, ResultWriter writer)

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Node.Backup;
 

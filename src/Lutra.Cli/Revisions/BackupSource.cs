@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Lutra.Cli.Backup;
-using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Node.Backup;
 

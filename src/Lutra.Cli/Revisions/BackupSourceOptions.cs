@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Lutra.Cli.Backup;
-using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Revisions;

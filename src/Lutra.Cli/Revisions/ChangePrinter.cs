@@ -58,7 +58,7 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases)
         for (var column = 0; column < widths.Length && rows.Length > 0; column++)
             widths[column] = Math.Max(widths[column], Math.Min(WidthMax, rows.Max(row => row[column].Length)));
         if (Revision == Revision.None && changes.Count > 0)
-            WriteRow(["REVISION", "TIME", "USER", "CHANGE", "KEY"], "VALUE");
+            WriteRow(["revision", "time", "user", "change", "key"], "value");
         foreach (var (change, row) in changes.Zip(rows))
         {
             if (change.Revision != Revision)
@@ -70,5 +70,5 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases)
     }
 
     private void WriteRow(string[] cells, string value) =>
-        Console.Out.WriteLine(string.Join("  ", [.. cells.Select((cell, column) => cell.PadRight(widths[column])), value]).TrimEnd());
+        Console.Out.WriteLine((CompactTable.Padded(cells, widths) + value).TrimEnd());
 }

@@ -50,9 +50,9 @@ internal static class ChangeText
         if (change.User is { } user)
             json["user"] = user;
         json["type"] = TypeOf(change);
-        json["kv"] = Json(change.Current, withValue: change.Kind == ChangeKind.Put);
+        json["kv"] = ResultWriter.Json(change.Current, withValue: change.Kind == ChangeKind.Put);
         if (change.Previous is { } previous)
-            json["previous"] = Json(previous);
+            json["previous"] = ResultWriter.Json(previous);
         return json;
     }
 
@@ -60,17 +60,9 @@ internal static class ChangeText
     {
         var json = new JsonObject { ["type"] = TypeOf(difference) };
         if (difference.Before is { } before)
-            json["before"] = Json(before);
+            json["before"] = ResultWriter.Json(before);
         if (difference.After is { } after)
-            json["after"] = Json(after);
-        return json;
-    }
-
-    private static JsonObject Json(KeyValue version, bool withValue = true)
-    {
-        var json = ResultWriter.Json(version, withValue);
-        if (version.Lease != 0)
-            json["lease"] = version.Lease;
+            json["after"] = ResultWriter.Json(after);
         return json;
     }
 }

@@ -8,10 +8,12 @@ namespace Lutra.Cli.Revisions;
 /// <summary>Lists the keys whose value or lease differs between two times or revisions.</summary>
 internal sealed class DiffCommand : ClientCommand
 {
-    private readonly KeySelection keys = new();
-    private readonly RevisionOptions from = new("--from-revision", "Compare the store as of this revision", "--from", $"Compare the store as of this time: {PointInTime.Examples}");
-    private readonly RevisionOptions to = new("--to-revision", "With the store as of this revision", "--to", "With the store as of this time [default: now]");
-    private readonly Option<bool> local = new("--local") { Description = "Read from the connected node without contacting the leader; may be stale" };
+    private readonly KeySelection keys = new(KeyForms.KeyArgument);
+    private readonly MomentOption from =
+        new("--from", $"Compare the store as of this revision or time: {PointInTime.Examples}", "--from-revision");
+
+    private readonly MomentOption to = new("--to", "With the store as of this revision or time [default: now]", "--to-revision");
+    private readonly LocalOption local = new();
     private readonly Option<bool> leases = new("--leases") { Description = "Add the leases before and after as columns to plain output" };
     private readonly BackupSourceOptions backup = new();
 
@@ -19,8 +21,8 @@ internal sealed class DiffCommand : ClientCommand
         : base("diff", "Shows which keys differ between two points in time")
     {
         keys.AddTo(this);
-        from.AddTo(this);
-        to.AddTo(this);
+        Add(from);
+        Add(to);
         Add(local);
         Add(leases);
         backup.AddTo(this);
@@ -32,10 +34,10 @@ internal sealed class DiffCommand : ClientCommand
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         if (!from.IsGiven(parsed))
-            throw new LutraException(LutraError.InvalidArgument, "Specify what to compare with, such as --from '10m ago' or --from-revision 42.");
+            throw new LutraException(LutraError.InvalidArgument, "Specify what to compare with, such as --from '10m ago' or --from 42.");
         if (backup.IsGiven(parsed) && parsed.GetValue(local))
             throw new LutraException(LutraError.InvalidArgument, "--from-backup cannot be combined with --local.");
-        var options = new ReadOptions(parsed.GetValue(local) ? Consistency.Local : Consistency.Linearizable);
+        var options = local.Of(parsed);
         var (range, first, last) = (keys.Of(parsed), from.Of(parsed), to.Of(parsed));
         return backup.ReadAsync(parsed, client, first, last, PrintAsync, cancellationToken);
 

@@ -10,9 +10,11 @@ internal sealed class HistoryCommand : ClientCommand
 {
     private const int TableRevisions = 20;
 
-    private readonly KeySelection keys = new();
-    private readonly RevisionOptions from = new("--from-revision", "Begin with this revision", "--from", $"Only changes after this time: {PointInTime.Examples}");
-    private readonly RevisionOptions to = new("--to-revision", "End with this revision", "--to", "Only changes up to this time");
+    private readonly KeySelection keys = new(KeyForms.KeyArgument);
+    private readonly MomentOption from =
+        new("--from", $"Begin with this revision, or after this time: {PointInTime.Examples}", "--from-revision");
+
+    private readonly MomentOption to = new("--to", "End with this revision or time", "--to-revision");
     private readonly Option<int?> limit = new("--limit")
     {
         Description = $"Only the newest N revisions; 0: all [default: {TableRevisions} in a table without a beginning, otherwise all]",
@@ -20,7 +22,7 @@ internal sealed class HistoryCommand : ClientCommand
     };
 
     private readonly Option<bool> follow = new("--follow", "-f") { Description = "Keep printing new changes until Ctrl+C" };
-    private readonly Option<bool> local = new("--local") { Description = "Read from the connected node without contacting the leader; may be stale" };
+    private readonly LocalOption local = new();
     private readonly Option<bool> leases = new("--leases") { Description = "Add the lease as a column to plain output" };
     private readonly BackupSourceOptions backup = new();
 
@@ -28,8 +30,8 @@ internal sealed class HistoryCommand : ClientCommand
         : base("history", "Shows who changed keys, and when")
     {
         keys.AddTo(this);
-        from.AddTo(this);
-        to.AddTo(this);
+        Add(from);
+        Add(to);
         Add(limit);
         Add(follow);
         Add(local);
@@ -46,7 +48,7 @@ internal sealed class HistoryCommand : ClientCommand
         if (revisions < 0)
             throw new LutraException(LutraError.InvalidArgument, $"--limit must not be negative, but is {revisions}.");
         if (parsed.GetValue(follow) && (to.IsGiven(parsed) || parsed.GetValue(local)))
-            throw new LutraException(LutraError.InvalidArgument, "--follow cannot be combined with --to, --to-revision or --local.");
+            throw new LutraException(LutraError.InvalidArgument, "--follow cannot be combined with --to or --local.");
         if (backup.IsGiven(parsed) && (parsed.GetValue(follow) || parsed.GetValue(local)))
             throw new LutraException(LutraError.InvalidArgument, "--from-backup cannot be combined with --follow or --local.");
         var (range, first, last) = (keys.Of(parsed), from.Of(parsed), to.Of(parsed));
@@ -63,7 +65,7 @@ internal sealed class HistoryCommand : ClientCommand
         CancellationToken cancellationToken)
     {
         var revisions = asked.Revisions;
-        var options = new ReadOptions(parsed.GetValue(local) ? Consistency.Local : Consistency.Linearizable);
+        var options = local.Of(parsed);
         var query = new HistoryQuery(asked.Keys)
         {
             From = await FirstRevisionAsync(history, asked.From, options, cancellationToken),
@@ -149,8 +151,7 @@ internal sealed class HistoryCommand : ClientCommand
     {
         try
         {
-            var revision = await from.ResolveAsync(history, options, cancellationToken);
-            return from.Time is null ? revision : revision.Next;
+            return await from.FirstChangeAsync(history, options, cancellationToken);
         }
         catch (LutraException early) when (early.Error == LutraError.Compacted)
         {

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
-using Lutra.Cli.Output;
 using Lutra.StateMachines;
 
 namespace Lutra.Cli.Revisions;
@@ -25,7 +24,7 @@ internal sealed class MachineRevert(StoredMachine stored, KeyReader readPast)
             : null;
 
     public static string Advice(string prefix, long revision) =>
-        $"To take it back, dropping all later commands, run: lutra revert --prefix '{ResultWriter.Text(prefix)}' --to {revision}";
+        $"To take it back, dropping all later commands, run: lutra revert --prefix {ShellWord.Quote(prefix)} --to {revision}";
 
     /// <summary>Replaces the keys of the state machine, which a revert leaves out, with one last step for all of them.</summary>
     public async IAsyncEnumerable<IReadOnlyList<KeyRevert>> IncludeInAsync(

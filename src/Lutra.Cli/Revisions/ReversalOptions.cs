@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Lutra.Cli.Documents;
+using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Revisions;
 
@@ -8,8 +9,7 @@ internal readonly record struct ReversalChoices(bool IsConfirmed, bool IsDryRun,
 /// <summary>The options of both undo and revert.</summary>
 internal sealed class ReversalOptions
 {
-    private readonly Option<bool> yes = new("--yes", "-y") { Description = "Do not ask for confirmation" };
-    private readonly Option<bool> dryRun = new("--dry-run") { Description = "List what would happen to every key, and change nothing" };
+    private readonly Confirmation confirmation = new("List what would happen to every key");
     private readonly Option<bool> dropEndedLeases = new("--drop-ended-leases")
     {
         Description = "Restore keys whose lease has ended, without a lease [default: skip them]",
@@ -19,12 +19,11 @@ internal sealed class ReversalOptions
 
     public void AddTo(Command command)
     {
-        command.Add(yes);
-        command.Add(dryRun);
+        confirmation.AddTo(command);
         command.Add(dropEndedLeases);
         command.Add(showValues);
     }
 
     public ReversalChoices Of(ParseResult parsed) =>
-        new(parsed.GetValue(yes), parsed.GetValue(dryRun), parsed.GetValue(dropEndedLeases), showValues.Of(parsed));
+        new(confirmation.IsGiven(parsed), confirmation.IsDryRun(parsed), parsed.GetValue(dropEndedLeases), showValues.Of(parsed));
 }

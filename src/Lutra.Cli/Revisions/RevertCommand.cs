@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
@@ -10,29 +9,19 @@ namespace Lutra.Cli.Revisions;
 /// <summary>Puts a key or a prefix back as it was at a time or revision.</summary>
 internal sealed class RevertCommand : ClientCommand
 {
-    private readonly KeySelection keys = new(isRequired: true);
-    private readonly Option<string?> to = new("--to")
-    {
-        Description = $"The revision to go back to, or a time: {PointInTime.Examples}",
-        HelpName = "TIME|REVISION",
-    };
-
-    private readonly Option<string?> until = new("--until")
-    {
-        Description = "Leave keys alone that were written after this [default: now]",
-        HelpName = "TIME|REVISION",
-    };
-
+    private readonly KeySelection keys = new(KeyForms.KeyArgument, isRequired: true);
+    private readonly MomentOption to = new("--to", $"The revision to go back to, or a time: {PointInTime.Examples}", "--to-revision");
+    private readonly MomentOption until = new("--until", "Leave keys alone that were written after this [default: now]");
     private readonly Option<string[]> users = new("--user")
     {
-        Description = "Revert only the changes of this user. With NAME:PASSWORD it logs in instead [LUTRA_USER]; both may be given",
-        HelpName = "NAME",
+        Description = "The user, if authentication is on. A name without a password means --by NAME here [LUTRA_USER]",
+        HelpName = "NAME:PASSWORD",
         AllowMultipleArgumentsPerToken = false,
     };
 
     private readonly Option<string?> by = new("--by")
     {
-        Description = "Like --user NAME, also for a name with colons, such as ISSUER:SUBJECT",
+        Description = "Revert only the changes of this user, as lutra history names it",
         HelpName = "NAME",
     };
 
@@ -58,8 +47,8 @@ internal sealed class RevertCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        var (first, last, choices) = (MomentOf(parsed, to), MomentOf(parsed, until), reversal.Of(parsed));
-        if (first == default)
+        var (first, last, choices) = (to.AsTyped(parsed).InPast(to.Name), until.AsTyped(parsed).InPast(until.Name), reversal.Of(parsed));
+        if (first is { Time: null, Revision.Value: < 1 })
             throw Invalid("Specify what to go back to, such as --to '10m ago' or --to 42.");
         var request = new RevertRequest(keys.Of(parsed), Revision.None)
         {
@@ -70,6 +59,8 @@ internal sealed class RevertCommand : ClientCommand
             },
             DropEndedLeases = choices.DropsEndedLeases,
         };
+        if (request.User is { } author && parsed.GetValue(by) is null)
+            ErrorOutput.Note($"--user without a password does not log in here, but means --by {ShellWord.QuoteIfNeeded(author)}.");
         if (backup.IsGiven(parsed))
         {
             return await backup.RunAsync(parsed, async source =>
@@ -103,18 +94,6 @@ internal sealed class RevertCommand : ClientCommand
     }
 
     private static LutraException Invalid(string message) => new(LutraError.InvalidArgument, message);
-
-    private static Moment MomentOf(ParseResult parsed, Option<string?> option)
-    {
-        if (parsed.GetValue(option) is not { } text)
-            return default;
-        if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var revision))
-            return revision >= 1 ? new Moment(new Revision(revision)) : throw Invalid($"{option.Name}: the revision must be at least 1.");
-        var time = PointInTime.Parse(text, TimeProvider.System);
-        return time <= TimeProvider.System.GetUtcNow()
-            ? new Moment(Revision.None, time)
-            : throw Invalid($"{option.Name} is in the future ({time.UtcDateTime:u}). Check the time zone.");
-    }
 
     private async Task<string?> FindWrittenTimelineAsync(ParseResult parsed, CancellationToken cancellationToken)
     {

@@ -12,14 +12,14 @@ namespace Lutra.Cli.Revisions;
 internal sealed class UndoCommand : ClientCommand
 {
     private readonly Argument<long> revision = new("revision") { Description = "The revision to revert, as lutra history shows it" };
-    private readonly Option<string?> prefix = new("--prefix") { Description = "Revert only keys with this prefix" };
+    private readonly KeySelection keys = new(KeyForms.None);
     private readonly ReversalOptions reversal = new();
 
     private UndoCommand()
         : base("undo", "Reverts the changes of a revision with new writes")
     {
         Add(revision);
-        Add(prefix);
+        keys.AddTo(this);
         reversal.AddTo(this);
     }
 
@@ -31,7 +31,7 @@ internal sealed class UndoCommand : ClientCommand
         var choices = reversal.Of(parsed);
         var request = new UndoRequest(new Revision(parsed.GetRequiredValue(revision)))
         {
-            Range = KeyRange.Prefix(TextFormat.ToBytes(parsed.GetValue(prefix) ?? "")),
+            Range = keys.Of(parsed),
             DropEndedLeases = choices.DropsEndedLeases,
         };
         if (request.Revision.Value < 1)

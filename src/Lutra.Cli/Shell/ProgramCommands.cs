@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Client;
 
@@ -17,13 +18,8 @@ internal sealed record ProgramCommands(Func<Command> Root, Func<string[], LutraC
     /// <summary>The first argument of a line that the command of this name would take for an option, or null.</summary>
     public string? FindOption(IReadOnlyList<string> words) => words.Skip(1).FirstOrDefault(word =>
         word.StartsWith("--", StringComparison.Ordinal) && Find(words[0]) is { } command
-        && (word == "--help" || command.Options.Any(option => option.Name == word.Split('=')[0])));
+        && (word == "--help" || command.FindOption(word.Split('=')[0]) is not null));
 
     /// <summary>The words as a command for the user to type.</summary>
-    public static string LineOf(IEnumerable<string> words) => ResultWriter.Text(string.Join(' ', words.Select(Quoted).Prepend("lutra")));
-
-    private static string Quoted(string word) =>
-        word.Length > 0 && word.All(each => char.IsLetterOrDigit(each) || "-_./:,=@+%".Contains(each))
-            ? word
-            : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+    public static string LineOf(IEnumerable<string> words) => string.Join(' ', words.Select(ShellWord.QuoteIfNeeded).Prepend("lutra"));
 }

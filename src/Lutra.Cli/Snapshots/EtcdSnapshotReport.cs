@@ -37,8 +37,8 @@ internal static class EtcdSnapshotReport
             });
             return ExitCode.Ok;
         }
-        writer.Rows(
-            ["", path],
+        writer.CompactRows(
+            ["property", "value"],
             [
                 ["format", "etcd"],
                 ["revision", contents.Revision.ToString()],

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Transfer;
@@ -7,15 +8,15 @@ namespace Lutra.Cli.Transfer;
 internal sealed class ExportCommand : ClientCommand
 {
     private readonly Argument<string> file = ExportFile.Argument();
-    private readonly RangeOptions range = new();
-    private readonly RevisionOptions revision = RevisionOptions.OfRead();
+    private readonly KeySelection range = new(KeyForms.Range);
+    private readonly MomentOption moment = MomentOption.At();
 
     private ExportCommand()
         : base("export", "Exports keys and values as lines of JSON, all at one revision")
     {
         Add(file);
         range.AddTo(this);
-        revision.AddTo(this);
+        Add(moment);
     }
 
     public static Command Create() => new ExportCommand();
@@ -23,7 +24,7 @@ internal sealed class ExportCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var wanted = range.Of(parsed);
-        var asked = await revision.ResolveAsync(client, parsed, default, cancellationToken);
+        var asked = await moment.Of(parsed).ResolveAsync(client.History, default, cancellationToken);
         var counted = await client.RangeAsync(new RangeOperation(wanted, CountOnly: true, Revision: asked), default, cancellationToken);
         var at = asked.Value > 0 ? asked : counted.Revision;
         var path = parsed.GetRequiredValue(file);

@@ -18,7 +18,7 @@ internal sealed class ImportCommand : ClientCommand
     private readonly Option<long> from = new("--from-line") { Description = "Start at this line", DefaultValueFactory = _ => 1 };
 
     private readonly Option<bool> onlyMissing = new("--only-missing") { Description = "Leave keys that exist as they are" };
-    private readonly Option<bool> dryRun = new("--dry-run") { Description = "Count the keys that would be written, and write nothing" };
+    private readonly Confirmation confirmation = new("Count the keys that would be written", Confirmation.NeverAsks);
     private readonly FromEtcdOptions etcd = new();
 
     private ImportCommand()
@@ -27,7 +27,7 @@ internal sealed class ImportCommand : ClientCommand
         Add(file);
         Add(from);
         Add(onlyMissing);
-        Add(dryRun);
+        confirmation.AddTo(this);
         etcd.AddTo(this);
     }
 
@@ -36,7 +36,7 @@ internal sealed class ImportCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var path = parsed.GetRequiredValue(file);
-        var (isOnlyMissing, isDryRun) = (parsed.GetValue(onlyMissing), parsed.GetValue(dryRun));
+        var (isOnlyMissing, isDryRun) = (parsed.GetValue(onlyMissing), confirmation.IsDryRun(parsed));
         if (etcd.IsAsked(parsed))
         {
             if (isOnlyMissing || isDryRun)

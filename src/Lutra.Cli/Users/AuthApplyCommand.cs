@@ -14,13 +14,19 @@ namespace Lutra.Cli.Users;
 internal sealed class AuthApplyCommand : ClientCommand
 {
     private readonly Argument<string> file = new("file") { Description = "A YAML or JSON file; - is standard input" };
-    private readonly ApplyOptions options = new("Also delete the accounts, bindings and quotas that the file lacks, except root");
+    private readonly Option<bool> prune = new("--prune")
+    {
+        Description = "Also delete the accounts, bindings and quotas that the file lacks, except root",
+    };
+
+    private readonly Confirmation confirmation = new("Show the whole difference");
 
     public AuthApplyCommand()
         : base("apply", "Makes users, roles, issuers, bindings and quotas match a file")
     {
         Add(file);
-        options.AddTo(this);
+        Add(prune);
+        confirmation.AddTo(this);
     }
 
     protected override async Task<ExitCode> RunAsync(
@@ -42,9 +48,9 @@ internal sealed class AuthApplyCommand : ClientCommand
 
         foreach (var warning in plan.Warnings ?? [])
             ErrorOutput.Hint($"Warning: {ResultWriter.Text(warning)}");
-        if (plan.Changes.Length > 0 && !options.IsDryRun(parsed))
+        if (plan.Changes.Length > 0 && !confirmation.IsDryRun(parsed))
         {
-            if (!await options.ConfirmAsync(parsed, plan.Changes.Length, cancellationToken))
+            if (!await confirmation.GetAsync(parsed, $"Apply {Plural.Of(plan.Changes.Length, "change")}?", cancellationToken))
                 return ExitCode.Error;
             try
             {
@@ -66,7 +72,7 @@ internal sealed class AuthApplyCommand : ClientCommand
         ValueTask<AppliedAccounts> PutAsync(CallSafety safety, string query) => remote.CallRestAsync(
             safety,
             (server, stop) => server.ChangeAsync(
-                HttpMethod.Put, $"{AccountRoutes.Path}?{query}{(options.Prunes(parsed) ? "&prune" : "")}",
+                HttpMethod.Put, $"{AccountRoutes.Path}?{query}{(parsed.GetValue(prune) ? "&prune" : "")}",
                 RestEndpoint.Json(accounts, AccountsJson.Lenient.AccountsBody), AccountsJson.Lenient.AppliedAccounts, reply => reply, stop),
             cancellationToken);
     }

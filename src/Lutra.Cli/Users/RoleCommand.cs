@@ -22,16 +22,14 @@ internal static class RoleCommand
 /// <summary>The key or range that a permission applies to.</summary>
 internal abstract class PermissionCommand : AuthChangeCommand
 {
-    private readonly Argument<string?> key = new("key") { Description = "One key", Arity = ArgumentArity.ZeroOrOne };
-    private readonly RangeOptions ranges = new();
+    private readonly KeySelection keys = new(KeyForms.KeyArgument | KeyForms.Range, isRequired: true);
 
     protected PermissionCommand(string name, string description, params Argument[] first)
         : base(name, description)
     {
         foreach (var argument in first)
             Add(argument);
-        Add(key);
-        ranges.AddTo(this);
+        keys.AddTo(this);
     }
 
     /// <summary>
@@ -39,12 +37,8 @@ internal abstract class PermissionCommand : AuthChangeCommand
     /// </summary>
     protected KeyRange RangeOf(ParseResult parsed)
     {
-        if (parsed.GetValue(key) is { } one)
-            return ranges.IsGiven(parsed) ? throw new LutraException(LutraError.InvalidArgument, "Specify either a key or a range of keys.") : KeyRange.Single(TextFormat.ToBytes(one));
-        if (!ranges.IsGiven(parsed))
-            throw new LutraException(LutraError.InvalidArgument, "Specify a key, or use --prefix (\"\" for all keys) or --from and --to.");
-        var range = ranges.Of(parsed);
-        return range.From.IsEmpty ? new KeyRange(Permission.Everything.From, range.End) : range;
+        var range = keys.Of(parsed);
+        return range is { From.IsEmpty: true, IsSingleKey: false } ? new KeyRange(Permission.Everything.From, range.End) : range;
     }
 }
 
@@ -108,7 +102,7 @@ internal sealed class RoleGetCommand : ClientCommand
         }
         else
         {
-            writer.Rows(["kind", "keys"], found.Permissions.Select(one => new[] { NameOf(one.Kind), Show(one.Range) }));
+            writer.CompactRows(["kind", "keys"], found.Permissions.Select(one => new[] { NameOf(one.Kind), Show(one.Range) }));
         }
 
         return ExitCode.Ok;
@@ -136,7 +130,7 @@ internal sealed class RoleListCommand() : ClientCommand("list", "Lists all roles
         if (writer.IsJson)
             ResultWriter.Json(new JsonArray([.. roles.Select(role => (JsonNode)role)]));
         else
-            writer.Rows(["role"], roles.Select(role => new[] { ResultWriter.Text(role) }));
+            writer.CompactRows(["role"], roles.Select(role => new[] { ResultWriter.Text(role) }));
         return ExitCode.Ok;
     }
 }

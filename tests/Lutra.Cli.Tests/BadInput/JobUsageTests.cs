@@ -25,7 +25,7 @@ public sealed class JobUsageTests
     [InlineData("watch a --prev -- missing", 2, "--prev cannot")]
     [InlineData("watch a -o json -- missing", 2, "--output cannot")]
     [InlineData("watch a b", 2, "after --")]
-    [InlineData("watch a/ -- ./missing", 127, "add --prefix")]
+    [InlineData("watch a/ -- ./missing", 127, "use --prefix 'a/'")]
     [InlineData("lock a -- ./missing", 127, "Cannot run './missing'")]
     public async Task A_mistake_is_reported_before_any_request(string line, int code, string message)
     {

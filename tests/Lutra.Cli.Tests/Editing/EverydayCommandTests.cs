@@ -178,7 +178,7 @@ public sealed class EverydayCommandTests : IAsyncLifetime
         await File.WriteAllTextAsync(file, """{"Mail": {"Host": "a"}}""");
         Assert.Contains("lutra apply", await RunAsync(2, "import FILE"), StringComparison.Ordinal);
         Assert.Contains("lutra apply", await RunAsync(2, "import FILE --prefix app/"), StringComparison.Ordinal);
-        Assert.Contains("lutra get --prefix 'app/'", await RunAsync(3, "get app/"), StringComparison.Ordinal);
+        Assert.Contains("use --prefix 'app/'", await RunAsync(3, "get app/"), StringComparison.Ordinal);
         Assert.Contains("no option -f", await RunAsync(2, "apply -f FILE --prefix app/"), StringComparison.Ordinal);
         Assert.Contains("lutra lease revoke", await RunAsync(2, "unlock deploy"), StringComparison.Ordinal);
         Assert.Contains("Use: lutra keys", await RunAsync(2, "list"), StringComparison.Ordinal);
@@ -228,6 +228,7 @@ public sealed class EverydayCommandTests : IAsyncLifetime
         using var http = new HttpClient();
         using var raise = new StringContent("""{"action":"ACTIVATE","memberID":"10","alarm":"NOSPACE"}""");
         (await http.PostAsync(new Uri($"http://{served.Address}/v3/maintenance/alarm"), raise)).EnsureSuccessStatusCode();
+        await RunAsync(0, "alarm clear --dry-run");
         Assert.Equal("NOSPACE\t000000000000000a", await RunAsync(0, "alarm list"));
         await RunAsync(0, "alarm clear");
         Assert.Equal("No alarm is active.", await RunAsync(0, "alarm list"));

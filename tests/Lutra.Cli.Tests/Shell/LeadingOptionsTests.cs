@@ -8,6 +8,7 @@ public sealed class LeadingOptionsTests
     [InlineData("put k v --server a", "put k v --server a")]
     [InlineData("--server a -- put k", "--server a -- put k")]
     [InlineData("--server", "--server")]
+    [InlineData("--user get --insecure-skip-tls-verify del k", "del --user get --insecure-skip-tls-verify k")]
     [InlineData("--help", "--help")]
     [InlineData("--server a serve", "serve --server a")]
     [InlineData("-s a demo election", "demo election -s a")]

@@ -11,7 +11,7 @@ namespace Lutra.Cli.Transfer.FromEtcd;
 internal sealed class FromEtcdOptions
 {
     private readonly Option<string?> from = new("--from-etcd") { Description = "Copy a running etcd instead of a file: its endpoints, separated by commas", HelpName = "LIST" };
-    private readonly Option<string?> prefix = new("--prefix") { Description = "Copy only keys with this prefix" };
+    private readonly KeySelection keys = new(KeyForms.None);
     private readonly Option<string?> into = new("--into-prefix") { Description = "Replace --prefix by this prefix in the copies" };
     private readonly Option<bool> overwrite = new("--overwrite") { Description = "Make existing keys equal to etcd's, and delete keys that etcd does not have" };
     private readonly Option<bool> withoutUsers = new("--without-users") { Description = "Do not copy users and roles" };
@@ -20,7 +20,7 @@ internal sealed class FromEtcdOptions
     private readonly Option<string?> certificate = new("--from-cert") { Description = "The client certificate for etcd", HelpName = "FILE" };
     private readonly Option<string?> key = new("--from-key") { Description = "The private key of --from-cert", HelpName = "FILE" };
 
-    private Option[] Others => [prefix, into, overwrite, withoutUsers, user, ca, certificate, key];
+    private Option[] Others => [keys.Prefix, into, overwrite, withoutUsers, user, ca, certificate, key];
 
     public void AddTo(Command command)
     {
@@ -46,7 +46,7 @@ internal sealed class FromEtcdOptions
     public async Task<ExitCode> RunAsync(ILutraClient client, TimeSpan timeout, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var tls = TlsOf(parsed);
-        var start = TextFormat.ToBytes(parsed.GetValue(prefix) ?? "");
+        var start = keys.Of(parsed).From.ToArray();
         var plan = new EtcdCopyPlan(start, parsed.GetValue(into) is { } other ? TextFormat.ToBytes(other) : start, parsed.GetValue(overwrite));
         var endpoints = parsed.GetValue(from)!.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (endpoints.Length == 0)

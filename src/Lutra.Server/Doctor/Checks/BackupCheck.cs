@@ -223,6 +223,6 @@ internal static class BackupCheck
 
     /// <summary>Null if the command would be incomplete: the caller may not see the destination, or the backup needs a key file.</summary>
     private static string? Command(string verb, MemberReport node) => node is { BackupTo: { } destination, BackupKey: null }
-        ? $"lutra backup {verb} '{destination.Replace("'", @"'\''", StringComparison.Ordinal)}'"
+        ? $"lutra backup {verb} {ShellWord.Quote(destination)}"
         : null;
 }

@@ -26,6 +26,7 @@ public sealed class TakeoverTests
         var exposed = await etcd.IsBeforeAsync(minor: 6) ? "The source is an etcd before 3.6" : "";
         if (members > 1)
             await lutra.UntilPrintsAsync($"^1 .*{exposed}.*The takeover will:.*keeps a lock.*Confirm with --yes", "follow", "takeover");
+        await lutra.UntilPrintsAsync("^0 .*The takeover will:", "follow", "takeover", "--dry-run", "--yes");
 
         var first = await etcd.RevisionAsync() + 1;
         var writing = WriteUntilFrozenAsync(etcd);

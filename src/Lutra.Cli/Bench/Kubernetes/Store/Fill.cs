@@ -74,7 +74,7 @@ internal sealed class Fill(StoreClient client, KubernetesPlan plan, ClusterObjec
         if (id.Index >= table.Kind.Count)
         {
             return $"The store was filled for more than {(table == objects.Pods ? Plural.Of(plan.Pods, "pod") : Plural.Of(plan.Nodes, "node"))}. "
-                + $"Choose another --prefix, or run 'lutra del --prefix {plan.Prefix}' with the same --endpoints.";
+                + $"Choose another --prefix, or run this with the same --endpoints: lutra del --prefix {ShellWord.Quote(plan.Prefix)}";
         }
 
         table[id.Index] = new ObjectState(key.ModRevision, (int)id.Generation, (int)key.Version);

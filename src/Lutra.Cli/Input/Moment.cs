@@ -1,0 +1,42 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Lutra.Cli.Input;
+
+/// <summary>A point in the history, named by a time or by a revision. The default is neither.</summary>
+internal readonly partial record struct Moment(Revision Revision, DateTimeOffset? Time = null)
+{
+    public bool IsFuture => Time > TimeProvider.System.GetUtcNow();
+
+    /// <summary>A number is a revision, and anything else a time.</summary>
+    /// <param name="name">The option or argument, for messages.</param>
+    public static Moment Parse(string name, string text)
+    {
+        if (long.TryParse(text, CultureInfo.InvariantCulture, out var revision))
+            return revision >= 1 ? new Moment(new Revision(revision)) : throw Invalid($"{name}: a revision must be at least 1.");
+        try
+        {
+            return new Moment(Revision.None, PointInTime.Parse(text, TimeProvider.System));
+        }
+        catch (FormatException invalid)
+        {
+            throw Invalid($"{name}: {invalid.Message}");
+        }
+    }
+
+    /// <summary>Matches what was probably meant as a moment, valid or not.</summary>
+    [GeneratedRegex(@"^(?:[0-9]+(?:[smhd]|:[0-9:]+)?|[0-9]{4}-[0-9]{2}-[0-9]{2}(?:[Tt ].*)?|.* ago|now|today|yesterday)\z")]
+    public static partial Regex Lookalike();
+
+    /// <summary>Refuses a time in the future.</summary>
+    public Moment InPast(string name) => IsFuture ? throw Invalid($"{name} is in the future ({Time:u}). Check the time zone.") : this;
+
+    public ValueTask<Revision> ResolveAsync(ILutraHistory history, ReadOptions options, CancellationToken cancellationToken) =>
+        Time is { } time ? history.RevisionAtAsync(time, options, cancellationToken) : new(Revision);
+
+    /// <summary>Where a list of changes begins: with the revision, or after the time.</summary>
+    public async Task<Revision> FirstChangeAsync(ILutraHistory history, ReadOptions options, CancellationToken cancellationToken) =>
+        Time is null ? Revision : (await ResolveAsync(history, options, cancellationToken)).Next;
+
+    private static LutraException Invalid(string message) => new(LutraError.InvalidArgument, message);
+}
