@@ -193,9 +193,15 @@ internal static class CommandLine
             return [$"{flag}: this option must be true or false."];
 
         // An unknown option takes the place of an argument, and the parser then blames a later word.
+        var command = parsed.CommandResult.Command;
         if (UnknownOptions.Find(parsed) is not { } stray)
-            return [.. parsed.Errors.Select(ParseErrors.Explain)];
-        var (command, name) = (parsed.CommandResult.Command, Shown(stray.Split('=')[0]));
+        {
+            return parsed is { Errors: [var only], UnmatchedTokens.Count: 1 } && command.FindOption("--from") is not null
+                ? [$"{only.Message} For a range, use --from and --to."]
+                : [.. parsed.Errors.Select(ParseErrors.Explain)];
+        }
+
+        var name = Shown(stray.Split('=')[0]);
         var advice = Suggestions.ForOption(Root(), command, name)
             ?? (command.Arguments.Count > 0 ? "If it is a key or value, put -- before it." : "");
         return [$"This command has no option {name}. {advice}".TrimEnd()];
@@ -209,7 +215,7 @@ internal static class CommandLine
             return null;
         var path = string.Join(' ', args[..length].Prepend("lutra"));
         var known = string.Join(", ", group.Subcommands.Where(each => !each.Hidden).Select(each => each.Name));
-        if (args[length..] is not [var word, ..] || (length > 0 && word.StartsWith('-')))
+        if (args[length..] is not [var word, ..] || (word.StartsWith('-') && args.Length > 1))
             return group.Action is null ? $"{path} needs one of these commands: {known}." : null;
         return $"There is no command \"{path} {Shown(word)}\". {Suggestions.ForCommand(group, Shown(word)) ?? $"Commands: {known}."}";
     }

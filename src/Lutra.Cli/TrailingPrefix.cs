@@ -9,6 +9,11 @@ internal static class TrailingPrefix
 
     public static string[] Move(string[] args, Func<string[], ParseResult> parse)
     {
+        // The --prefix of watch is a switch, which the parser does not let have a prefix after "=".
+        var joined = Array.FindIndex(args, word => word == "--" || word.StartsWith(Name + "=", StringComparison.Ordinal));
+        if (args[0] == "watch" && joined > 0 && args[joined].Split('=', 2) is [_, [_, ..] value] && !bool.TryParse(value, out _))
+            return [.. args[..joined], Name, value, .. args[(joined + 1)..]];
+
         var at = Array.FindIndex(args, word => word is Name or "--");
         if (at < 0 || args[at..] is not ([Name] or [Name, ['-', ..], ..]))
             return args;

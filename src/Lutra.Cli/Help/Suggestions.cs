@@ -67,6 +67,7 @@ internal static class Suggestions
         "move-leader" => "leader transfer",
         "agent" or "start" => "serve",
         "alarms" => "alarm list",
+        "-v" or "-V" => "version",
         _ => null,
     };
 

@@ -41,7 +41,7 @@ internal static class CommandTree
             if (option.Arity.MaximumNumberOfValues == 1 && type != typeof(bool))
                 yield return [.. right, option.Name, "1", option.Name, "2"];
             foreach (var value in type == typeof(int) || type == typeof(long) || type == typeof(ulong) || type == typeof(uint) ? NoNumbers
-                     : type == typeof(bool) ? ["maybe", "2"]
+                     : type == typeof(bool) && option.Name != "--prefix" ? ["maybe", "2"]
                      : type.IsEnum ? ["nonsense", "", "--"] : [])
                 yield return [.. right, $"{option.Name}={value}"];
         }

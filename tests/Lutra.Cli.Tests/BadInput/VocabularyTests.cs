@@ -43,6 +43,8 @@ public sealed class VocabularyTests
     [InlineData("history --since 1", "mean --from?")]
     [InlineData("del --since 1", "put -- before it")]
     [InlineData("get a --if-absent", "have it: put.")]
+    [InlineData("get a b", "use --from and --to")]
+    [InlineData("watch --prefix=app/ --from a", "a prefix cannot be combined")]
     [InlineData("get a -o jsno", "mean json?")]
     [InlineData("get a --transport rset", "mean rest?")]
     [InlineData("backup export missing --time 1402", "must be a time")]
