@@ -35,7 +35,8 @@ public sealed class SystemdNotifierTests : IDisposable
         await RunAsync(Path.Combine(folder, "nobody"));
         Assert.Contains("could not be notified", Assert.Single(troubles), StringComparison.Ordinal);
 
-        Task RunAsync(string? socket) => SystemdNotifier.RunAsync(node, socket, TimeSpan.FromMilliseconds(50), troubles.Add, stop);
+        Task RunAsync(string? socket) =>
+            SystemdNotifier.RunAsync(node.WaitUntilReadyAsync(stop), socket, TimeSpan.FromMilliseconds(50), troubles.Add, stop);
 
         async Task<string> ReceiveAsync()
         {

@@ -65,8 +65,11 @@ internal static class NodeProcess
         using var heap = HeapTrimmer.Start(node.Options.MemoryLimitBytes, () => node.Lifecycle.Running?.Activity ?? 0);
         node.Clients.Allocating = () => heap.CheckIfDue(GC.GetTotalAllocatedBytes());
         using var ended = new CancellationTokenSource();
+
+        // Also without systemd: once the node has caught up, it serves local reads without a majority.
+        var ready = node.WaitUntilReadyAsync(ended.Token);
         var announcing = SystemdNotifier.RunAsync(
-            node, Environment.GetEnvironmentVariable(SystemdNotifier.SocketVariable), SystemdNotifier.Interval, log.Said, ended.Token);
+            ready, Environment.GetEnvironmentVariable(SystemdNotifier.SocketVariable), SystemdNotifier.Interval, log.Said, ended.Token);
         host.Started = () => log.Said(Banner(options, $"{host.Address}"));
         try
         {

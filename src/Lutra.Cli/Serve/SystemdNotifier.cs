@@ -21,7 +21,8 @@ internal static class SystemdNotifier
     /// </summary>
     /// <param name="socket">A path, or an abstract name after an at sign. Null: there is nobody to notify.</param>
     /// <param name="log">Receives a message if a notification fails.</param>
-    public static async Task RunAsync(LutraNode node, string? socket, TimeSpan interval, Action<string> log, CancellationToken cancellationToken)
+    public static async Task RunAsync(
+        Task ready, string? socket, TimeSpan interval, Action<string> log, CancellationToken cancellationToken)
     {
         if (string.IsNullOrEmpty(socket))
             return;
@@ -29,7 +30,6 @@ internal static class SystemdNotifier
         {
             using var manager = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
             var address = new UnixDomainSocketEndPoint(socket[0] == '@' ? $"\0{socket[1..]}" : socket);
-            var ready = node.WaitUntilReadyAsync(cancellationToken);
             while (!ready.IsCompleted)
             {
                 await manager.SendToAsync(Encoding.ASCII.GetBytes(Starting), address, cancellationToken);
