@@ -18,6 +18,9 @@ internal static class CacheProbes
         _ => [],
     };
 
+    /// <summary>The reads of <see cref="WriteProbe"/>. Unlike the applier, it reads the previous values that a write returns.</summary>
+    public static IEnumerable<CacheProbe> OfCheck(Operation operation) => Of(operation, static _ => null).Concat(OfPrevious(operation));
+
     public static CacheProbe OfRevocation(long lease) => view => FindLease(view, lease) ?? FindAttached(view, lease);
 
     public static CacheProbe OfKey(ReadOnlySpan<byte> key, long revision, ValuePart part)
@@ -42,6 +45,14 @@ internal static class CacheProbes
         { Range.IsSingleKey: false } => [OfStart(compare.Range)],
         { Target: CompareTarget.Value } => [OfKey(compare.Range.From.Span, long.MaxValue, ValuePart.All)],
         _ => recent(compare.Range.From) is null ? [OfKey(compare.Range.From.Span, long.MaxValue, ValuePart.Head)] : [],
+    };
+
+    private static IEnumerable<CacheProbe> OfPrevious(Operation operation) => operation switch
+    {
+        PutOperation { ReturnPrevious: true } put => [OfKey(put.Key.Span, long.MaxValue, ValuePart.All)],
+        DeleteOperation { ReturnPrevious: true } delete => [OfKey(delete.Range.From.Span, long.MaxValue, ValuePart.All)],
+        TransactionOperation transaction => transaction.Then.Concat(transaction.Else).SelectMany(OfPrevious),
+        _ => [],
     };
 
     private static CacheProbe OfStart(KeyRange range) => view => view.FindColdFrom([TableKeys.User, .. range.From.Span]);

@@ -195,14 +195,14 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position, Re
         while (changes.Position.Revision is var revision && revision < endRevision
             && work.Changes < tuning.StepChanges && work.Bytes < tuning.StepBytes && work.Matches < tuning.StepMatches)
         {
-            if (work.Changes > 0 && IsBeyondWindow(revision))
-                break;
             for (; changes.Revision.Value == revision; changes.Next(), work.Changes++)
             {
-                if (changes.Position.Sub >= tuning.StepChanges || work.Bytes > tuning.RevisionBytesMax || work.Matches > 4L * tuning.StepMatches)
+                // Reads may turn out to be slow within a revision. The next step then begins it again, and reads ahead.
+                var isLarge = IsLarge(changes.Position, work);
+                if (isLarge || (work.Changes > 0 && IsBeyondWindow(revision)))
                 {
                     Position = new ChangePosition(revision);
-                    return true;
+                    return isLarge;
                 }
 
                 Collect(changes, work);
@@ -212,6 +212,10 @@ internal sealed class WatchGroup(WatchTuning tuning, ChangePosition position, Re
         Position = new ChangePosition(Math.Min(changes.Position.Revision, endRevision));
         return false;
     }
+
+    private bool IsLarge(ChangePosition at, Work work) =>
+        at.Sub >= tuning.StepChanges || work.Bytes > tuning.RevisionBytesMax || work.Matches > 4L * tuning.StepMatches
+        || (at.Sub > 0 && at.Revision == window.Overflowed);
 
     private void Collect(ChangeReader changes, Work work)
     {

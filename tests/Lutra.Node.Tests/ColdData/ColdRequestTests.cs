@@ -11,9 +11,10 @@ namespace Lutra.Node.Tests.ColdData;
 public sealed class ColdRequestTests
 {
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Requests_wait_for_the_disk_together_while_cached_keys_are_served(bool writes)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Requests_wait_for_the_disk_together_while_cached_keys_are_served(bool writes, bool withPrevious)
     {
         using ManualResetEventSlim writing = new(true), reading = new(true);
         var waiting = 0;
@@ -60,7 +61,8 @@ public sealed class ColdRequestTests
 
         async Task GetAsync(int key) => Assert.Single((await client.RangeAsync(new RangeOperation(KeyRange.Single(Key(key))))).KeyValues);
 
-        async Task RewriteAsync(int key) => await client.PutAsync(new PutOperation(Key(key), default) { IgnoreValue = true });
+        async Task RewriteAsync(int key) =>
+            await client.PutAsync(new PutOperation(Key(key), default) { IgnoreValue = !withPrevious, ReturnPrevious = withPrevious });
 
         void WaitIfReadAhead()
         {

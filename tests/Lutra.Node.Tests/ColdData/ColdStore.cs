@@ -24,12 +24,12 @@ internal sealed class ColdStore : IScheduler
     public ColdStore(bool isSlow = true, int valueBytes = 300, int cacheBytes = 256 * 1024, bool withLeases = false)
     {
         var (process, rule) = (background.StartProcess("node"), new KeyspaceMergeRule());
+        Disk = new SimulatedDisk(background, "node");
         var options = new TableOptions(MemtableBytes: 64 << 20, BlockBytes: 256, BlockCacheBytes: cacheBytes)
         {
-            Time = process.Time,
+            Time = new ReadClock(this),
             SlowRead = isSlow ? TimeSpan.Zero : TimeSpan.FromMilliseconds(1),
         };
-        Disk = new SimulatedDisk(background, "node");
         var tableEvents = new TableEvents(_ => { }, () => { }, failure => throw failure, _ => { });
         Keyspace = KeyspaceStore.Open(TableStore.Open(Disk.Mount(process), process, options, rule, tableEvents), rule, recentKeys: 4);
         Keyspace.Begin(new([new Member(new MemberId(1), new NodeId(1), "1", "n1:1", "n1:1", MemberRole.Voter)], []));
@@ -45,6 +45,9 @@ internal sealed class ColdStore : IScheduler
     public SimulatedDisk Disk { get; }
 
     public KeyspaceStore Keyspace { get; }
+
+    /// <summary>How long each read seems to take to the tables.</summary>
+    public TimeSpan ReadTime { get; set; }
 
     /// <summary>Readers do not step, as if the disk hung.</summary>
     public bool HoldsReaders { get; set; }
@@ -117,5 +120,12 @@ internal sealed class ColdStore : IScheduler
     {
         var payload = CommandCodec.Encode(new CommandEnvelope(new ProposalId(1, ++lastIndex), 1000), command);
         return new Entry(new LogIndex(lastIndex), new Term(1), EntryKind.Command, payload);
+    }
+
+    private sealed class ReadClock(ColdStore store) : TimeProvider
+    {
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => store.Disk.Reads * store.ReadTime.Ticks;
     }
 }

@@ -38,6 +38,25 @@ public sealed class ColdWatchTests
         Assert.InRange(store.SerialReads, 0, store.ReadsAhead / 8);
     }
 
+    [Theory]
+    [InlineData(false, 32 << 20)]
+    [InlineData(true, 256 << 10)]
+    public void The_hub_does_not_read_the_cold_values_of_a_range_deletion(bool isKnownToBeSlow, int cacheBytes)
+    {
+        var store = new ColdStore(isKnownToBeSlow, valueBytes: 3000, cacheBytes);
+        var hub = new WatchHub(store.Keyspace, store, watchesMax: 10, tuning);
+        var (cold, plain) = (Open(hub, withPrevious), Open(hub, new WatchOperation(KeyRange.All)));
+        store.Run();
+        store.Apply([new WriteCommand(new DeleteOperation(new KeyRange(Key(0), Key(500))))]);
+        store.ResetCounts();
+
+        store.ReadTime = TimeSpan.FromMilliseconds(10);
+        Publish(store, hub, holdsReaders: false);
+        Assert.InRange(store.SerialReads, 0, 20);
+        Assert.Equal(500, TakeAll(plain).Count);
+        Assert.Equal(Enumerable.Range(2, 500), TakeAll(cold).Select(change => (int)change.Previous!.ModRevision.Value));
+    }
+
     [Fact]
     public void A_watch_with_a_few_cold_values_is_not_left_behind()
     {

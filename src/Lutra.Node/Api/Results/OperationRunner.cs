@@ -103,7 +103,7 @@ internal static class OperationRunner
         if (AwaitsLevel(host, request.Operation))
             await host.Writes.WaitForFeatureLevelAsync(1, cancellationToken).ConfigureAwait(false);
         if (ColdChecksOf(host, request) is { } ahead && OperationRules.Check(request.Operation, host.Options.OperationsMax) is null)
-            await ahead.LoadAsync(CacheProbes.Of(new WriteCommand(request.Operation), static _ => null)).ConfigureAwait(false);
+            await ahead.LoadAsync(CacheProbes.OfCheck(request.Operation)).ConfigureAwait(false);
 
         // Held before the write, because the next entry may compact what it returns.
         var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, request.Client, host.ColdReads);

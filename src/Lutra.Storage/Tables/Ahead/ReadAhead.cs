@@ -190,6 +190,8 @@ internal sealed class ReadAhead(TableStore tables, Action<IStage> ready, int rea
             if (BytesLeft <= 0 && request.Probe != first.Probe)
             {
                 window.End = Math.Min(window.End, Math.Max(request.Position, first.Position + 1));
+                if (request.Position == first.Position)
+                    window.Overflowed = first.Position;
                 return false;
             }
             BytesLeft -= sizeBytes;

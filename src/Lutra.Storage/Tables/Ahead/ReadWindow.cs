@@ -18,6 +18,9 @@ internal sealed class ReadWindow
     /// <summary>The first position that it does not cover. Large blocks lower it, but never to the first cold position.</summary>
     public long End { get; set; }
 
+    /// <summary>The last position, if the window covers only some of its reads.</summary>
+    public long? Overflowed { get; set; }
+
     /// <summary>While this is true, only <see cref="ReadAhead"/> changes the window.</summary>
     public bool IsLoading
     {
@@ -28,9 +31,14 @@ internal sealed class ReadWindow
     /// <summary>Adds the probe if it finds a cold block. Positions must not decrease.</summary>
     public bool TryAdd(TableView view, long position, CacheProbe probe)
     {
+        if (Probes.Count == ProbesMax)
+        {
+            Overflowed = position;
+            return false;
+        }
         try
         {
-            if (Probes.Count == ProbesMax || probe(view) is null)
+            if (probe(view) is null)
                 return false;
         }
         catch (Exception failure) when (ReadAhead.IsLeftToConsumer(failure))
