@@ -20,6 +20,12 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", EntryPoint = "raise")]
     public static partial void Raise(int signal);
 
+    [LibraryImport("libc", EntryPoint = "sighold")]
+    public static partial void Block(int signal);
+
+    [LibraryImport("libc", EntryPoint = "sigrelse")]
+    public static partial void Unblock(int signal);
+
     [LibraryImport("libc", EntryPoint = "signal")]
     public static partial void SetHandler(int signal, nint handler);
 

@@ -31,12 +31,14 @@ internal static class Signals
         var action = stackalloc long[Libc.OpaqueWords];
         Libc.SwapAction(signal, null, action);
 
-        // The group's signal would arrive on another thread, while this one runs on.
-        Libc.SetHandler(signal, Libc.IgnoringHandler);
+        // The group's signal may arrive on another thread while this one runs on, so this thread needs its own. That must be pending
+        // before the shell sees the group stop, because SIGCONT cancels only a stop that was sent before it.
+        Libc.SetHandler(signal, Libc.DefaultHandler);
+        Libc.Block(signal);
+        Libc.Raise(signal);
         if (withGroup)
             _ = Libc.Kill(0, signal);
-        Libc.SetHandler(signal, Libc.DefaultHandler);
-        Libc.Raise(signal);
+        Libc.Unblock(signal);
         Libc.SwapAction(signal, action, null);
     }
 }
