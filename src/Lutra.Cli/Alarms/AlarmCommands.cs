@@ -25,7 +25,7 @@ internal abstract class AlarmCommand : ClientCommand
         if (writer.IsJson)
             ResultWriter.Json(new JsonArray([.. rows.Select(row => new JsonObject { ["alarm"] = row[0], ["member_id"] = row[1] })]));
         else if (rows.Length > 0)
-            writer.CompactRows(["alarm", "member"], rows);
+            writer.Rows(["alarm", "member"], rows);
     }
 }
 

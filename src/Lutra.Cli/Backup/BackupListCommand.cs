@@ -22,7 +22,7 @@ internal sealed class BackupListCommand() : ArchiveCommand("list", "Shows the in
             return exitCode;
         }
 
-        string[] columns = ["timeline", "from", "to", "revisions"];
+        string[] columns = writer.IsPipedTable ? ["Timeline", "From", "To", "Revisions"] : ["timeline", "from", "to", "revisions"];
         writer.CompactRows(columns, surveys.SelectMany(survey => survey.Intervals.Select(interval => (string[])
             [survey.Timeline.Name.ToString(), PointInTime.Format(interval.Start.Time), PointInTime.Format(interval.End.Time), $"{interval.Start.Revision} to {interval.End.Revision}"])));
         ErrorOutput.Hint(live is null

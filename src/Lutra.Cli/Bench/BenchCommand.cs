@@ -143,7 +143,7 @@ internal sealed class BenchCommand : ClientCommand
         }
         else
         {
-            writer.CompactRows(
+            writer.Rows(
                 ["workload", "operations", "errors", "per second", "p50", "p90", "p99", "p99.9", "max"],
                 [[result.Workload, Whole(latencies.Count), Whole(result.Errors), Whole((long)result.PerSecond), .. ((double[])[0.5, 0.9, 0.99, 0.999]).Select(share => Millis(latencies.Percentile(share))), Millis(latencies.MaxMicros)]]);
         }

@@ -24,7 +24,7 @@ internal static class KeyListing
         else if (range.KeysOnly)
             found.ForEach(each => Console.Out.WriteLine(ResultWriter.Text(each.Key.Span)));
         else
-            writer.CompactRows(["key", "value", "revision"], found.Select(RowOf));
+            writer.Rows(["key", "value", "revision"], found.Select(RowOf));
         return found.Count;
     }
 

@@ -25,7 +25,7 @@ internal sealed class LeaderCommand : ClientCommand
         if (writer.IsJson)
             ResultWriter.Json(new JsonObject { ["leader"] = leader, ["address"] = status.LeaderAddress, ["term"] = status.Term });
         else
-            writer.CompactRows(["leader", "address", "term"], [[leader, status.LeaderAddress ?? "", $"{status.Term}"]]);
+            writer.Rows(["leader", "address", "term"], [[leader, status.LeaderAddress ?? "", $"{status.Term}"]]);
         return ExitCode.Ok;
     }
 

@@ -23,6 +23,9 @@ internal sealed class ResultWriter(OutputFormat asked)
 
     public bool IsTable => asked == OutputFormat.Table || (asked == OutputFormat.Auto && !Console.IsOutputRedirected);
 
+    /// <summary>A script may parse such a table, so it keeps the borders and headings with which it was released.</summary>
+    public bool IsPipedTable => IsTable && Console.IsOutputRedirected;
+
     /// <summary>The columns available to a line of output.</summary>
     public int Width => !IsTable ? int.MaxValue : Console.IsOutputRedirected || Console.WindowWidth <= 0 ? 80 : Math.Max(Console.WindowWidth, 40);
 
@@ -70,6 +73,21 @@ internal sealed class ResultWriter(OutputFormat asked)
     {
         foreach (var line in IsTable ? CompactTable.Lines(columns, [.. rows], Width) : rows.Select(row => string.Join('\t', row)))
             Console.Out.WriteLine(line);
+    }
+
+    /// <summary>Like <see cref="CompactRows"/>, for the tables that have borders if <see cref="IsPipedTable"/>.</summary>
+    public void Rows(IReadOnlyList<string> columns, IEnumerable<IReadOnlyList<string>> rows)
+    {
+        if (!IsPipedTable)
+        {
+            CompactRows(columns, rows);
+            return;
+        }
+
+        var table = new Table { Border = TableBorder.Rounded }.AddColumns([.. columns.Select(Markup.Escape)]);
+        foreach (var row in rows)
+            table.AddRow(row.Select(cell => new Markup(Markup.Escape(PrintableText.Of(cell, keepsLines: true)))).ToArray());
+        Styled.Write(table);
     }
 
     public static void Bytes(JsonObject json, string name, ReadOnlyMemory<byte> bytes)

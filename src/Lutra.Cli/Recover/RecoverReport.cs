@@ -21,7 +21,7 @@ internal static class RecoverReport
 
     public static void ShowFolders(Recovery recovery, ResultWriter writer)
     {
-        writer.CompactRows(
+        writer.Rows(
             ["folder", "id", "term", "last entry", "committed", "revision", "keys", "members"],
             recovery.Folders.Select(folder => (IReadOnlyList<string>)(folder.Fault is null
                 ? [

@@ -9,6 +9,8 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases)
     private const int KeysShown = 10;
     private const int KeysCounted = 20_000;
 
+    private static readonly string[] Headings = ["revision", "time", "user", "change", "key", "value"];
+
     private readonly int[] widths = [8, 4, 4, 6, 3];
     private long keys;
 
@@ -58,7 +60,11 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases)
         for (var column = 0; column < widths.Length && rows.Length > 0; column++)
             widths[column] = Math.Max(widths[column], Math.Min(WidthMax, rows.Max(row => row[column].Length)));
         if (Revision == Revision.None && changes.Count > 0)
-            WriteRow(["revision", "time", "user", "change", "key"], "value");
+        {
+            var headings = writer.IsPipedTable ? Array.ConvertAll(Headings, heading => heading.ToUpperInvariant()) : Headings;
+            WriteRow(headings[..^1], headings[^1]);
+        }
+
         foreach (var (change, row) in changes.Zip(rows))
         {
             if (change.Revision != Revision)

@@ -37,8 +37,8 @@ internal static class EtcdSnapshotReport
             });
             return ExitCode.Ok;
         }
-        writer.CompactRows(
-            ["property", "value"],
+        writer.Rows(
+            writer.IsPipedTable ? ["", path] : ["property", "value"],
             [
                 ["format", "etcd"],
                 ["revision", contents.Revision.ToString()],

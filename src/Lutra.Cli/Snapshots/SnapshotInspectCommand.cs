@@ -36,8 +36,8 @@ internal sealed class SnapshotInspectCommand : OfflineCommand
             return ExitCode.Ok;
         }
         var header = read.Header;
-        writer.CompactRows(
-            ["property", "value"],
+        writer.Rows(
+            writer.IsPipedTable ? ["", path] : ["property", "value"],
             [
                 ["revision", header.Revision.ToString()],
                 ["keys", Number(read.KeyCount)],

@@ -25,7 +25,7 @@ internal sealed class AuthStatusCommand() : ClientCommand("status", "Shows wheth
         if (writer.IsJson)
             ResultWriter.Json(new JsonObject { ["enabled"] = status.IsEnabled, ["auth_revision"] = status.AuthRevision });
         else
-            writer.CompactRows(["authentication", "auth revision"], [[status.IsEnabled ? "on" : "off", $"{status.AuthRevision}"]]);
+            writer.Rows(["authentication", "auth revision"], [[status.IsEnabled ? "on" : "off", $"{status.AuthRevision}"]]);
         return ExitCode.Ok;
     }
 }

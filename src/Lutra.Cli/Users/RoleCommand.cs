@@ -102,7 +102,7 @@ internal sealed class RoleGetCommand : ClientCommand
         }
         else
         {
-            writer.CompactRows(["kind", "keys"], found.Permissions.Select(one => new[] { NameOf(one.Kind), Show(one.Range) }));
+            writer.Rows(["kind", "keys"], found.Permissions.Select(one => new[] { NameOf(one.Kind), Show(one.Range) }));
         }
 
         return ExitCode.Ok;
@@ -130,7 +130,7 @@ internal sealed class RoleListCommand() : ClientCommand("list", "Lists all roles
         if (writer.IsJson)
             ResultWriter.Json(new JsonArray([.. roles.Select(role => (JsonNode)role)]));
         else
-            writer.CompactRows(["role"], roles.Select(role => new[] { ResultWriter.Text(role) }));
+            writer.Rows(["role"], roles.Select(role => new[] { ResultWriter.Text(role) }));
         return ExitCode.Ok;
     }
 }

@@ -72,7 +72,7 @@ internal sealed class UserGetCommand : ClientCommand
         if (writer.IsJson)
             ResultWriter.Json(new JsonObject { ["name"] = found.Name, ["roles"] = new JsonArray([.. found.Roles.Select(role => (JsonNode)role)]) });
         else
-            writer.CompactRows(["role"], found.Roles.Select(role => new[] { ResultWriter.Text(role) }));
+            writer.Rows(["role"], found.Roles.Select(role => new[] { ResultWriter.Text(role) }));
         return ExitCode.Ok;
     }
 }
@@ -85,7 +85,7 @@ internal sealed class UserListCommand() : ClientCommand("list", "Lists all users
         if (writer.IsJson)
             ResultWriter.Json(new JsonArray([.. users.Select(user => (JsonNode)user)]));
         else
-            writer.CompactRows(["user"], users.Select(user => new[] { ResultWriter.Text(user) }));
+            writer.Rows(["user"], users.Select(user => new[] { ResultWriter.Text(user) }));
         return ExitCode.Ok;
     }
 }

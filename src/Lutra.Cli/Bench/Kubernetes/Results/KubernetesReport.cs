@@ -23,11 +23,11 @@ internal static class KubernetesReport
     public static void Write(ResultWriter writer, KubernetesResult result)
     {
         var measured = result.Measured;
-        writer.CompactRows(
+        writer.Rows(
             ["request", "count", "p50", "p99", "p99.9", "max"],
             Timed(measured).Select(each => (IReadOnlyList<string>)
                 [each.Name.Replace('_', ' '), Whole(each.Times.Count), .. ((double[])[0.5, 0.99, 0.999]).Select(share => Millis(each.Times.Percentile(share))), Millis(each.Times.MaxMicros)]));
-        writer.CompactRows(
+        writer.Rows(
             ["objective", "result", "limit", "met"],
             result.Objectives.Select(each => (IReadOnlyList<string>)
                 [each.Name, each.Value is { } value ? Amount(each, value) : "-", Amount(each, each.Limit), each.IsMet is { } isMet ? (isMet ? "yes" : "no") : "not measured"]));
