@@ -1,4 +1,3 @@
-using Lutra.Acceptance.Processes;
 using static Microsoft.Playwright.Assertions;
 
 namespace Lutra.Acceptance.Browser;
