@@ -30,13 +30,17 @@ internal static class ClusterClients
     private static IEnumerable<(long Cost, string Text)> Costliest(IEnumerable<ClientUse[]> fleets) => fleets
         .Select(fleet => (Uses: fleet, Cost: fleet.Sum(use => use.Cost)))
         .Where(fleet => fleet.Cost >= HeaviestClients.WeightMin).OrderByDescending(fleet => fleet.Cost).Take(HeaviestClients.ShownMax)
-        .Select(fleet => (fleet.Cost, Describe(Join(fleet.Uses), Fleets.DescribeHosts(fleet.Uses))));
+        .Select(fleet => (fleet.Cost, Describe(fleet.Uses)));
+
+    private static string Describe(ClientUse[] fleet) => Fleets.DescribeHosts(fleet) is { } hosts
+        ? Describe(Join([.. fleet.Select(Fleets.WithoutOrdinal)]), hosts)
+        : Describe(Join(fleet), hosts: null);
 
     /// <summary>What a client mostly does, and its figures.</summary>
     private static string Describe(ClusterClient client, string? hosts) =>
         $"{ClientText.Describe(hosts ?? client.Address, client.User, client.Request, client.Prefix)}: "
         + $"{Figures.Count(client.Requests, "request")} and {Figures.Size(client.SentBytes)} sent in the last minute"
-        + (client.Failed > 0 ? $", {Figures.Count(client.Failed)} failed ({client.LastError})" : "")
+        + (client.Failed > 0 ? $", {Figures.Count(client.Failed)} failed (last error: {client.LastError})" : "")
         + (client.Connections > 1 ? $", {Figures.Count(client.Connections, "connection")}" : "")
         + (client.Watches > 0 ? $", {Figures.Count(client.Watches)} {(client.Watches == 1 ? "watch" : "watches")}" : "")
         + (client.Events > 0 ? $", {Figures.Count(client.Events, "event")}" : "")

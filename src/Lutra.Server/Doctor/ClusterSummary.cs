@@ -94,7 +94,7 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
         var size = node.StoreBytes ?? 0;
         return $"{Figures.Count(node.Keys ?? 0, "key")}, {Figures.Size(size)}" + (node.Quota > 0
             ? $", which is {size * 100 / node.Quota} % of the quota of {Figures.Size(node.Quota)}."
-            : ". There is no quota.");
+            : ". There is no overall quota.");
     }
 
     private static string Certificates(IReadOnlyList<MemberReport> reports)

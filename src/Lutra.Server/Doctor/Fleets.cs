@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
 using Lutra.Server.Logging;
@@ -5,11 +6,15 @@ using Lutra.Server.Logging;
 namespace Lutra.Server.Doctor;
 
 /// <summary>Finds the replicas of a service: the clients of one user, or those without a user whose busiest kind is the same.</summary>
-internal static class Fleets
+internal static partial class Fleets
 {
     public static IEnumerable<ClientUse[]> Of(IEnumerable<ClientUse> uses) => ClientsOf(uses)
-        .GroupBy(client => (client[0].User, client[0].User is null && KindsOf(client) is [var kind, ..] ? kind with { Cost = 0 } : null))
+        .GroupBy(client => (client[0].User, client[0].User is null ? BusiestOf(client.Select(WithoutOrdinal)) : default))
         .Select(fleet => fleet.SelectMany(client => client).ToArray());
+
+    /// <summary>Ends the prefix before a name such as <c>web-7</c>, which differs between replicas.</summary>
+    public static ClientUse WithoutOrdinal(ClientUse use) =>
+        NumberedName().Match(use.Prefix) is { Success: true } name ? use with { Prefix = use.Prefix[..name.Index] } : use;
 
     /// <summary>The sums of unnamed hosts stay apart by kind, because they may belong to different fleets.</summary>
     public static IEnumerable<ClientUse[]> ClientsOf(IEnumerable<ClientUse> uses) => uses
@@ -39,4 +44,11 @@ internal static class Fleets
     }
 
     private static bool IsNamed(ClientUse use) => use.Host != LoadKind.OtherHosts;
+
+    private static (string Request, string Prefix) BusiestOf(IEnumerable<ClientUse> uses) =>
+        KindsOf(uses) is [var kind, ..] ? (kind.Request, kind.Prefix) : default;
+
+    // A version such as v1 is not an ordinal.
+    [GeneratedRegex("(?<=^|[/:])(?!v[0-9])[^/:]*[0-9](?:[/:]|$)")]
+    private static partial Regex NumberedName();
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using Lutra.Node;
 using Lutra.Node.Admission;
 using Lutra.Node.Api;
@@ -33,6 +34,17 @@ public sealed class FleetTests
         Assert.InRange(Report().ClientUses!.Length, 100, 600);
         Assert.Single(Reply(Report()).Fleets!);
         Assert.Empty(Reply(Report(), onlyUser: "pay").Fleets!);
+    }
+
+    [Theory]
+    [InlineData("svc/web-#/state", "Range of prefix 'svc/'")]
+    [InlineData("v1/node#/state", "Range of prefix 'v1/'")]
+    [InlineData("heartbeat-#", "Range")]
+    public void Replicas_with_numbered_keys_are_one_fleet(string key, string kind)
+    {
+        for (var host = 0; host < 150; host++)
+            Send($"host{host}", user: null, "Range", 3, key.Replace("#", $"{host}", StringComparison.Ordinal));
+        Assert.StartsWith($"{kind} from 150 hosts", Assert.Single(ClusterClients.Top([Report()])).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -71,11 +83,11 @@ public sealed class FleetTests
         return ClusterClients.ReplyOf(new ClusterView(report, [new(member, report)], OptionNames.Embedded), onlyUser);
     }
 
-    private ClientAccount Send(string host, string? user, string request, int times)
+    private ClientAccount Send(string host, string? user, string request, int times, string key = "cfg/a")
     {
         var client = accounts.Open($"{host}:1");
         for (var sent = 0; sent < times; sent++)
-            client.Count(request, user, "cfg/a"u8);
+            client.Count(request, user, Encoding.UTF8.GetBytes(key));
         return client;
     }
 

@@ -109,6 +109,7 @@ internal sealed class KeepAliveStream(EtcdCall call)
             record?.End(refused);
             if (refused.Error != LutraError.LeaseNotFound)
                 throw;
+            call.Load?.CountFailure(refused);
             return 0;
         }
         finally

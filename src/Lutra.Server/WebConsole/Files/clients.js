@@ -81,9 +81,9 @@ function renderClient(client, totalCost) {
   return h('tr', {},
     h('th', { scope: 'row' }, client.user === undefined ? h('span', { class: 'soft' }, 'none') : h('bdi', {}, client.user)),
     h('td', {}, client.address),
-    columns.map(([name, , format]) => h('td', { class: 'number' }, format(client[name], totalCost),
-      name === 'failed' && client.last_error && h('div', {}, h('code', {}, client.last_error)))),
+    columns.map(([name, , format]) => h('td', { class: 'number' }, format(client[name], totalCost))),
     h('td', {}, kinds.map(({ request, prefix, cost }) => h('div', {},
-      request, ' ', prefix && h('code', {}, h('bdi', {}, prefix)), kinds.length > 1 && h('small', {}, ` ${percent(cost, client.cost)}`)))),
+      request, ' ', prefix && h('code', {}, h('bdi', {}, prefix)), kinds.length > 1 && h('small', {}, ` ${percent(cost, client.cost)}`))),
+      client.last_error && h('div', {}, h('small', {}, 'Last error: '), h('code', {}, client.last_error))),
     h('td', {}, client.nodes.join(', ')));
 }
