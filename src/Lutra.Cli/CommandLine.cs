@@ -101,7 +101,12 @@ internal static class CommandLine
     {
         // "lutra help put" is the same as "lutra put --help".
         if (args[0] == "help")
+        {
+            if (args is [_, [not '-', ..] topic, ..] && root.FindCommand(topic) is null && FaultOfGroup(root, [topic]) is { } unknown)
+                ErrorOutput.Note(unknown);
             args = [.. args[1..], "--help"];
+        }
+
         args = TrailingPrefix.Move(LeadingOptions.Move(args, root), Parse);
         var parsed = Parse(args);
         if (FaultsOf(root, args, parsed) is { Count: > 0 } faults)
@@ -191,6 +196,8 @@ internal static class CommandLine
             return [fault];
         if (UnknownOptions.FindFlag(args, parsed) is { } flag)
             return [$"{flag}: this option must be true or false."];
+        if (UnknownOptions.FindBeforeDryRun(args, parsed) is { } empty)
+            return [$"{Shown(empty)} needs a value, but is followed by --dry-run."];
 
         // An unknown option takes the place of an argument, and the parser then blames a later word.
         var command = parsed.CommandResult.Command;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Lutra.Cli.Input;
 
 namespace Lutra.Cli;
 
@@ -9,6 +10,8 @@ namespace Lutra.Cli;
 /// </summary>
 internal static class UnknownOptions
 {
+    private const string DryRun = "--dry-run";
+
     /// <summary>
     /// Finds a switch with a value other than true or false, which the parser would accept. Returns null if there is none.
     /// </summary>
@@ -19,6 +22,13 @@ internal static class UnknownOptions
         return args.TakeWhile(word => word != "--").FirstOrDefault(word =>
             word.AsSpan().IndexOfAny('=', ':') is > 0 and var end && flags.Contains(word[..end]) && !bool.TryParse(word.AsSpan(end + 1), out _));
     }
+
+    /// <summary>Finds an option that took <c>--dry-run</c> for its value, as it does after an empty shell variable.</summary>
+    public static string? FindBeforeDryRun(string[] args, ParseResult parsed) =>
+        Array.FindIndex(args, word => word is DryRun or "--") is > 0 and var at && args[at] == DryRun
+        && parsed.CommandResult.Command.FindOption(DryRun) is { } option && parsed.GetResult(option) is null or { Implicit: true }
+            ? args[at - 1]
+            : null;
 
     /// <summary>Returns the first unknown option, or null.</summary>
     public static string? Find(ParseResult parsed)

@@ -7,6 +7,8 @@ namespace Lutra.Cli.Client;
 
 internal sealed class CompactCommand : ClientCommand
 {
+    private static readonly RangeOperation Probe = new(KeyRange.Single("revision"u8.ToArray()), CountOnly: true);
+
     private readonly Argument<string?> revision = new("revision")
     {
         Description = "Compact up to this revision or time, which stays readable",
@@ -34,7 +36,7 @@ internal sealed class CompactCommand : ClientCommand
         {
             ({ } given, null) =>
                 (await Moment.Parse(Name, given).InPast("The time").ResolveAsync(client.History, default, cancellationToken)).Value,
-            (null, { } kept) when kept >= 0 => await LastAsync(client, cancellationToken) - kept,
+            (null, { } kept) when kept >= 0 => (await client.RangeAsync(Probe, default, cancellationToken)).Revision.Value - kept,
             (null, { }) => throw new LutraException(LutraError.InvalidArgument, "--keep must be at least 0."),
             _ => throw new LutraException(LutraError.InvalidArgument, "Specify either a revision or --keep."),
         };
@@ -42,7 +44,7 @@ internal sealed class CompactCommand : ClientCommand
         try
         {
             if (confirmation.IsDryRun(parsed))
-                ErrorOutput.Hint($"Would compact up to revision {target}.");
+                await PreviewAsync(client, target, cancellationToken);
             else if (target > 0)
                 await client.CompactAsync(new Revision(target), cancellationToken);
         }
@@ -58,6 +60,10 @@ internal sealed class CompactCommand : ClientCommand
         return ExitCode.Ok;
     }
 
-    private static async Task<long> LastAsync(ILutraClient client, CancellationToken cancellationToken) =>
-        (await client.RangeAsync(new RangeOperation(KeyRange.Single("revision"u8.ToArray()), CountOnly: true), default, cancellationToken)).Revision.Value;
+    private static async Task PreviewAsync(ILutraClient client, long target, CancellationToken cancellationToken)
+    {
+        // The read fails if the revision lies in the future or was compacted.
+        await client.RangeAsync(Probe with { Revision = new Revision(target) }, default, cancellationToken);
+        ErrorOutput.Hint(target > 0 ? $"Would compact up to revision {target}." : "There is nothing to compact.");
+    }
 }

@@ -49,7 +49,7 @@ internal sealed class ApplyCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
-        // After an empty shell variable, the parser would take --dry-run for the prefix.
+        // After an empty shell variable, the parser would take the next option for the prefix.
         if (parsed.GetRequiredValue(prefix) is var given && this.FindOption(given) is not null)
             throw new LutraException(LutraError.InvalidArgument, $"--prefix needs a value, but is followed by {given}.");
 

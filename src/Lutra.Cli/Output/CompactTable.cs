@@ -1,3 +1,5 @@
+using Spectre.Console;
+
 namespace Lutra.Cli.Output;
 
 /// <summary>A table without borders that fits a terminal and never splits a word, so that addresses can be copied.</summary>
@@ -11,7 +13,7 @@ internal static class CompactTable
     public static IEnumerable<string> Lines(IReadOnlyList<string> columns, IReadOnlyList<IReadOnlyList<string>> rows, int width)
     {
         IReadOnlyList<string>[] all = [columns, .. rows];
-        int[] widths = [.. Enumerable.Range(0, columns.Count - 1).Select(column => all.Max(row => row[column].Length))];
+        int[] widths = [.. Enumerable.Range(0, columns.Count - 1).Select(column => all.Max(row => row[column].GetCellWidth()))];
         return Padded(columns, widths).Length + columns[^1].Length <= width
             ? all.SelectMany(row => Aligned(row, widths, width))
             : rows.SelectMany(row => Fields(columns, row, width));
@@ -19,7 +21,9 @@ internal static class CompactTable
 
     /// <summary>The cells before the last column. A table that streams its rows chooses the widths itself.</summary>
     public static string Padded(IReadOnlyList<string> row, int[] widths) =>
-        string.Concat(widths.Select((cellWidth, column) => row[column].PadRight(cellWidth) + Gap));
+        string.Concat(widths.Select((cellWidth, column) => Pad(row[column], cellWidth) + Gap));
+
+    private static string Pad(string cell, int width) => cell + new string(' ', Math.Max(0, width - cell.GetCellWidth()));
 
     private static IEnumerable<string> Aligned(IReadOnlyList<string> row, int[] widths, int width)
     {

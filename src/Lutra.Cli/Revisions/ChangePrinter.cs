@@ -1,4 +1,5 @@
 using Lutra.Cli.Output;
+using Spectre.Console;
 
 namespace Lutra.Cli.Revisions;
 
@@ -58,7 +59,7 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases)
         const int WidthMax = 40;
         var rows = changes.Select(Cells).ToArray();
         for (var column = 0; column < widths.Length && rows.Length > 0; column++)
-            widths[column] = Math.Max(widths[column], Math.Min(WidthMax, rows.Max(row => row[column].Length)));
+            widths[column] = Math.Max(widths[column], Math.Min(WidthMax, rows.Max(row => row[column].GetCellWidth())));
         if (Revision == Revision.None && changes.Count > 0)
         {
             var headings = writer.IsPipedTable ? Array.ConvertAll(Headings, heading => heading.ToUpperInvariant()) : Headings;

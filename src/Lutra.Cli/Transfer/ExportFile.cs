@@ -11,12 +11,17 @@ internal static class ExportFile
 
     public static Argument<string> Argument() => new("file") { Description = "The file to write; - is standard output", DefaultValueFactory = _ => "-" };
 
-    public static Task WriteAsync(string path, Func<TextWriter, Task> write) => WriteBytesAsync(path, async stream =>
+    public static Task WriteAsync(string path, Func<TextWriter, Task> write)
     {
-        var output = new StreamWriter(stream, TextFormat.Utf8, BufferBytes, leaveOpen: true);
-        await write(output);
-        await output.FlushAsync();
-    });
+        if (path.EndsWith('/'))
+            ErrorOutput.Note($"the argument is the file to write. For a folder of keys, use --prefix {ShellWord.Quote(path)}");
+        return WriteBytesAsync(path, async stream =>
+        {
+            var output = new StreamWriter(stream, TextFormat.Utf8, BufferBytes, leaveOpen: true);
+            await write(output);
+            await output.FlushAsync();
+        });
+    }
 
     public static async Task WriteBytesAsync(string path, Func<Stream, Task> write)
     {

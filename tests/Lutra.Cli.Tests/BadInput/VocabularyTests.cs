@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 
@@ -64,6 +65,10 @@ public sealed class VocabularyTests
     [InlineData("del app/ --dry-run", 3, "0", "names one key")]
     [InlineData("del --prefix app/ --dry-run", 0, "2", "Would delete 2 keys with the prefix 'app/'")]
     [InlineData("compact 3 --dry-run", 0, "3", "Would compact")]
+    [InlineData("compact 9 --dry-run", 1, "", "future")]
+    [InlineData("del --from --dry-run --yes", 2, "", "--from needs a value")]
+    [InlineData("del --from=--dry-run --dry-run", 0, "2", "from the key '--dry-run'")]
+    [InlineData("export missing/", 2, "", "use --prefix 'missing/'")]
     [InlineData("keys --from app/b", 0, "app/b", "")]
     [InlineData("keys app/ --at 2", 0, "app/a", "")]
     [InlineData("keys --revision 0 --count", 0, "2", "")]
@@ -82,6 +87,22 @@ public sealed class VocabularyTests
         Assert.Contains(note, run.Errors, StringComparison.Ordinal);
         Assert.Equal(3, served.Node.Revision.Value);
         Assert.Equal(0, (await CommandRun.OfAsync(["keys", "--at", "2", .. common])).Exit);
+    }
+
+    [Fact]
+    public async Task Help_for_a_mistyped_command_names_the_nearest() =>
+        Assert.Contains("mean lutra status?", (await CommandRun.OfAsync(["help", "stauts"])).Errors, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_terminal_shows_values_unchanged_and_aligns_wide_characters()
+    {
+        await using var served = await ServedNode.StartAsync();
+        var value = $"  a    b {new string('c', 100)}";
+        await served.Node.PutAsync("a", value);
+        await served.Node.PutAsync("日本語", "1");
+        var found = await served.Node.RangeAsync(new RangeOperation(KeyRange.All));
+        Assert.Equal(
+            ["key     revision  value", $"a       2         {value}", "日本語  3         1"], KeyListing.TerminalLines(found.KeyValues));
     }
 
     [Fact]
