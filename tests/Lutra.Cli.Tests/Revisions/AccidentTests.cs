@@ -35,7 +35,7 @@ public sealed partial class AccidentTests
         Assert.Contains("\tdeploy\tput\tapp/17\tbad", history.Output, StringComparison.Ordinal);
         var diff = await node.RunAsync(0, [.. commands.Single(words => words[0] == "diff"), "-o", "plain"]);
         Assert.Contains("changed\tapp/17\tgood 17\tbad", diff.Output, StringComparison.Ordinal);
-        var command = commands.Single(words => words[0] == "revert" && words.Contains("--user") == byUser);
+        var command = commands.Single(words => words[0] == "revert" && words.Contains("--by") == byUser);
         var revert = await node.RunAsync(0, [.. command, "--yes"]);
 
         Assert.Contains($"Restored {Keys} keys.", revert.Output, StringComparison.Ordinal);
