@@ -6,7 +6,7 @@ namespace Lutra.Acceptance.Gate;
 public sealed class CiScriptTests : IDisposable
 {
     // The script looks for these in system directories as well, so the fakes cannot provide them.
-    private const string SystemTools = "LUTRA_OPTIONAL_TOOLS=psql go jwcrypto";
+    private const string SystemTools = "LUTRA_OPTIONAL_TOOLS=psql go jwcrypto requests gson";
 
     private readonly FakeCheckout checkout = new(".ci/run");
 
@@ -15,7 +15,7 @@ public sealed class CiScriptTests : IDisposable
         string[] installed =
         [
             "strace", "curl", "zsh", "ip", "mkfs.ext4", "kill", "etcdctl", "etcd", "redis-server", "clang", "dpkg-deb", "systemd-analyze",
-            "psql", "patroni", "node", "npm", "go", "chromium", "python3", "jq", "nginx", "gunicorn",
+            "psql", "patroni", "node", "npm", "go", "chromium", "python3", "jq", "nginx", "gunicorn", "javac",
         ];
         foreach (var tool in installed)
             checkout.Fake($"bin/{tool}");
