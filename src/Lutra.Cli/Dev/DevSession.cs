@@ -10,6 +10,10 @@ namespace Lutra.Cli.Dev;
 internal sealed class DevSession(DevCluster cluster, ProgramCommands commands)
 {
     private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
+
+    // Completes when there is a leader, or when a node has failed and there may never be one.
+    private readonly TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Returns the exit code of the first failed command if the commands come from a pipe.</summary>
     public async Task<ExitCode> RunAsync(CancellationToken cancellationToken)
@@ -38,6 +42,10 @@ internal sealed class DevSession(DevCluster cluster, ProgramCommands commands)
 
         IDevStatusView screen = terminal is null ? new DevStatusLines(pipe) : terminal;
         var watching = WatchAsync(screen, ended.Token);
+
+        // A pipe delivers its first command at once, and on a slow machine that would time out before the first election.
+        if (!isTerminal)
+            await started.Task.WaitAsync(StartTimeout, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var code = ExitCode.Ok;
         new Thread(() =>
         {
@@ -61,7 +69,10 @@ internal sealed class DevSession(DevCluster cluster, ProgramCommands commands)
     {
         while (!cancellationToken.IsCancellationRequested)
         {
-            screen.Show(await cluster.StatesAsync(CancellationToken.None));
+            var states = await cluster.StatesAsync(CancellationToken.None);
+            screen.Show(states);
+            if (states.Any(state => state.Status?.Role == NodeRole.Leader || !state.Node.IsRunning))
+                started.TrySetResult();
             await Task.Delay(Refresh, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -28,6 +28,15 @@ public sealed partial class DevTests : IDisposable
     }
 
     [Fact]
+    public async Task Commands_from_a_pipe_wait_for_the_first_leader()
+    {
+        dev = LutraProcess.Start("dev", "--dir", folder);
+        await SayAsync("kill 1\nkill 2\nexit");
+        await dev.ExitedAsync(Soon);
+        Assert.InRange(LeaderIn(Lines()), 1, 3);
+    }
+
+    [Fact]
     public async Task A_leader_that_is_cut_off_is_replaced_and_steps_down_when_it_is_healed_and_nodes_come_and_go()
     {
         dev = LutraProcess.Start("dev", "--dir", folder);
