@@ -42,6 +42,11 @@ internal sealed class FollowTakeoverCommand : FollowClientCommand
                 return ExitCode.Error;
             await cluster.RequestAsync(isForced ? OperatorPaths.FollowForce : OperatorPaths.FollowTakeover);
         }
+        else if (state.Phase == FollowPhases.Freezing && confirmation.IsDryRun(parsed))
+        {
+            await text.WriteLineAsync("A takeover is already in progress.");
+            return ExitCode.Ok;
+        }
 
         state = await cluster.UntilAsync(now => now.Phase is not (FollowPhases.Freezing or FollowPhases.Thawing));
         if (state.Phase == FollowPhases.TakenOver)

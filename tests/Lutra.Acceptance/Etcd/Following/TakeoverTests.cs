@@ -75,6 +75,7 @@ public sealed class TakeoverTests
         if (call > 1 || isDelivered)
             await etcd.UntilAsync(async () => !await etcd.AcceptsWritesAsync());
         await CrashAsync(etcd, proxy, lutra, "freezing");
+        await lutra.UntilPrintsAsync("^0 .*already in progress", "follow", "takeover", "--dry-run");
         if (aborts)
         {
             // Thawing is crashed too, before and after the source has disarmed the alarm.
