@@ -17,7 +17,7 @@ jobs:
       matrix:
         steps:
           - format files tests determinism models
-          - packages acceptance
+          - packages site acceptance
           - packages faults simulation
           - packages hosts
           - mutants

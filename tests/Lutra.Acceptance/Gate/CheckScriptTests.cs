@@ -121,7 +121,7 @@ public sealed partial class CheckScriptTests : IDisposable
             ("tests/Lutra.Acceptance/Jobs/NewTests.cs", []),
             ("tests/Lutra.Acceptance/Links/Proxy.cs", ["faults-kills"]),
             ("tests/models/new.pml", ["models"]),
-            ("docs/etcd/containers.md", ["packages", "hosts-docker"]),
+            ("docs/etcd/containers.md", ["hosts-docker"]),
             ("src/Lutra.Cli/Client/New.cs", ["packages", "faults-kills", "hosts-docker"]),
             ("src/Lutra.Raft/New.cs", ["packages", "faults-kills", "hosts-docker", "simulation", "mutants-1"]),
             ("Directory.Packages.props", expensive),
@@ -189,11 +189,16 @@ public sealed partial class CheckScriptTests : IDisposable
     }
 
     [Fact]
-    public async Task Packages_that_the_check_tier_replaced_are_made_again()
+    public async Task The_packages_of_the_full_tier_survive_the_check_tier_and_are_made_again_if_deleted()
     {
         await InterruptAsync("~.Etcd.Differential.)");
+        checkout.Write("artifacts/full/package", "");
         await checkout.RunAsync("./check", "packages");
-        Assert.Equal(["build", "packages", "acceptance-differential"], await InterruptAsync("~.Etcd.Differential.)"));
+        Assert.True(File.Exists(checkout.PathOf("artifacts/full/package")));
+        Assert.Equal(["build", "acceptance-differential"], await InterruptAsync("~.Etcd.Differential.)"));
+
+        Directory.Delete(checkout.PathOf("artifacts/full"), recursive: true);
+        Assert.Equal(["build", "packages", "site", "acceptance-differential"], await InterruptAsync("~.Etcd.Differential.)"));
     }
 
     [Fact]
