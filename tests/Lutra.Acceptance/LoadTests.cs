@@ -90,24 +90,12 @@ public sealed class LoadTests
 
     private static async Task<string> RunAsync(string name, params string[] options)
     {
-        var folder = AppContext.BaseDirectory;
-        string[] words = [Path.Combine(folder, "Lutra.Bench.dll"), name, Path.Combine(folder, "lutra.dll"), .. options];
-        var start = new ProcessStartInfo("dotnet", words) { RedirectStandardOutput = true, RedirectStandardError = true };
-        start.Environment["LUTRA_REQUEST_TIMEOUT"] = "60000";
+        string[] words = [Path.Combine(AppContext.BaseDirectory, "Lutra.Bench.dll"), name, LutraProcess.Program[^1], .. options];
 
         // With more memory, the queues of the slow watches would hold all the large writes.
-        start.Environment["LUTRA_MEMORY_LIMIT"] = "512MiB";
-        using var load = Process.Start(start)!;
-        try
-        {
-            var (output, wrong) = (load.StandardOutput.ReadToEndAsync(), load.StandardError.ReadToEndAsync());
-            await load.WaitForExitAsync().WaitAsync(Patience);
-            Assert.True(load.ExitCode == 0, $"{await output}\n{await wrong}");
-            return await output;
-        }
-        finally
-        {
-            load.Kill(entireProcessTree: true);
-        }
+        using var load = LutraProcess.Run(["env", "LUTRA_REQUEST_TIMEOUT=60000", "LUTRA_MEMORY_LIMIT=512MiB", "dotnet", .. words]);
+        await load.ExitedAsync(Patience);
+        Assert.True(load.ExitCode == 0, load.Output);
+        return load.Output;
     }
 }
