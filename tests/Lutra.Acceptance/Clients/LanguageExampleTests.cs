@@ -55,7 +55,7 @@ public sealed class LanguageExampleTests : IDisposable
         Assert.All(examples, AssertWatchedEachValueOnce);
     }
 
-    private static string[][] Commands()
+    internal static void RequireTools()
     {
         Tools.Require("node");
         Tools.Require("javac");
@@ -63,6 +63,11 @@ public sealed class LanguageExampleTests : IDisposable
             Tools.Missing("libgoogle-gson-java is not installed", "gson");
         if (Tool.Run("/usr/bin/python3", "-c", "import requests").ExitCode != 0)
             Tools.Missing("python3-requests is not installed", "requests");
+    }
+
+    private static string[][] Commands()
+    {
+        RequireTools();
         var folder = Path.Combine(Repository.Root(), "samples", "languages");
         return
         [

@@ -1,3 +1,4 @@
+using Lutra.Acceptance.Clients;
 using Lutra.Acceptance.Packages;
 using Lutra.Acceptance.Processes;
 
@@ -48,6 +49,8 @@ public sealed class PageTests
 
         if (page == "docs/operating/services.md")
             Tools.Require("gunicorn");
+        if (page == "docs/using/languages.md")
+            LanguageExampleTests.RequireTools();
         if (Runs(page, "./pack ") || Runs(page, "dotnet add "))
             PackageFolder.Require();
         if (Tool.Run("unshare", "--net", "--pid", "--fork", "--mount-proc", "true") is { ExitCode: not 0 } refused)
