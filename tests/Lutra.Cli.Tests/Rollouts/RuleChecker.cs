@@ -16,6 +16,9 @@ internal sealed class RuleChecker
     private readonly HashSet<int> inTurn = [];
     private readonly Lock gate = new();
     private int? lastStopped;
+
+    // Replicas have no identity across restarts, so the first to serve again counts as the one that stopped.
+    private int? replacement;
     private TimeSpan stoppedAt;
     private TimeSpan? servesSince;
 
@@ -30,8 +33,8 @@ internal sealed class RuleChecker
         lock (gate)
         {
             Log($"{host} {(job.Serves ? "serves" : "fails")} with {job.Value}");
-            if (job.Serves)
-                servesSince ??= clock.Elapsed;
+            if (job.Serves && replacement is null)
+                (replacement, servesSince) = (host, clock.Elapsed);
             if (inTurn.Remove(host) && !job.Serves)
                 Require(harmful.TryAdd(job.Value, host), "these settings have already stopped a replica");
         }
@@ -44,8 +47,9 @@ internal sealed class RuleChecker
             Log($"{host} stops for its turn");
             var hasServed = clock.Elapsed - servesSince >= FakeService.Options.MinServing - Tolerance;
             var mayHaveExpired = clock.Elapsed - stoppedAt >= RolloutStore.Hold.TimeToLive / 2;
-            Require(lastStopped is null || lastStopped == host || hasServed || mayHaveExpired, "the one before it has not served");
-            (lastStopped, stoppedAt, servesSince) = (host, clock.Elapsed, null);
+            var isSame = host == lastStopped || host == replacement;
+            Require(lastStopped is null || isSame || hasServed || mayHaveExpired, "the one before it has not served");
+            (lastStopped, stoppedAt, replacement, servesSince) = (host, clock.Elapsed, null, null);
             inTurn.Add(host);
             Turns++;
         }
