@@ -61,6 +61,7 @@ internal sealed class GatewayTarget : FuzzTarget
         var answer = gateway.HandleAsync(http, target);
         Require(answer.IsCompleted, "the request has no end");
         answer.GetAwaiter().GetResult();
+        CompletingResponse.Complete(http);
         if (failures.Take() is { } failure)
             throw new InvalidDataException("The request failed in a way that nobody foresaw.", failure);
         Require(http.Response.StatusCode is >= 200 and < 500 or 501 or 503, $"the answer is {http.Response.StatusCode}");

@@ -23,6 +23,7 @@ internal static class RequestText
         if (head.Length > 1 + HeadersMax || head[0].Length > FirstLineLengthMax)
             return null;
         var http = new DefaultHttpContext();
+        http.Features.Set<IHttpResponseFeature>(new CompletingResponse());
         http.Request.Method = head[0][..blank];
         http.Features.Get<IHttpRequestFeature>()!.RawTarget = head[0][(blank + 1)..];
         foreach (var line in head.Skip(1))

@@ -72,9 +72,11 @@ internal sealed class RestTarget : FuzzTarget
         }
 
         answer.GetAwaiter().GetResult();
+        CompletingResponse.Complete(http);
         if (failures.Take() is { } failure)
             throw new InvalidDataException("The request failed in a way that nobody foresaw.", failure);
         Require(http.Response.StatusCode is >= 200 and < 500 or 503, $"the answer is {http.Response.StatusCode}");
+        Require(api.Accounts.All.Connections == 0, "the account of the request is still open");
     }
 
     public override bool IsDeclared(Exception exception) => false;
