@@ -113,6 +113,17 @@ public sealed partial class CheckScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task The_tests_of_the_packages_count_only_with_a_current_site()
+    {
+        var (_, output) = await checkout.RunAsync("./check", "full", "build", "packages", "acceptance-packages");
+        Assert.Contains("because site has not passed", output, StringComparison.Ordinal);
+
+        await checkout.RunAsync("./check", "full", "site");
+        (_, output) = await checkout.RunAsync("./check", "full", "acceptance-packages");
+        Assert.DoesNotContain("does not count", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_change_repeats_only_the_expensive_steps_that_it_can_affect()
     {
         string[] expensive = ["packages", "faults-kills", "hosts-docker", "simulation", "models", "mutants-1"];
