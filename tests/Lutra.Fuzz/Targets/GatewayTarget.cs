@@ -25,10 +25,14 @@ internal sealed class GatewayTarget : FuzzTarget
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
     private readonly UnforeseenFailures failures = new();
+    private readonly EtcdApi api;
     private readonly EtcdGateway gateway;
 
-    public GatewayTarget() =>
-        gateway = new EtcdGateway(new EtcdApi(() => null, new Authenticator(new AuthOptions()), new EtcdFaceOptions(), false, CancellationToken.None), failures);
+    public GatewayTarget()
+    {
+        api = new EtcdApi(() => null, new Authenticator(new AuthOptions()), new EtcdFaceOptions(), false, CancellationToken.None);
+        gateway = new EtcdGateway(api, failures);
+    }
 
     public override string Name => "etcd.gateway";
 
@@ -65,6 +69,7 @@ internal sealed class GatewayTarget : FuzzTarget
         if (failures.Take() is { } failure)
             throw new InvalidDataException("The request failed in a way that nobody foresaw.", failure);
         Require(http.Response.StatusCode is >= 200 and < 500 or 501 or 503, $"the answer is {http.Response.StatusCode}");
+        Require(api.Accounts.All.Connections == 0, "the account of the request is still open");
         var path = $"/{target.Subpath}";
         if (GatewayRoute.All.FirstOrDefault(route => route.Path == path) is { } known)
             ReadMessages(known, input);
