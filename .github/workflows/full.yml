@@ -16,7 +16,7 @@ jobs:
       fail-fast: false
       matrix:
         steps:
-          - format files tests determinism models
+          - format files lint tests determinism models
           - packages site acceptance
           - packages faults simulation
           - packages hosts

@@ -16,6 +16,7 @@ public sealed partial class CheckScriptTests : IDisposable
     {
         checkout.Fake("pack", "mkdir -p $1");
         checkout.Fake("build/files");
+        checkout.Fake("build/lint");
         checkout.Fake("tests/hosts/run");
         checkout.Fake("tests/models/run");
         checkout.Fake("tests/mutants/run");
@@ -30,11 +31,11 @@ public sealed partial class CheckScriptTests : IDisposable
     public async Task The_check_tier_counts_steps_and_tests_and_repeats_what_failed()
     {
         FakeDotnet("~Acceptance.Faults.*MaxParallelThreads", Failure);
-        foreach (var calls in (int[])[9, 2])
+        foreach (var calls in (int[])[10, 2])
         {
             var (exitCode, output) = await checkout.RunAsync("./check");
             Assert.Equal(1, exitCode);
-            Assert.EndsWith("Failed steps: faults\n36 passed, 2 failed", output, StringComparison.Ordinal);
+            Assert.EndsWith("Failed steps: faults\n37 passed, 2 failed", output, StringComparison.Ordinal);
             Assert.Equal(calls, checkout.Calls.Length);
         }
     }
@@ -102,14 +103,14 @@ public sealed partial class CheckScriptTests : IDisposable
         checkout.Git("add", "--all");
         await InterruptAsync("~Node.Tests.Cluster.)");
         checkout.Write(file, "changed");
-        Assert.Equal(["build", "format", "files", "tests-cluster"], await InterruptAsync("~Node.Tests.Cluster.)", variable));
+        Assert.Equal(["build", "format", "files", "lint", "tests-cluster"], await InterruptAsync("~Node.Tests.Cluster.)", variable));
     }
 
     [Fact]
     public async Task Steps_that_were_run_by_name_count_unless_they_may_have_tested_older_binaries()
     {
         await checkout.RunAsync("./check", "tests", "format", "build", "faults", "packages", "simulation");
-        Assert.Equal(["build", "files", "tests", "acceptance", "faults"], StepsOf((await checkout.RunAsync("./check")).Output));
+        Assert.Equal(["build", "files", "lint", "tests", "acceptance", "faults"], StepsOf((await checkout.RunAsync("./check")).Output));
     }
 
     [Fact]
@@ -196,7 +197,7 @@ public sealed partial class CheckScriptTests : IDisposable
         checkout.Fake("build/files", "echo >New.cs");
         await InterruptAsync("~Node.Tests.Cluster.)");
         File.Delete(checkout.PathOf("New.cs"));
-        Assert.Equal(["build", "files", "tests-cluster"], await InterruptAsync("~Node.Tests.Cluster.)"));
+        Assert.Equal(["build", "files", "lint", "tests-cluster"], await InterruptAsync("~Node.Tests.Cluster.)"));
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class CiScriptTests : IDisposable
         string[] installed =
         [
             "strace", "curl", "zsh", "ip", "mkfs.ext4", "kill", "etcdctl", "etcd", "redis-server", "clang", "dpkg-deb", "systemd-analyze",
-            "psql", "patroni", "node", "npm", "go", "chromium", "python3", "jq", "nginx", "gunicorn", "javac",
+            "psql", "patroni", "node", "npm", "go", "chromium", "python3", "jq", "nginx", "gunicorn", "javac", "shellcheck",
         ];
         foreach (var tool in installed)
             checkout.Fake($"bin/{tool}");
@@ -54,7 +54,7 @@ public sealed class CiScriptTests : IDisposable
     [Theory]
     [InlineData("apt-get", "exit 100", "fish")]
     [InlineData("apt-get", "exit 0", "fish")]
-    [InlineData("micromamba", "exit 1", "kube-apiserver kube-controller-manager minio weed actionlint helm kubectl")]
+    [InlineData("micromamba", "exit 1", "kube-apiserver kube-controller-manager minio weed actionlint ruff helm kubectl")]
     public async Task A_tool_that_cannot_be_installed_fails_the_run_unless_it_is_named(string installer, string script, string tools)
     {
         checkout.Fake($"bin/{installer}", script);
