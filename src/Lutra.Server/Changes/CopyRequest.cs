@@ -1,0 +1,24 @@
+namespace Lutra.Server.Changes;
+
+/// <summary>Asks to copy a key to another name, or all keys with a prefix to another prefix. No separator is added to either.</summary>
+internal sealed record CopyRequest(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To, bool IsPrefix)
+{
+    /// <summary>Whether the originals are deleted.</summary>
+    public bool Moves { get; init; }
+
+    public KeyRange Source => IsPrefix ? KeyRange.Prefix(From) : KeyRange.Single(From);
+
+    public byte[] TargetOf(KeyValue original) => [.. To.Span, .. original.Key.Span[From.Length..]];
+
+    /// <summary>Why this cannot be done, whatever the store holds; null if it can.</summary>
+    public string? Fault()
+    {
+        if (From.IsEmpty || To.IsEmpty)
+            return "The source and the destination must not be empty.";
+        if (From.Span.SequenceEqual(To.Span))
+            return "The source and the destination are the same.";
+        return IsPrefix && (From.Span.StartsWith(To.Span) || To.Span.StartsWith(From.Span))
+            ? "The source and the destination overlap. Use two steps, through a prefix outside both."
+            : null;
+    }
+}
