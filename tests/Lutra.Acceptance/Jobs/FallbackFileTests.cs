@@ -58,6 +58,16 @@ public sealed class FallbackFileTests : IAsyncLifetime
         Assert.Matches("cannot be saved", await site.RunAsync($"{Run}/missing/file -- true"));
     }
 
+    [Theory]
+    [InlineData("0.7.0")]
+    public async Task The_file_of_a_release_is_used(string release)
+    {
+        var archive = $"{Repository.Root()}/tests/Lutra.Node.Tests/Upgrades/release-{release}.tar.gz";
+        await site.RunAsync($"tar -xzf '{archive}' fallback fallback.key");
+        const string Options = "--prefix app --overrides host --secret-key-file fallback.key --fallback-file fallback";
+        Assert.Matches("^own\nhunter2\n", await site.RunAsync($"lutra run {Options} {Outage} -- printenv V Db__Password"));
+    }
+
     [Fact]
     public async Task A_file_of_another_kind_is_not_overwritten()
     {

@@ -10,6 +10,7 @@ public sealed class OldStateMachineTests
 
     [Theory]
     [InlineData("0.6.0")]
+    [InlineData("0.7.0")]
     public async Task The_keys_of_a_release_are_read(string release) =>
         await AssertReadAsync(await File.ReadAllTextAsync(FileOf(release)));
 
