@@ -48,6 +48,14 @@ public sealed class InstallTests
     }
 
     [Fact]
+    public async Task A_program_with_old_packages_restores_and_runs()
+    {
+        using var user = new UserFolder();
+        await user.BuildAsync("Worker");
+        Assert.Equal("otter Healthy", await user.RunAsync("dotnet", "Worker/bin/Debug/net10.0/Worker.dll", "--Lutra:InMemory=true"));
+    }
+
+    [Fact]
     public async Task A_program_uses_both_packages_that_contain_the_server()
     {
         using var user = new UserFolder();
