@@ -9,6 +9,7 @@ public sealed class RolloutTests : IAsyncLifetime
     private RealCluster cluster = null!;
     private JobSite site = null!;
     private string connection = "";
+    private string minServing = "0";
 
     public async ValueTask InitializeAsync()
     {
@@ -16,12 +17,13 @@ public sealed class RolloutTests : IAsyncLifetime
         site = new JobSite { Endpoints = cluster.Address(0) };
 
         // The file hold.VALUE keeps the server from becoming ready, and bad.VALUE or bad.VALUE.REPLICA makes it exit.
-        // The file crash.VALUE makes it exit when it is already up.
+        // The file crash.VALUE makes it exit when it is already up, with the code in it or 8.
         site.Script("server", """
             echo $V >>log
             while [ -e hold.$V ]; do sleep 0.05; done
             [ -z "$V" -o -e bad.$V -o -e bad.$V.$N ] && exit 9
-            trap 'rm up.$N.$V; exit 0' TERM; touch up.$N.$V; while sleep 0.2; do [ -e crash.$V ] && exit 8; done
+            trap 'rm up.$N.$V; exit 0' TERM; touch up.$N.$V
+            while sleep 0.2; do [ -e crash.$V ] && { read -r code <crash.$V; exit ${code:-8}; }; done
             """);
         await site.RunAsync("touch bad.typo");
         await SetAsync("old");
@@ -354,6 +356,33 @@ public sealed class RolloutTests : IAsyncLifetime
         await StatusAsync(0, "--replicas 4");
     }
 
+    [Theory]
+    [InlineData(0, "1h", true)]
+    [InlineData(0, "0", false)]
+    [InlineData(143, "1h", false)]
+    public async Task Exit_code_0_fails_a_change_only_until_the_replica_is_steady(int code, string servingTime, bool fails)
+    {
+        minServing = servingTime;
+        var replica = (await StartAsync(1))[0];
+        await SetAsync("new");
+        await StatusAsync(0);
+        await ReportOtherAsync("restarting");
+        await site.RunAsync($"sh -c 'echo {code} >code; mv code crash.new'");
+        await (fails ? SaysAsync(replica, "keeps its settings") : EndsAsync(replica, code));
+        Assert.Equal(fails, await cluster.Client.GetAsync("roll/failure") is not null);
+    }
+
+    [Fact]
+    public async Task Status_waits_for_steady_replicas_only_on_request()
+    {
+        await StartAsync(1);
+        await StatusAsync(0, "--steady");
+        minServing = "1h";
+        var second = Start(2);
+        await StatusAsync(0, "--replicas 2");
+        Assert.Contains($":{second.Id} has served for --min-serving", await StatusAsync(7, "--steady --wait 3"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_crash_after_the_rollout_is_an_ordinary_exit_even_if_a_later_change_has_halted_another_replica()
     {
@@ -412,8 +441,8 @@ public sealed class RolloutTests : IAsyncLifetime
         Assert.Matches("key roll.cooldown", await site.RunAsync($"lutra lock roll {connection} --cooldown 1h -- true", 6));
     }
 
-    private LutraProcess Start(int number, string readiness = Check) =>
-        site.Start($"env N={number} lutra run {connection} --prefix app --restart --rollout roll --min-serving 0 {readiness} -- server");
+    private LutraProcess Start(int number, string readiness = Check) => site.Start(
+        $"env N={number} lutra run {connection} --prefix app --restart --rollout roll --min-serving {minServing} {readiness} -- server");
 
     private async Task<LutraProcess[]> StartAsync(int count, string readiness = Check)
     {

@@ -48,7 +48,7 @@ public sealed class PageTests
         }
 
         if (page == "docs/operating/services.md")
-            Tools.Require("gunicorn");
+            Array.ForEach(["gunicorn", "nginx"], tool => Tools.Require(tool));
         if (page == "docs/using/languages.md")
             LanguageExampleTests.RequireTools();
         if (Runs(page, "./pack ") || Runs(page, "dotnet add "))

@@ -10,8 +10,8 @@ public sealed class RolloutRuleTests
     // A seed gives the events and their pauses, but not the order of threads, so a failure prints the whole history.
     [Fact]
     [CheckTier]
-    public Task The_rule_holds_through_random_changes_versions_crashes_and_outages() => Parallel.ForAsync(
-        0, Tier.Pick(24, full: 120), new ParallelOptions { MaxDegreeOfParallelism = 24 }, async (seed, _) =>
+    public Task The_rule_holds_through_random_changes_versions_crashes_and_outages() => Parallel.ForEachAsync(
+        Search.Rounds(Tier.Pick(24, full: 120)), new ParallelOptions { MaxDegreeOfParallelism = 24 }, async (seed, _) =>
         {
             await using var node = await LutraNode.StartInMemoryAsync();
             await using var service = new FakeService(node, new Random(seed));
@@ -53,6 +53,19 @@ public sealed class RolloutRuleTests
             clock.Minute = minute;
             return (usual.HasPassed(ready), given.HasPassed(ready));
         }
+    }
+
+    [Fact]
+    public void Replicas_that_do_not_report_steadiness_are_timed_from_when_the_last_began_to_serve()
+    {
+        var clock = new MinuteClock();
+        var wait = new SteadyWait(clock);
+        var old = new ReplicaReport("old", ReplicaReport.Ready, 1, 1, Serving: true);
+        Assert.NotNull(wait.FindUnsteady([old]));
+        clock.Minute++;
+        Assert.NotNull(wait.FindUnsteady([old, old]));
+        clock.Minute++;
+        Assert.Null(wait.FindUnsteady([old, old]));
     }
 
     private sealed class MinuteClock : TimeProvider

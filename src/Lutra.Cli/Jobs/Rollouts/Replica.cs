@@ -167,7 +167,10 @@ internal sealed class Replica : IAsyncDisposable
     private async Task<Turn?> TurnThatCrashedAsync()
     {
         var code = await program.Exit;
-        if (passedTurn is not { } turn || code == ExitCode.Ok || code == JobExit.KilledBy(Signals.Terminate).Code)
+
+        // An early 0 is a crash too: a .NET host exits with it when a BackgroundService throws.
+        var isDeliberate = (code == ExitCode.Ok && program.IsSteady) || code == JobExit.KilledBy(Signals.Terminate).Code;
+        if (passedTurn is not { } turn || isDeliberate)
             return null;
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(supervisor.Stopping);
         reading.CancelAfter(CrashReadTimeout);

@@ -14,7 +14,7 @@ internal sealed record RolloutOptions(
 internal sealed class RolloutFlags
 {
     // nginx avoids a server for 10 seconds after a refused connection, and counts in whole seconds.
-    private static readonly TimeSpan DefaultMinServing = TimeSpan.FromSeconds(11);
+    public static readonly TimeSpan DefaultMinServing = TimeSpan.FromSeconds(11);
 
     private readonly Option<string?> rollout = new("--rollout")
     {

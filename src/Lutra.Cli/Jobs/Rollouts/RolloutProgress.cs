@@ -5,6 +5,9 @@ namespace Lutra.Cli.Jobs.Rollouts;
 /// <summary>What the reports and the shared keys say about a rollout.</summary>
 internal sealed record RolloutProgress(List<ReplicaReport> Replicas, RolloutState State, int? Expected)
 {
+    /// <summary>With <c>--steady</c>, a replica that has yet to serve for its <c>--min-serving</c>.</summary>
+    public ReplicaReport? Unsteady { get; init; }
+
     public int Ready => Replicas.Count(replica => replica.State == ReplicaReport.Ready);
 
     /// <summary><see cref="ExitCode.UnknownOutcome"/> while the rollout goes on.</summary>
@@ -26,7 +29,7 @@ internal sealed record RolloutProgress(List<ReplicaReport> Replicas, RolloutStat
 
             if (First(ReplicaReport.Unready) is not null)
                 return ExitCode.Error;
-            return Ready == Replicas.Count && Ready >= (Expected ?? 1) ? ExitCode.Ok : ExitCode.UnknownOutcome;
+            return Ready == Replicas.Count && Ready >= (Expected ?? 1) && Unsteady is null ? ExitCode.Ok : ExitCode.UnknownOutcome;
         }
     }
 
@@ -48,7 +51,7 @@ internal sealed record RolloutProgress(List<ReplicaReport> Replicas, RolloutStat
     }
 
     /// <summary>What the rollout waits for, or null if it is not one replica.</summary>
-    public string? WaitingFor => Code == ExitCode.Ok ? null : Hold ?? Replicas.Find(IsAwaited) switch
+    public string? WaitingFor => Code == ExitCode.Ok ? null : Hold ?? (Replicas.Find(IsAwaited) ?? Unsteady) switch
     {
         null => null,
         { Serving: true } replica => $"Waiting until replica {replica.Name} has served for --min-serving.",

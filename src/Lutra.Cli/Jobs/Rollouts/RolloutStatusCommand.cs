@@ -15,6 +15,10 @@ internal sealed class RolloutStatusCommand : ClientCommand
     private readonly Argument<string> prefix = new("prefix") { Description = "The prefix that the replicas have as --rollout" };
     private readonly DurationOption wait = new("--wait", "Give up after this time [default: 10m without progress]");
     private readonly Option<int?> replicas = new("--replicas") { Description = "Also wait until at least this many are registered" };
+    private readonly Option<bool> steady = new("--steady")
+    {
+        Description = "Also wait until each has served for its --min-serving, so that a deployment may stop the next",
+    };
 
     private RolloutStatusCommand()
         : base("status", "Waits until all replicas run with the current settings")
@@ -22,6 +26,7 @@ internal sealed class RolloutStatusCommand : ClientCommand
         Add(prefix);
         Add(wait);
         Add(replicas);
+        Add(steady);
     }
 
     public static Command CreateGroup() => new("rollout", "Follows a change of settings across replicas") { new RolloutStatusCommand() };
@@ -37,7 +42,8 @@ internal sealed class RolloutStatusCommand : ClientCommand
             throw JobCommand.Usage("--replicas must be at least 1.");
         try
         {
-            var progress = await WaitAsync(store, expected, limit, cancellationToken);
+            var pace = parsed.GetValue(steady) ? new SteadyWait(TimeProvider.System) : null;
+            var progress = await WaitAsync(store, expected, pace, limit, cancellationToken);
             Show(progress, writer);
             await ExplainAsync(progress, store, cancellationToken);
             return progress.Code;
@@ -49,7 +55,7 @@ internal sealed class RolloutStatusCommand : ClientCommand
     }
 
     private static async Task<RolloutProgress> WaitAsync(
-        RolloutStore store, int? expected, TimeSpan? limit, CancellationToken cancellationToken)
+        RolloutStore store, int? expected, SteadyWait? pace, TimeSpan? limit, CancellationToken cancellationToken)
     {
         var deadline = new RolloutDeadline(limit, TimeProvider.System);
         long? request = null;
@@ -93,7 +99,8 @@ internal sealed class RolloutStatusCommand : ClientCommand
         {
             var reports = (await store.ReadReplicasAsync(exceptKey: null, cancellationToken)).ConvertAll(
                 report => report.Answers >= request || !report.IsSettled() ? report : report with { State = Unconfirmed });
-            return new RolloutProgress(reports, await store.ReadAsync(cancellationToken), expected);
+            var state = await store.ReadAsync(cancellationToken);
+            return new RolloutProgress(reports, state, expected) { Unsteady = pace?.FindUnsteady(reports) };
         }
     }
 
