@@ -118,7 +118,7 @@ internal sealed class RangeFollower : IAsyncDisposable
         await ending.CancelAsync().ConfigureAwait(false);
         FailWaiters(reason: null);
         lock (gate)
-            position.Passed.TrySetException(Stopped());
+            position.Fail(Stopped());
 
         void Apply(WatchBatch batch)
         {
@@ -213,8 +213,7 @@ internal sealed class RangeFollower : IAsyncDisposable
         {
             var failed = position;
             position = new Position(failed.Revision, failed.Keys, HasFailed: true);
-            failed.Passed.TrySetException(reason ?? Stopped());
-            _ = failed.Passed.Task.Exception;
+            failed.Fail(reason ?? Stopped());
         }
     }
 
@@ -223,5 +222,13 @@ internal sealed class RangeFollower : IAsyncDisposable
     private sealed record Position(Revision Revision, long Keys, bool HasFailed = false)
     {
         public TaskCompletionSource Passed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void Fail(LutraException reason)
+        {
+            Passed.TrySetException(reason);
+
+            // There may be no waiter, and the runtime reports exceptions that nobody has observed.
+            _ = Passed.Task.Exception;
+        }
     }
 }

@@ -1,5 +1,6 @@
 using Lutra.Server.Logging;
 using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -24,6 +25,9 @@ internal sealed class AspNetServer(IServer kestrel, ILogger logger) : IServer
         where TContext : notnull
     {
         process = (features, response) => ProcessAsync(application, features, response);
+
+        // These come from ASPNETCORE_URLS, and are meant for the application's own server. Kestrel would warn that it overrides them.
+        Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.Clear();
         return kestrel.StartAsync(application, cancellationToken);
     }
 
