@@ -72,8 +72,10 @@ internal static class CommitBench
                     self.EnableMeasurementEvents(instrument);
             },
         };
-        listener.SetMeasurementEventCallback<long>((_, count, _, _) => Interlocked.Add(ref syncs, count));
+        listener.SetMeasurementEventCallback<long>((_, count, _, _) => syncs = count);
         listener.Start();
+        listener.RecordObservableInstruments();
+        var syncsBefore = syncs;
 
         var sample = new Sample();
         var value = Encoding.ASCII.GetBytes(new string('v', ValueBytes));
@@ -88,6 +90,7 @@ internal static class CommitBench
                 sample.Add(Stopwatch.GetElapsedTime(before));
             }
         })));
-        return (sample, sample.Count / Stopwatch.GetElapsedTime(started).TotalSeconds, sample.Count / (double)Math.Max(1, Interlocked.Read(ref syncs)));
+        listener.RecordObservableInstruments();
+        return (sample, sample.Count / Stopwatch.GetElapsedTime(started).TotalSeconds, sample.Count / (double)Math.Max(1, syncs - syncsBefore));
     }
 }

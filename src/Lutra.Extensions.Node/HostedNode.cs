@@ -16,6 +16,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
     private readonly Task starting;
     private readonly Lazy<Task> stopping;
     private readonly LutraHost host;
+    private readonly ShutdownOvertime overtime = new();
     private Task watching = Task.CompletedTask;
 
     /// <param name="lifetime">Null in a service provider without a host.</param>
@@ -33,7 +34,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
             if (!lifetime.ApplicationStarted.IsCancellationRequested)
                 FailureExit.ExpectCancelledStart();
         });
-        stopping = new(StopNodeAsync);
+        stopping = new(StopInTimeAsync);
 
         // The server is a host too, which WebApplicationFactory would take for the application's if it were built in the caller's context.
         using (ExecutionContext.SuppressFlow())
@@ -45,7 +46,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         await starting.WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (Node.Stopped.IsFaulted)
+        if (Node.Lifecycle.Stopped.IsFaulted)
             await Node.Stopped.ConfigureAwait(false);
     }
 
@@ -53,16 +54,26 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        cancellationToken.Register(overtime.Begin);
+        return Task.CompletedTask;
+    }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Throws the failure of a node that stopped by itself, so that the program does not end as if all were well.</summary>
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        await host.WaitUntilMayStopAsync(cancellationToken).ConfigureAwait(false);
+        overtime.BeginTurnOfNode();
+
+        // The wait for the majority ends with the node at the latest.
+        await overtime.WaitAsync(host.WaitUntilMayStopAsync(CancellationToken.None), ShutdownOvertime.MajorityEnd).ConfigureAwait(false);
+        if (cancellationToken.IsCancellationRequested)
+            host.DrainMillis = ShutdownOvertime.DrainMillis;
         await stopping.Value.ConfigureAwait(false);
-        await Node.Stopped.ConfigureAwait(false);
+        if (Node.Lifecycle.Stopped.IsFaulted)
+            await Node.Lifecycle.Stopped.ConfigureAwait(false);
     }
 
     public ValueTask DisposeAsync() => new(stopping.Value);
@@ -74,7 +85,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
         try
         {
             if (settings.InMemory)
-                logger.InMemory();
+                Node.Lifecycle.LogQueue.Add(logger.InMemory);
             var api = Node.Options is { Mode: NodeMode.Hosted, InMemory: false } options
                 ? ServerSettings.ToOptions(settings, options, logging)
                 : null;
@@ -85,8 +96,23 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
         {
             FailureExit.Register(failure);
             Node.Lifecycle.AbandonStart(failure);
+            await Node.Stopped.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // It flushes the log.
             throw;
         }
+    }
+
+    private async Task StopInTimeAsync()
+    {
+        var stop = StopNodeAsync();
+        await overtime.WaitAsync(stop, ShutdownOvertime.FlushStart).ConfigureAwait(false);
+        if (!stop.IsCompleted)
+        {
+            Node.Lifecycle.Log(new(NodeEventLevel.Warning, "The node is still stopping after ShutdownTimeout. The host may end first."));
+            await overtime.WaitAsync(Task.WhenAll(stop, Node.Lifecycle.LogQueue.FlushAsync()), ShutdownOvertime.End).ConfigureAwait(false);
+        }
+
+        if (stop.IsCompleted)
+            await stop.ConfigureAwait(false);
     }
 
     private async Task StopNodeAsync()
@@ -94,6 +120,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
         await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await host.StopAsync().ConfigureAwait(false);
         await watching.ConfigureAwait(false);
+        await Node.Lifecycle.LogQueue.FlushAsync().ConfigureAwait(false);
     }
 
     private async Task StopHostOnFailureAsync()
@@ -105,7 +132,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
         catch (Exception failure)
         {
             FailureExit.Register(failure);
-            logger.NodeFailed(failure);
+            Node.Lifecycle.LogQueue.Add(() => logger.NodeFailed(failure));
             lifetime?.StopApplication();
         }
     }

@@ -1,6 +1,7 @@
 using Lutra.Hosting.Etcd;
 using Lutra.Hosting.Following;
 using Lutra.Node;
+using Lutra.Node.Api;
 using Lutra.Server;
 using Lutra.Server.Port;
 
@@ -23,14 +24,14 @@ internal sealed class LutraHost : IAsyncDisposable
     private Task? background;
 
     /// <exception cref="ArgumentException">The options break one of the <see cref="HostRules"/>.</exception>
-    public LutraHost(LutraNodeOptions options, Action<NodeEvent> log)
+    public LutraHost(LutraNodeOptions options, Action<NodeEvent> sink)
     {
         var errors = HostRules.Errors(options);
         if (errors.Count > 0)
             throw new ArgumentException(string.Join(Environment.NewLine, errors), nameof(options));
-        this.log = log;
         follower = FollowSettings.From(options, errors) is { } source ? new Follower(source) : null;
-        Node = LutraNode.Create(options with { Follower = follower }, log);
+        Node = LutraNode.Create(options with { Follower = follower }, sink);
+        log = Node.Lifecycle.Log;
         if (options.Get(OptionTable.InitialRootPassword) is { } password)
             bootstrap = new AuthBootstrap(Node, password, line => log(new(NodeEventLevel.Information, line)));
 
@@ -45,6 +46,9 @@ internal sealed class LutraHost : IAsyncDisposable
 
     /// <summary>Called once node and server have started, before the background tasks log anything.</summary>
     public Action? Started { get; set; }
+
+    /// <summary>How long clients and running requests may take when the node stops.</summary>
+    public long DrainMillis { get; set; } = NodeHost.DrainMillis;
 
     /// <summary>Returns before there is a majority.</summary>
     /// <param name="api">Null: there is no server.</param>
@@ -109,13 +113,13 @@ internal sealed class LutraHost : IAsyncDisposable
             await ending.CancelAsync();
             await (background ?? Task.CompletedTask);
             if (server is not null && background is not null && !Node.Lifecycle.IsEnding)
-                await server.StopWithAsync(Node);
+                await server.StopWithAsync(Node, DrainMillis);
         }
         finally
         {
             if (server is not null)
                 await server.DisposeAsync();
-            await Node.StopAsync();
+            await Node.StopAsync(DrainMillis);
             follower?.Dispose();
             ending.Dispose();
         }

@@ -1,3 +1,4 @@
+using Lutra.Node.Api;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Diagnostics;
@@ -33,8 +34,8 @@ namespace Lutra.Server;
 /// </summary>
 public sealed class LutraServer : IAsyncDisposable
 {
-    // When the node stops too: the times since the start of the shutdown by which each step ends, so that it takes less than 5 seconds.
-    private const int DrainedMillis = 3000, NodeStoppedMillis = 3500;
+    // When the node stops too: how much longer than the clients it may take, so that the shutdown takes less than 5 seconds.
+    private const int NodeStopMillis = 500;
 
     // The time to send the errors of requests that the stopping node has ended.
     private const int LastResponsesMillis = 300;
@@ -43,6 +44,7 @@ public sealed class LutraServer : IAsyncDisposable
     private readonly ServerDrain drain;
     private readonly TimeSpan stopTimeout;
     private readonly ILogger logger;
+    private readonly LogQueue logQueue;
 
     private LutraServer(WebApplication application, ServerDrain drain, TimeSpan stopTimeout, ILogger logger, ListenAddress address)
     {
@@ -50,6 +52,7 @@ public sealed class LutraServer : IAsyncDisposable
         this.drain = drain;
         this.stopTimeout = stopTimeout;
         this.logger = logger;
+        logQueue = ((QueuedLogging)application.Services.GetRequiredService<ILoggerFactory>()).Queue;
         Address = address;
     }
 
@@ -73,7 +76,7 @@ public sealed class LutraServer : IAsyncDisposable
         // By default the host would read settings files from the current folder and watch it, which is often the data folder.
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { Args = ["--hostBuilder:reloadConfigOnChange=false"] });
         builder.Configuration.Sources.Clear();
-        SetUpLogging(builder, options);
+        SetUpLogging(builder, options, node);
         if (options.Tls is not null)
             builder.WebHost.UseKestrelHttpsConfiguration();
         AspNetServer.Register(builder.Services);
@@ -164,16 +167,18 @@ public sealed class LutraServer : IAsyncDisposable
         await drain.RunAsync(null, deadline.Token);
         await application.StopAsync(deadline.Token);
         logger.Stopped();
+        await logQueue.FlushAsync();
     }
 
     /// <summary>Also stops the node: after its clients have left, and while its peers are still connected.</summary>
-    internal async Task StopWithAsync(LutraNode node)
+    /// <param name="drainMillis">How long the clients may take.</param>
+    internal async Task StopWithAsync(LutraNode node, long drainMillis)
     {
         logger.Stopping();
         var startedMillis = Environment.TickCount64;
-        using var drained = new CancellationTokenSource(DrainedMillis);
+        using var drained = new CancellationTokenSource(TimeSpan.FromMilliseconds(drainMillis));
         await drain.RunAsync(node, drained.Token);
-        await node.StopAsync(Math.Max(0, startedMillis + NodeStoppedMillis - Environment.TickCount64));
+        await node.StopAsync(Math.Max(0, startedMillis + drainMillis + NodeStopMillis - Environment.TickCount64));
         using var closed = new CancellationTokenSource(LastResponsesMillis);
         await application.StopAsync(closed.Token);
         logger.Stopped();
@@ -182,18 +187,21 @@ public sealed class LutraServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await application.StopAsync();
+        await logQueue.FlushAsync();
         await application.DisposeAsync();
     }
 
-    private static void SetUpLogging(WebApplicationBuilder builder, LutraServerOptions options)
+    private static void SetUpLogging(WebApplicationBuilder builder, LutraServerOptions options, ILutraClient node)
     {
         builder.Logging.ClearProviders();
 
         // The container disposes only of what it has created.
         if (options.Logging is { } given)
-            builder.Services.AddSingleton<ILoggerFactory>(new PrintableLogging(given));
+            builder.Services.AddSingleton<ILoggerFactory>(Queued(new PrintableLogging(given)));
         else
-            builder.Services.AddSingleton(_ => PrintableLogging.Create(logging => logging.AddLutraConsole(options.LogFormat)));
+            builder.Services.AddSingleton<ILoggerFactory>(_ => Queued(PrintableLogging.Create(to => to.AddLutraConsole(options.LogFormat))));
+
+        QueuedLogging Queued(ILoggerFactory logging) => new(logging, node);
     }
 
     private static int BoundPort(WebApplication application, ListenAddress address)

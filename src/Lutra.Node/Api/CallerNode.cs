@@ -144,7 +144,18 @@ public sealed class CallerNode : ILutraClient
     public void CheckWatch(KeyRange range) => PathFor("watch", range).AuthorizeRead(range);
 
     /// <inheritdoc cref="LutraNode.OpenWatch"/>
-    public NodeWatch OpenWatch(WatchOperation watch, Action signal) => new(OpenWatchReader(watch, signal));
+    public NodeWatch OpenWatch(WatchOperation watch, Action signal) => new(OpenWatchReader(watch, () =>
+    {
+        try
+        {
+            signal();
+        }
+        catch (Exception failure)
+        {
+            // This may be the applier's thread, on which an exception stops the node.
+            path.Node.Log(new NodeEvent(NodeEventLevel.Warning, $"The signal of a watch threw an exception: {failure.Message}"));
+        }
+    }));
 
     /// <inheritdoc cref="LutraNode.HashOfRevisions"/>
     public RevisionHashResult HashOfRevisions(Revision revision)

@@ -27,8 +27,6 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
 
     private LutraNode(LutraNodeOptions options, Action<NodeEvent>? log)
     {
-        if (log is { } receiver)
-            log = happened => receiver(happened with { Message = PrintableText.Of(happened.Message) });
         if (options.Tuning.Leases.Time is { } time)
             testClock = time == TimeProvider.System ? null : new TestClock(time, SettleLeasesAsync);
         options = MemoryBudget.Of(options).Fit(options.WithLeaseTime(testClock));
@@ -38,7 +36,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
         inside = CreateCaller(Caller.Inside, reauthenticate: null, waitsForStart: true);
         anonymous = CreateCaller(Caller.Nobody, reauthenticate: null);
         processLeases = new ProcessLeases(Lifecycle, inside);
-        Stopped = RunUntilStoppedAsync(log);
+        Stopped = RunUntilStoppedAsync(Lifecycle.Log);
     }
 
     /// <summary>Completes when the node has stopped. Fails with the reason if the node stopped by itself.</summary>
@@ -84,7 +82,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// Opens the data folder and starts the node. Returns before there is a cluster or a leader; use <see cref="WaitUntilReadyAsync"/> to
     /// wait for them.
     /// </summary>
-    /// <param name="tell">Receives the log of the node, one line per call, from any thread.</param>
+    /// <param name="tell">Receives the log, a line at a time, on a thread of its own. If it throws or lags, lines are dropped.</param>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     /// <exception cref="IOException">The folder cannot be used.</exception>
     public static Task<LutraNode> StartAsync(
@@ -115,7 +113,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// <summary>
     /// Creates a node that <see cref="StartAsync(CancellationToken)"/> starts later, for programs that hand out the object before they run.
     /// </summary>
-    /// <param name="tell">Receives the log of the node, one line per call, from any thread.</param>
+    /// <param name="tell">Receives the log, a line at a time, on a thread of its own. If it throws or lags, lines are dropped.</param>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     public static LutraNode Create(LutraNodeOptions options, Action<NodeEvent>? tell = null) =>
         options.Errors() is { Count: > 0 } errors
@@ -140,7 +138,18 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// <summary>Opens the data folder and starts the node, once. Returns before there is a cluster or a leader.</summary>
     /// <exception cref="IOException">The folder cannot be used.</exception>
     /// <exception cref="LutraException">The node was stopped.</exception>
-    public Task StartAsync(CancellationToken cancellationToken) => Lifecycle.StartAsync(cancellationToken);
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Lifecycle.StartAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch
+        {
+            await Lifecycle.LogQueue.FlushAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
 
     /// <summary>Returns once this node belongs to a cluster with a leader and has caught up with it.</summary>
     /// <exception cref="LutraException">The node has stopped, or could not start.</exception>
@@ -315,10 +324,11 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     internal Task HandOverAsync(CancellationToken cancellationToken) => Running?.HandOverAsync(cancellationToken) ?? Task.CompletedTask;
 
     /// <param name="drainMillis">How long running requests may take.</param>
-    internal Task StopAsync(long drainMillis)
+    internal async Task StopAsync(long drainMillis)
     {
         processLeases.End();
-        return Lifecycle.StopAsync(drainMillis);
+        await Lifecycle.StopAsync(drainMillis).ConfigureAwait(false);
+        await Lifecycle.LogQueue.FlushAsync().ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -425,6 +435,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
             _ = processLeases.RevokeEarlierAsync();
         await Lifecycle.Stopped.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         processLeases.End();
+        await Lifecycle.LogQueue.FlushAsync().ConfigureAwait(false);
         await Lifecycle.Stopped.ConfigureAwait(false);
     }
 }

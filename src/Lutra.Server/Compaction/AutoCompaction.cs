@@ -16,7 +16,8 @@ public sealed class AutoCompaction : IAsyncDisposable
 
     private AutoCompaction(LutraNode node, AutoCompactionOptions options, TimeProvider time, ILogger logger) => compactor = Compactor.Start(
         node.As(Caller.Inside), options.Period, options.Revisions, time,
-        line => logger.Compaction(line.Level == NodeEventLevel.Warning ? LogLevel.Warning : LogLevel.Information, line.Message));
+        line => node.Lifecycle.LogQueue.Add(
+            () => logger.Compaction(line.Level == NodeEventLevel.Warning ? LogLevel.Warning : LogLevel.Information, line.Message)));
 
     public static AutoCompaction Start(LutraNode node, AutoCompactionOptions options, TimeProvider time, ILogger logger) => new(node, options, time, logger);
 

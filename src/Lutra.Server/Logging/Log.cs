@@ -14,6 +14,9 @@ internal static partial class Log
     [LoggerMessage(102, LogLevel.Information, "Stopped")]
     public static partial void Stopped(this ILogger logger);
 
+    [LoggerMessage(103, LogLevel.Warning, "{Line}")]
+    public static partial void LinesDropped(this ILogger logger, string line);
+
     [LoggerMessage(110, LogLevel.Error, "{Method} failed unexpectedly; this is a bug")]
     public static partial void RequestFailed(this ILogger logger, string method, Exception failure);
 

@@ -29,14 +29,18 @@ public static class LutraEndpoints
         if (prefix.Length > 0 && (prefix[0] != '/' || prefix[^1] == '/' || prefix.AsSpan().ContainsAny(NotInPrefixes)))
             throw new ArgumentException($"The prefix '{prefix}' must start with a slash, must not end with one, and must not need escapes.", nameof(prefix));
         var services = endpoints.ServiceProvider;
-        var logger = new PrintableLogging.Logger(services.GetRequiredService<ILoggerFactory>().CreateLogger("Lutra.Server"));
+        var logging = new QueuedLogging(services.GetRequiredService<ILoggerFactory>(), node);
+        var logger = new PrintableLogging.Logger(logging.CreateLogger("Lutra.Server"));
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
         var authenticator = new Authenticator(auth ?? new AuthOptions());
         stopping.Register(authenticator.Dispose);
         var api = new RestApi(node, () => node as LutraNode, authenticator, options ?? new RestFaceOptions(), logger, stopping);
 
         var stopped = services.GetService<IHostApplicationLifetime>()?.ApplicationStopped ?? CancellationToken.None;
-        AccessRecords.Attach(api.LocalNode, services.GetRequiredService<ILoggerFactory>(), stopped);
+
+        // Callbacks run in reverse order, so this one follows the last audit lines.
+        stopped.Register(() => logging.Queue.FlushAsync().GetAwaiter().GetResult());
+        AccessRecords.Attach(api.LocalNode, logging, stopped);
         var group = endpoints.MapGroup(prefix);
         foreach (var path in RestRoutes.Table.Paths)
         {

@@ -1,12 +1,12 @@
-using System.Diagnostics.Metrics;
-
 namespace Lutra.Storage.Files;
 
-/// <summary>Disk operations, published on the meter "Lutra".</summary>
+/// <summary>Counts the disk operations of this process.</summary>
 internal static class DiskMeter
 {
-    private static readonly Meter Lutra = new("Lutra");
+    private static long syncs;
 
     /// <summary>Synced writes. Group commit makes them far fewer than client writes.</summary>
-    public static readonly Counter<long> Syncs = Lutra.CreateCounter<long>("lutra.disk.syncs");
+    public static long Syncs => Interlocked.Read(ref syncs);
+
+    public static void CountSync() => Interlocked.Increment(ref syncs);
 }

@@ -118,7 +118,7 @@ public sealed class OsFiles : IFiles
             if (request.Sync)
             {
                 request.File.Sync();
-                DiskMeter.Syncs.Add(1);
+                DiskMeter.CountSync();
             }
         }
         catch (DiskException exception)

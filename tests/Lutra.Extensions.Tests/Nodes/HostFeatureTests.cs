@@ -57,9 +57,20 @@ public sealed class HostFeatureTests : IDisposable
     [FullTier]
     public Task A_needed_replica_stops_when_another_is_back() => StopNeededReplicaAsync(comesBack: true);
 
-    private static async Task StopNeededReplicaAsync(bool comesBack)
+    /// <summary>The web server uses up the timeout if a stream is open.</summary>
+    [Fact]
+    [CheckTier]
+    public async Task A_needed_replica_waits_although_other_services_have_used_up_the_timeout()
     {
         using var replicas = new Replicas(3);
+        var hosts = await StartTwoOfThreeAsync(replicas);
+        await hosts[1].StopAsync(new CancellationToken(canceled: true));
+        await Poll.UntilAsync(() => replicas.Log.Lines.Any(line => line.Contains("Not stopping yet", StringComparison.Ordinal)));
+        await NodeOf(hosts[1]).Stopped;
+    }
+
+    private static async Task<IHost[]> StartTwoOfThreeAsync(Replicas replicas)
+    {
         var hosts = await replicas.StartAsync((_, builder) =>
         {
             builder.Configuration["Lutra:KeepMajority"] = "true";
@@ -70,7 +81,13 @@ public sealed class HostFeatureTests : IDisposable
         await Poll.UntilAsync(async () =>
             (await NodeOf(hosts[1]).StatusAsync()).Warnings.Any(warning => warning.Contains("is unreachable", StringComparison.Ordinal)));
         replicas.Log.Lines.Clear();
+        return hosts;
+    }
 
+    private static async Task StopNeededReplicaAsync(bool comesBack)
+    {
+        using var replicas = new Replicas(3);
+        var hosts = await StartTwoOfThreeAsync(replicas);
         using var timeout = new CancellationTokenSource();
         var stopping = hosts[1].StopAsync(timeout.Token);
         await Poll.UntilAsync(() => replicas.Log.Lines.Any(line => line.Contains("Not stopping yet", StringComparison.Ordinal)));
@@ -79,7 +96,7 @@ public sealed class HostFeatureTests : IDisposable
 
         await (comesBack ? replicas.Build(2).StartAsync() : timeout.CancelAsync());
         await stopping.WaitAsync(TimeSpan.FromMinutes(1));
-        Assert.True(NodeOf(hosts[1]).Stopped.IsCompletedSuccessfully);
+        await NodeOf(hosts[1]).Stopped.WaitAsync(TimeSpan.FromMinutes(1));
     }
 
     [Fact]

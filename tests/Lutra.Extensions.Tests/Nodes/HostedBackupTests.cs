@@ -93,6 +93,7 @@ public sealed class HostedBackupTests : IDisposable
         });
         await node.PutAsync("name", "beaver");
         await Poll.UntilAsync(async () => (await node.ReportAsync(TimeSpan.FromMinutes(1))).Backup is { Oldest: not null });
+        await node.StopAsync();
         Assert.Equal(hasData, isTold);
     }
 

@@ -91,6 +91,7 @@ public sealed partial class AuditTests : IAsyncLifetime
         await SendAsync("alice", "POST /users", $@"{{'name':'a\'\n\u001b','password':'{Secret}'}}");
         await SendAsync("alice", "GET /snapshot");
         await SendAsync("alice", "POST /members", "{'address':'127.0.0.1:1'}");
+        await LoggedAsync();
         const string Alice = """Audit: user "alice" (password) from 127.0.0.1:PORT""";
         Assert.Equal(
             [
@@ -107,6 +108,7 @@ public sealed partial class AuditTests : IAsyncLifetime
     {
         foreach (var query in (string[])["?dry_run", "", ""])
             Assert.Equal(200, (await SendAsync("root", $"PUT /auth/accounts{query}", "{'roles':[{'name':'ops'}]}")).Status);
+        await LoggedAsync();
         Assert.Matches("user \"root\".*role.*ops", Assert.Single(log, line => line.Contains("apply:", StringComparison.Ordinal)));
     }
 
@@ -115,6 +117,7 @@ public sealed partial class AuditTests : IAsyncLifetime
     {
         var path = new RequestPath(node.Lifecycle, node.Clients.Embedded, Keyspace.Auth.Caller.Inside, null, waitsForStart: false);
         await Assert.ThrowsAsync<TaskCanceledException>(async () => await path.AuditAsync(["act"], ValueTask.FromCanceled<int>(new(true))));
+        await LoggedAsync();
         Assert.Contains("Audit: this process: act (outcome unknown)", log);
     }
 
@@ -127,6 +130,7 @@ public sealed partial class AuditTests : IAsyncLifetime
         Assert.Equal("eyJ… password GET /key/{key} login_failed", await NextAsync());
         await SendAsync("eve", "POST /v3/auth/authenticate", $"{{'name':'mallory','password':'{Secret}'}}");
         Assert.Equal("mallory password /etcdserverpb.Auth/Authenticate login_failed", await NextAsync());
+        await LoggedAsync();
         Assert.Contains("refused user \"mallory\" (password) from 127.0.0.1: login_failed", string.Concat(log), StringComparison.Ordinal);
     }
 
@@ -163,6 +167,14 @@ public sealed partial class AuditTests : IAsyncLifetime
         server.Address.Port, line.Split(' ')[0], line.Split(' ')[1],
         $"Authorization: Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{Secret}"))}\r\n",
         Encoding.UTF8.GetBytes(body.Replace('\'', '"')));
+
+    /// <summary>Waits until the sink has all earlier lines, however busy the machine is.</summary>
+    private Task LoggedAsync()
+    {
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        node.Lifecycle.LogQueue.Add(reached.SetResult);
+        return reached.Task;
+    }
 
     /// <summary>The values of the next line of the access log, except those that vary.</summary>
     private async Task<string> NextAsync()

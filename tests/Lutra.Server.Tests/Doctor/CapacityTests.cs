@@ -19,6 +19,7 @@ public sealed class CapacityTests : IDisposable
                 await node.PutExpiringAsync("key", Incompressible.Text(10_000), TimeSpan.FromDays(1));
             Assert.Single(await node.LeasesAsync());
             await Poll.UntilAsync(async () => (await node.StatusAsync()).Warnings.Length > 0);
+            await Poll.UntilAsync(() => log.Any(line => line.Contains("Set HistoryRetention", StringComparison.Ordinal)));
             Assert.Single(log, line => line.Contains("Set HistoryRetention", StringComparison.Ordinal));
             await DoctorFindsAsync(node, "Node 1: Old versions of keys");
             Assert.Equal(Revision.None, node.CompactRevision);

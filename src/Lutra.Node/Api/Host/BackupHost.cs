@@ -55,7 +55,8 @@ internal sealed class BackupHost : IDisposable
 
     public void Dispose()
     {
-        stopping.Cancel();
+        // The destination may be the application's, and its callbacks may block or throw.
+        _ = stopping.CancelAsync();
         finishing.Cancel();
         logThread.Join(StopTimeout);
         baseThread?.Join(StopTimeout);

@@ -11,17 +11,18 @@ internal sealed class NodeLifecycle
 {
     private readonly Lock gate = new();
     private readonly MemberReporter reporter;
-    private readonly Action<NodeEvent>? log;
+    private readonly Action<NodeEvent>? sink;
     private readonly TaskCompletionSource startedOrStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile NodeHost? running;
     private volatile bool stopping;
 
-    public NodeLifecycle(LutraNodeOptions options, MemberReporter reporter, Action<NodeEvent>? log)
+    public NodeLifecycle(LutraNodeOptions options, MemberReporter reporter, Action<NodeEvent>? sink)
     {
         Options = options;
         this.reporter = reporter;
-        this.log = log;
-        Audit = new AuditLog(options, log);
+        this.sink = sink;
+        LogQueue.Warn = sink is null ? null : text => sink(new NodeEvent(NodeEventLevel.Warning, text));
+        Audit = new AuditLog(options, sink is null ? null : Log);
         Startup = new StartupWait(this, options);
         Stopped = FollowAsync();
     }
@@ -29,6 +30,8 @@ internal sealed class NodeLifecycle
     public LutraNodeOptions Options { get; }
 
     public DateTimeOffset Now => (Options.Tuning.Time ?? TimeProvider.System).GetUtcNow();
+
+    public LogQueue LogQueue { get; } = new();
 
     public AuditLog Audit { get; }
 
@@ -62,6 +65,13 @@ internal sealed class NodeLifecycle
     public AuthState Auth => running?.Users.State ?? AuthState.Initial;
 
     public ImmutableArray<Alarm> Alarms => running?.Alarms.State.All ?? [];
+
+    /// <summary>Never waits for the application's sink.</summary>
+    public void Log(NodeEvent line)
+    {
+        if (sink is not null)
+            LogQueue.Add(() => sink(line with { Message = PrintableText.Of(line.Message) }), line.Message.Length, line.IsAudit);
+    }
 
     public LutraException StoppedError() => (StartedOrStopped.Exception ?? Stopped.Exception)?.InnerException is { } failure
         ? new(LutraError.Stopped, $"The node has stopped: {failure.Message}", failure)
@@ -110,7 +120,7 @@ internal sealed class NodeLifecycle
             if (stopping)
                 throw new LutraException(LutraError.Stopped, "The node has stopped and cannot start again. Create another one.");
             Audit.Access?.Open();
-            running ??= NodeHost.Start(Options, log, reporter);
+            running ??= NodeHost.Start(Options, Log, reporter);
             startedOrStopped.TrySetResult();
         }
     }
@@ -133,7 +143,7 @@ internal sealed class NodeLifecycle
                 {
                     if (stopping)
                         return;
-                    running = NodeHost.Start(Options, log, reporter, reason as RepairException);
+                    running = NodeHost.Start(Options, Log, reporter, reason as RepairException);
                 }
             }
         }

@@ -1,11 +1,17 @@
 using System.Diagnostics.Metrics;
+using Lutra.Storage.Files;
 
 namespace Lutra.Node.Api;
 
 /// <summary>The state of one node as instruments of the meter "Lutra.Node", for programs that embed it.</summary>
 internal sealed class NodeMeter : IDisposable
 {
+    private static readonly Meter OfProcess = new("Lutra");
+
     private readonly Meter meter;
+
+    // All instruments are observable, because the listeners of other kinds would run on the node's threads.
+    static NodeMeter() => OfProcess.CreateObservableCounter("lutra.disk.syncs", static () => DiskMeter.Syncs);
 
     public NodeMeter(NodeLifecycle node)
     {
@@ -14,6 +20,8 @@ internal sealed class NodeMeter : IDisposable
         meter.CreateObservableGauge("lutra.node.term", () => (long)(node.Standing?.Term ?? 0), "{term}", "The current Raft term.");
         meter.CreateObservableGauge("lutra.node.revision", () => node.Revision.Value, "{revision}", "The newest revision that the node has applied.");
         meter.CreateObservableGauge("lutra.node.leaderless", () => node.TimeWithoutLeader.TotalSeconds, "s", "Time since this node last had a leader.");
+        meter.CreateObservableCounter(
+            "lutra.node.log.dropped", () => node.LogQueue.Dropped.Lines, "{line}", "Lines that a slow or failing log sink has missed.");
     }
 
     public void Dispose() => meter.Dispose();

@@ -39,6 +39,9 @@ internal static class MetricsRoutes
         text.One(
             "lutra_access_log_dropped_total", MetricKind.Counter, "Lines that could not be written to the access log.",
             call.Api.LocalNode()?.Lifecycle.Audit.Access?.Dropped?.Count ?? 0);
+        text.One(
+            "lutra_log_dropped_total", MetricKind.Counter, "Lines that a slow or failing log sink has missed.",
+            call.Api.LocalNode()?.Lifecycle.LogQueue.Dropped.Lines ?? 0);
         call.Api.HttpMetrics.Write(text);
         call.Api.ProcessMetrics.Write(text);
         var body = text.ToBytes();

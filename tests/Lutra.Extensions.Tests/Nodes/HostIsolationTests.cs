@@ -1,0 +1,96 @@
+using Lutra.Extensions.Tests.Support;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Lutra.Extensions.Tests.Nodes;
+
+/// <summary>The application's code cannot hold up its node.</summary>
+public sealed class HostIsolationTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    [Theory]
+    [CheckTier]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Nodes_elect_serve_and_stop_while_their_log_sink_hangs_or_throws(bool throws)
+    {
+        using var replicas = new Replicas(3);
+        using var sink = new BrokenSink(throws);
+        string[] addresses = [.. replicas.Addresses.Select(_ => $"localhost:{LoopbackPorts.Next()}")];
+        var hosts = await replicas.StartAsync((at, builder) =>
+        {
+            builder.Configuration["Lutra:ClientAddress"] = addresses[at];
+            builder.Logging.AddProvider(sink).AddFilter("Microsoft", LogLevel.None);
+        }).WaitAsync(Patience);
+        await Task.WhenAll(hosts.Select(host => NodeOf(host).WaitUntilReadyAsync())).WaitAsync(Patience);
+
+        await NodeOf(hosts[0]).MoveLeaderAsync("1");
+        await hosts[0].StopAsync().WaitAsync(Patience);
+        await NodeOf(hosts[1]).PutAsync("name", "otter");
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{addresses[2]}") };
+        Assert.Contains("otter", await http.GetStringAsync("key/name"), StringComparison.Ordinal);
+        Assert.Matches($"\nlutra_log_dropped_total {(throws ? "[1-9]" : "0")}", await http.GetStringAsync("metrics"));
+    }
+
+    [Fact]
+    public async Task A_watch_whose_signal_throws_does_not_stop_the_node()
+    {
+        await using var node = await LutraNode.StartInMemoryAsync();
+        var signals = 0;
+        using var watch = node.OpenWatch(
+            new WatchOperation(KeyRange.All), () => throw new InvalidOperationException($"{Interlocked.Increment(ref signals)}"));
+        await Poll.UntilAsync(() => watch.TryTake() is null);
+        await node.PutAsync("name", "otter");
+        await Poll.UntilAsync(() => Volatile.Read(ref signals) > 0);
+        await node.PutAsync("name", "beaver");
+        Assert.False(node.Stopped.IsCompleted);
+    }
+
+    [Fact]
+    [CheckTier]
+    public async Task A_callback_of_a_lost_lease_does_not_hold_the_host_beyond_its_overtime()
+    {
+        var builder = Hosts.Create(("Lutra:InMemory", "true"));
+        builder.AddLutraNode();
+        using var host = builder.Build();
+        await host.StartAsync();
+        await using var lease = await HeldLease.GrantAsync(NodeOf(host));
+        var released = new TaskCompletionSource();
+        lease.Lost.Register(released.Task.Wait);
+        try
+        {
+            await host.StopAsync(new CancellationToken(canceled: true)).WaitAsync(Patience);
+            Assert.True(lease.Lost.IsCancellationRequested);
+        }
+        finally
+        {
+            released.SetResult();
+        }
+    }
+
+    private static LutraNode NodeOf(IHost host) => host.Services.GetRequiredService<LutraNode>();
+
+    private sealed class BrokenSink(bool throws) : ILoggerProvider, ILogger
+    {
+        private readonly TaskCompletionSource disposed = new();
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
+            if (throws)
+                throw new IOException("The log server is down.");
+            disposed.Task.Wait();
+        }
+
+        public void Dispose() => disposed.TrySetResult();
+    }
+}
