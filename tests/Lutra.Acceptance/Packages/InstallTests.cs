@@ -45,6 +45,10 @@ public sealed class InstallTests
         Assert.DoesNotContain("UnfairSemaphoreSpinLimit", settings, StringComparison.Ordinal);
         Assert.DoesNotContain("AspNetCore", settings, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles(user.PathOf("Node/bin/Debug/net10.0"), "AWSSDK.*"));
+
+        // "dotnet watch" ignores these.
+        var excluded = await user.RunAsync("dotnet", "msbuild", "Node", "-getProperty:DefaultItemExcludes");
+        Assert.Contains("lutra-data/**", excluded, StringComparison.Ordinal);
     }
 
     [Fact]
