@@ -91,6 +91,7 @@ internal static class CommitBench
             }
         })));
         listener.RecordObservableInstruments();
-        return (sample, sample.Count / Stopwatch.GetElapsedTime(started).TotalSeconds, sample.Count / (double)Math.Max(1, syncs - syncsBefore));
+        var perSync = sample.Count / (double)Math.Max(1, syncs - syncsBefore);
+        return (sample, sample.Count / Stopwatch.GetElapsedTime(started).TotalSeconds, perSync);
     }
 }

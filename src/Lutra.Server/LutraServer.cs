@@ -199,7 +199,8 @@ public sealed class LutraServer : IAsyncDisposable
         if (options.Logging is { } given)
             builder.Services.AddSingleton<ILoggerFactory>(Queued(new PrintableLogging(given)));
         else
-            builder.Services.AddSingleton<ILoggerFactory>(_ => Queued(PrintableLogging.Create(to => to.AddLutraConsole(options.LogFormat))));
+            builder.Services.AddSingleton<ILoggerFactory>(
+                _ => Queued(PrintableLogging.Create(logging => logging.AddLutraConsole(options.LogFormat))));
 
         QueuedLogging Queued(ILoggerFactory logging) => new(logging, node);
     }
