@@ -46,7 +46,7 @@ public sealed partial class ManualTests
         foreach (var line in lines)
         {
             // The comment or pipe after the command is not part of it.
-            var words = WordSplitter.Split(line.Split("  ")[0].Split(" | ")[0].Split(" < ")[0].Split(" >")[0].TrimEnd(')'));
+            var words = WordSplitter.Split(line.Split("  ")[0].Split(" |")[0].Split(" < ")[0].Split(" >")[0].TrimEnd(')'));
             if (words[0] == "etcd")
                 continue;
             var errors = CommandLine.Root().Parse(EmptyOptionValues.Split([.. words])).Errors;
