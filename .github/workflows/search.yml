@@ -1,4 +1,4 @@
-# The random searches of the full tier, with half an hour for each instead of two minutes.
+# The random searches of the full tier, with fresh seeds and half an hour for each instead of two minutes.
 name: search
 
 on:

@@ -5,7 +5,6 @@ using Lutra.Node.Backup;
 
 namespace Lutra.Cli.Tests;
 
-[Collection(nameof(CommandSweepTests))]
 public sealed class BackupCommandTests : IDisposable
 {
     private readonly string destination = Directory.CreateTempSubdirectory("lutra-backup-").FullName;

@@ -3,7 +3,6 @@ using Lutra.Cli.Tests.BadInput;
 
 namespace Lutra.Cli.Tests;
 
-[Collection(nameof(CommandSweepTests))]
 public sealed class CertCommandTests : IDisposable
 {
     private readonly string directory = Directory.CreateTempSubdirectory("lutra-certs-").FullName;

@@ -6,7 +6,6 @@ using Lutra.Server;
 namespace Lutra.Cli.Tests;
 
 /// <summary>A single node with a corrupt table and a log that no longer has everything.</summary>
-[Collection(nameof(CommandSweepTests))]
 public sealed class CorruptNodeTests : IDisposable
 {
     private const int Keys = 40;

@@ -2,7 +2,6 @@ using Lutra.Cli.Tests.BadInput;
 
 namespace Lutra.Cli.Tests;
 
-[Collection(nameof(CommandSweepTests))]
 public sealed class ImportCommandTests : IDisposable
 {
     private readonly string file = Path.GetTempFileName();

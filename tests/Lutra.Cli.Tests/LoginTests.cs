@@ -5,7 +5,6 @@ using Lutra.Hosting.Following;
 namespace Lutra.Cli.Tests;
 
 /// <summary>Everything that calls a server logs in alike.</summary>
-[Collection(nameof(CommandSweepTests))]
 public sealed class LoginTests : IAsyncLifetime
 {
     private ServedNode served = null!;

@@ -5,7 +5,6 @@ using Lutra.Cli.Tests.BadInput;
 namespace Lutra.Cli.Tests;
 
 /// <summary>A restore with etcd's options, and the first start of <c>lutra etcd</c> after it.</summary>
-[Collection(nameof(CommandSweepTests))]
 public sealed class RestoredMemberTests : IAsyncLifetime
 {
     private const string List = "--initial-cluster=0=http://a:1,b=http://b:1,c=http://c:1";

@@ -5,7 +5,6 @@ using Lutra.Cli.Tests.BadInput;
 namespace Lutra.Cli.Tests;
 
 /// <summary>Commands against a node.</summary>
-[Collection(nameof(CommandSweepTests))]
 public sealed class ServedCommandTests : IAsyncLifetime
 {
     private ServedNode node = null!;

@@ -3,7 +3,6 @@ using Lutra.Server;
 
 namespace Lutra.Cli.Tests;
 
-[Collection(nameof(CommandSweepTests))]
 public sealed class StartAdviceTests : IDisposable
 {
     private readonly string directory = Directory.CreateTempSubdirectory("lutra-advice-").FullName;

@@ -6,7 +6,6 @@ using Lutra.Cli.Tests.BadInput;
 namespace Lutra.Cli.Tests;
 
 /// <summary>Nodes that are reached at other addresses than they advertise, as through published ports and port forwards.</summary>
-[Collection(nameof(CommandSweepTests))]
 public sealed class StatusTests : IAsyncLifetime
 {
     private readonly List<ServedNode> nodes = [];

@@ -13,7 +13,7 @@ public sealed class FuzzTests
     [MemberData(nameof(Targets))]
     public void F01_hostile_bytes_are_refused_quickly_with_a_declared_error_and_little_memory(string name)
     {
-        var hunt = new Hunt(FuzzTargets.Open(name), seed: 1);
+        var hunt = new Hunt(FuzzTargets.Open(name), Seeded.Seed());
         using var hang = new HangWatch(() => [hunt], Found);
         var finding = hunt.Run(0, FuzzTargets.CountFor(hunt.Target, Inputs));
         Assert.True(finding is null, finding is null ? "" : $"{finding.SaveTo(Found)}: {finding}");

@@ -12,12 +12,27 @@ internal sealed class Search(int roundsMax, double share = 1)
     /// <summary>How many rounds have ended.</summary>
     public int Done { get; private set; }
 
-    /// <summary>The numbers of the rounds, from 0.</summary>
-    public static IEnumerable<int> Rounds(int roundsMax, double share = 1)
+    /// <summary>The seed of each round. If a round fails, the test's output has the command that begins with that round.</summary>
+    /// <param name="first">The offset of the first seed from <see cref="Seeded.Base"/>.</param>
+    public static IEnumerable<int> Rounds(int roundsMax, int first = 0)
     {
-        var search = new Search(roundsMax, share);
-        for (var round = 0; search.ContinuesAfter(round); round++)
-            yield return round;
+        var search = new Search(roundsMax);
+        var repeatFrom = Seeded.Base;
+        try
+        {
+            for (var round = 0; search.ContinuesAfter(round); round++)
+            {
+                repeatFrom = Seeded.Base + round;
+                yield return repeatFrom + first;
+            }
+
+            // An assertion after the loop depends on all rounds.
+            repeatFrom = Seeded.Base;
+        }
+        finally
+        {
+            Seeded.WriteRepeatLine(repeatFrom);
+        }
     }
 
     /// <summary>The time counts from the first call.</summary>

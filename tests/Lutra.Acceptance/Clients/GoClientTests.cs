@@ -60,7 +60,7 @@ public sealed class GoClientTests(ITestOutputHelper output)
             await Task.Delay(random.Next(100, 1500));
         }
 
-        output.WriteLine($"LUTRA_FAULT_SEED={Amount.Seed}, {pauses} pauses");
+        output.WriteLine($"{pauses} pauses");
         await FinishAsync(go);
         Assert.Matches($@"{calls} calls, [1-9]\d* expired, 1 connection", go.Output);
     }

@@ -7,11 +7,8 @@ namespace Lutra.Acceptance.Faults;
 /// </summary>
 internal static class Amount
 {
-    /// <summary>
-    /// The seed of every random choice of a test, itself random unless LUTRA_FAULT_SEED sets it. Real processes do not repeat exactly, but
-    /// the choices do.
-    /// </summary>
-    public static int Seed { get; } = Of("LUTRA_FAULT_SEED", Random.Shared.Next(1_000_000));
+    /// <summary>The seed of every random choice of a test. Real processes do not repeat exactly, but the choices do.</summary>
+    public static int Seed => Seeded.Seed();
 
     public static int Of(string variable, int fallback) =>
         int.TryParse(Environment.GetEnvironmentVariable(variable), CultureInfo.InvariantCulture, out var wanted) ? wanted : fallback;

@@ -21,7 +21,8 @@ public sealed class DamageTests
         var names = FilesOf(cluster, 2).Select(path => Path.GetRelativePath(cluster.FolderOf(2), path)).ToArray();
         foreach (var name in names)
         {
-            foreach (var at in Search.Rounds(perFile, share: 1.0 / names.Length))
+            var search = new Search(perFile, share: 1.0 / names.Length);
+            for (var at = 0; search.ContinuesAfter(at); at++)
             {
                 // A node that ran since then may have deleted a file.
                 var path = Path.Combine(cluster.FolderOf(2), name);

@@ -10,7 +10,7 @@ public sealed class NoisyNeighboursTests
         if (LutraProcess.Program.Length > 1)
             Tools.NotRun("the memory limit is tested on the native binary, and LUTRA_PROGRAM does not name one");
         var seconds = Amount.Of("LUTRA_NOISY_SECONDS", Tier.Pick(30, 300));
-        var seed = Amount.Of("LUTRA_FAULT_SEED", Tier.Pick(1, Amount.Seed));
+        var seed = Amount.Seed;
 
         // The nodes keep their default request timeout.
         using var run = LutraProcess.Run(

@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using Lutra.Acceptance.Processes;
+using Lutra.Simulation.Runs;
 
 namespace Lutra.Acceptance.Gate;
 
@@ -182,13 +184,34 @@ public sealed partial class CheckScriptTests : IDisposable
         Assert.Equal(Durations, await File.ReadAllTextAsync(checkout.PathOf("artifacts/test-durations/tests")));
     }
 
-    [Theory]
-    [InlineData(0, 2)]
-    [InlineData(600, 45)]
-    public async Task The_simulator_gets_more_seeds_only_while_the_search_has_time(int seconds, int batches)
+    [Fact]
+    public async Task The_simulator_goes_through_all_areas_and_goes_on_while_the_search_has_time()
     {
-        Assert.Equal(0, (await checkout.RunAsync($"LUTRA_SEARCH_SECONDS={seconds}", "./check", "full", "simulation")).ExitCode);
-        Assert.Equal(batches, checkout.Calls.Distinct().Count());
+        Assert.Equal(0, (await checkout.RunAsync("./check", "full", "simulation")).ExitCode);
+        Assert.Equal(RandomScenario.AreaNames.ToArray(), ValuesOf("--area"));
+
+        FakeDotnet("--start [0-9][0-9][0-9][0-9] ", "exit 1");
+        Assert.Equal(1, (await checkout.RunAsync("LUTRA_SEARCH_SECONDS=600", "LUTRA_SEED=0", "./check", "full", "simulation")).ExitCode);
+        Assert.Equal(3, ValuesOf("--area").Count(area => area == "tables"));
+        Assert.Distinct(ValuesOf("--start"));
+    }
+
+    [Fact]
+    public async Task The_base_seed_is_fixed_in_the_check_tier_and_fresh_and_printed_in_the_full_tier()
+    {
+        FakeDotnet("^test", "echo \"tested with $LUTRA_SEED.\"");
+        Assert.Contains("tested with 0.", (await checkout.RunAsync("./check", "tests", "simulation")).Output, StringComparison.Ordinal);
+        Assert.Equal(["1", "1"], ValuesOf("--start"));
+        Assert.NotEqual(await SearchAsync(), await SearchAsync());
+
+        async Task<int> SearchAsync()
+        {
+            var (_, output) = await checkout.RunAsync("./check", "full", "tests-other", "simulation");
+            var seed = int.Parse(output.Split("LUTRA_SEED=")[1].Split('\n')[0], CultureInfo.InvariantCulture);
+            Assert.Contains($"tested with {seed}.", output, StringComparison.Ordinal);
+            Assert.Equal($"{seed + 1}", ValuesOf("--start")[0]);
+            return seed;
+        }
     }
 
     [Fact]
@@ -256,6 +279,10 @@ public sealed partial class CheckScriptTests : IDisposable
 
     private static IEnumerable<string> PatternsOf(string call) =>
         NamePattern().Matches(call[call.IndexOf('&', StringComparison.Ordinal)..]).Select(pattern => pattern.Groups[1].Value);
+
+    /// <summary>The value of the option in each call of the last run that has it.</summary>
+    private string[] ValuesOf(string option) =>
+        [.. checkout.Calls.SelectMany(call => call.Split(' ').SkipWhile(word => word != option).Skip(1).Take(1))];
 
     /// <summary>Every call succeeds with ten tests, except that those whose arguments match the expression run the script.</summary>
     private void FakeDotnet(string expression = "^$", string script = ":") => checkout.Fake("bin/dotnet", $"""

@@ -54,7 +54,9 @@ internal sealed class FakeCheckout : IDisposable
     {
         Write("tmp/calls", "");
         string[] isolated = ["env", "-i", "-C", folder.Path, $"PATH={PathOf("bin")}", $"TMPDIR={PathOf("tmp")}"];
-        return folder.Add(LutraProcess.Run([.. isolated, .. command]));
+
+        // A search would otherwise call the fakes until its time is spent.
+        return folder.Add(LutraProcess.Run([.. isolated, "LUTRA_SEARCH_SECONDS=0", .. command]));
     }
 
     /// <inheritdoc cref="Start"/>

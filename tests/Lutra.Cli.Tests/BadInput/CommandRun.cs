@@ -8,12 +8,10 @@ internal sealed record CommandRun(int Exit, string Output, string Errors)
     /// <summary>An exception that would end the program with a stack trace.</summary>
     public static async Task<CommandRun> OfAsync(string[] args)
     {
-        var (output, errors, input) = (Console.Out, Console.Error, Console.In);
-        using var written = new StringWriter();
-        using var complained = new StringWriter();
-        Console.SetOut(TextWriter.Synchronized(written));
-        Console.SetError(TextWriter.Synchronized(complained));
-        Console.SetIn(TextReader.Null);
+        // They stay open, because a thread that the command started may write after its end.
+        var written = new StringWriter();
+        var complained = new StringWriter();
+        CommandConsole.Redirect(written, complained);
         try
         {
             var exit = await Task.Run(() => CommandLine.RunAsync(args)).WaitAsync(Patience);
@@ -22,12 +20,6 @@ internal sealed record CommandRun(int Exit, string Output, string Errors)
         catch (Exception escaped)
         {
             throw new InvalidOperationException($"lutra {Show(args)}: {escaped}", escaped);
-        }
-        finally
-        {
-            Console.SetOut(output);
-            Console.SetError(errors);
-            Console.SetIn(input);
         }
     }
 

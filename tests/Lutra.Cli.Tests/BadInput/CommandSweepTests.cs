@@ -6,7 +6,8 @@ namespace Lutra.Cli.Tests.BadInput;
 
 /// <summary>
 /// Runs every command of the program with every mistake that its description suggests. The result must be exit code 2 and a message, never
-/// a stack trace. New commands are included automatically. Not parallel with other tests, because all use the console of the process.
+/// a stack trace. New commands are included automatically. Its collection runs alone, and is for all classes that
+/// change the directory or the variables of the process.
 /// </summary>
 [CollectionDefinition(nameof(CommandSweepTests), DisableParallelization = true)]
 [Collection(nameof(CommandSweepTests))]

@@ -6,7 +6,6 @@ namespace Lutra.Cli.Tests.BadInput;
 /// <summary>
 /// Commands that read files, with invalid ones: each gives an exit code and a message with the file's name, and changes nothing.
 /// </summary>
-[Collection(nameof(CommandSweepTests))]
 public sealed class FileSweepTests : IAsyncLifetime
 {
     private readonly string folder = Directory.CreateTempSubdirectory("lutra-cli-files-").FullName;

@@ -1,6 +1,5 @@
 namespace Lutra.Cli.Tests.BadInput;
 
-[Collection(nameof(CommandSweepTests))]
 public sealed class JobUsageTests
 {
     [Theory]

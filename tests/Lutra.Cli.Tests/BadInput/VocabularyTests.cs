@@ -7,7 +7,6 @@ using Lutra.Cli.Output;
 namespace Lutra.Cli.Tests.BadInput;
 
 /// <summary>What a user has learned from one command holds for its siblings, and a wrong guess leads to the right one.</summary>
-[Collection(nameof(CommandSweepTests))]
 public sealed class VocabularyTests
 {
     private static readonly string[] SharedNames =

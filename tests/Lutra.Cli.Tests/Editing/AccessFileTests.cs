@@ -2,7 +2,6 @@ using Lutra.Cli.Tests.BadInput;
 
 namespace Lutra.Cli.Tests.Editing;
 
-[Collection(nameof(CommandSweepTests))]
 public sealed class AccessFileTests : IAsyncLifetime
 {
     private const string Everything = """

@@ -7,7 +7,6 @@ using Lutra.Tls;
 namespace Lutra.Cli.Tests.Options;
 
 /// <summary>The server's certificate is its own CA, which the system does not trust, and it requires client certificates.</summary>
-[Collection(nameof(CommandSweepTests))]
 public sealed class TlsAdviceTests : IAsyncLifetime
 {
     private readonly string directory = Directory.CreateTempSubdirectory("lutra-tls-advice-").FullName;

@@ -1,12 +1,10 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Lutra.Cli.Client;
-using Lutra.Cli.Tests.BadInput;
 
 namespace Lutra.Cli.Tests.Revisions;
 
 /// <summary>A script damages 3,000 keys over and over, and the commands of docs/operating/revert.md get them back.</summary>
-[Collection(nameof(CommandSweepTests))]
 public sealed partial class AccidentTests
 {
     private const int Keys = 3000;

@@ -1,8 +1,5 @@
-using Lutra.Cli.Tests.BadInput;
-
 namespace Lutra.Cli.Tests.Revisions;
 
-[Collection(nameof(CommandSweepTests))]
 public sealed class MachineRevertTests : IAsyncLifetime
 {
     private const string Prefix = "app/sum/";

@@ -4,7 +4,6 @@ using Lutra.Node.Backup;
 
 namespace Lutra.Cli.Tests.Revisions;
 
-[Collection(nameof(CommandSweepTests))]
 public sealed class RevertCommandTests : IAsyncLifetime
 {
     private BackedUpNode node = null!;

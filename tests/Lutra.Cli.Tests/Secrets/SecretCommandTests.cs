@@ -6,7 +6,6 @@ using Lutra.Secrets;
 
 namespace Lutra.Cli.Tests.Secrets;
 
-[Collection(nameof(CommandSweepTests))]
 public sealed class SecretCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>
 {
     [Theory]

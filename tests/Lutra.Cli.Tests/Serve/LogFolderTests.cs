@@ -3,7 +3,6 @@ using Lutra.Hosting;
 
 namespace Lutra.Cli.Tests.Serve;
 
-[Collection(nameof(CommandSweepTests))]
 public sealed class LogFolderTests : IDisposable
 {
     private readonly string directory = Directory.CreateTempSubdirectory("lutra-log-dir-").FullName;

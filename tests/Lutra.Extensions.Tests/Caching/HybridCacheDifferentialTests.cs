@@ -14,7 +14,7 @@ public sealed class HybridCacheDifferentialTests
     public async Task Random_calls_give_the_results_of_Microsofts_cache()
     {
         await using var node = await LutraNode.StartInMemoryAsync();
-        for (var seed = 0; seed < Tier.Pick(3, 100); seed++)
+        foreach (var seed in Search.Rounds(Tier.Pick(3, 100)))
             Assert.Equal(await RunAsync(seed, store: null), await RunAsync(seed, node));
     }
 

@@ -35,7 +35,7 @@ public sealed partial class KnownPropertiesTests
         var document = Encoding.UTF8.GetBytes($$"""{"Shapes":[{{string.Join(',', Enumerable.Repeat("{\"kind\":2}", 50_000))}}]}""");
         var before = GC.GetAllocatedBytesForCurrentThread();
         Assert.Null(known.FindUnknown(document));
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, document.Length / 10);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, (document.Length / 10) + Allocations.SlackBytes);
     }
 
     private sealed record Hall(Dictionary<string, List<Seat>> Rows, Shape[] Shapes, Open Open, Hall? Annex);

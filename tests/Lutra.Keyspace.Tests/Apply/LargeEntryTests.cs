@@ -88,7 +88,7 @@ public sealed class LargeEntryTests
 
         var before = GC.GetAllocatedBytesForCurrentThread();
         var applied = store.Store.TryApply(entry, wantResult: true);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 900_000);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 900_000 + Allocations.SlackBytes);
 
         store.Store.Publish();
         using var view = store.Store.Pin();

@@ -8,10 +8,14 @@ public sealed class LeaseMemoryTests
     [Fact]
     public void The_set_grows_with_the_leases_and_not_with_their_keys()
     {
-        var (set, before) = (new LeaseSet(), GC.GetAllocatedBytesForCurrentThread());
-        for (var key = 0; key < 20 * Leases; key++)
-            set.Add((key * 7 % Leases) - 5);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 48 * Leases);
+        var set = new LeaseSet();
+        var allocated = Allocations.Of(() =>
+        {
+            set = new LeaseSet();
+            for (var key = 0; key < 20 * Leases; key++)
+                set.Add((key * 7 % Leases) - 5);
+        });
+        Assert.InRange(allocated, 0, 48 * Leases);
         for (var lease = 0; lease < Leases; lease++)
             Assert.Equal(lease - 5, set.RemoveMin());
         Assert.True(set.IsEmpty);
@@ -22,10 +26,14 @@ public sealed class LeaseMemoryTests
     {
         var granted = new LeaseChange(7, new GrantedLease(7, 5, 0));
         LeaseChange[] all = [granted, .. Enumerable.Range(1, Leases).Select(lease => new LeaseChange(lease, null)), granted, new(7, null, 1), new(7, null)];
-        var (changes, before) = (new LeaseChanges(), GC.GetAllocatedBytesForCurrentThread());
-        foreach (var change in all)
-            changes.Add(change);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 24 * Leases);
+        var changes = new LeaseChanges();
+        var allocated = Allocations.Of(() =>
+        {
+            changes = new LeaseChanges();
+            foreach (var change in all)
+                changes.Add(change);
+        });
+        Assert.InRange(allocated, 0, 24 * Leases);
         Assert.Equal(all, changes);
     }
 }

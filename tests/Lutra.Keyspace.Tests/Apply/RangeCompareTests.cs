@@ -26,7 +26,7 @@ public sealed class RangeCompareTests : IDisposable
     [Fact]
     public void Each_compare_has_the_result_that_it_has_alone()
     {
-        var random = new Random(1);
+        var random = new Random(Seeded.Seed());
         for (var round = 0; round < 30; round++)
         {
             TransactionOperation[] nested = [.. Enumerable.Range(0, random.Next(1, 100)).Select(_ => new TransactionOperation([Draw(), Draw()], [], []))];

@@ -122,9 +122,8 @@ public sealed class AuthFormatTests
 
     [Fact]
     public void Any_bytes_are_a_record_or_refused() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<byte[]>(), bytes =>
+        Prop.ForAll(Generators.Byte.Arrays(), bytes =>
         {
-            bytes ??= [];
             foreach (var read in new Action<byte[]>[] { each => AuthRecords.ReadUser("u", each), each => AuthRecords.ReadRole("r", each), each => AuthRecords.ReadSum(each) })
             {
                 try

@@ -1,5 +1,3 @@
-using FsCheck;
-using FsCheck.Fluent;
 using Lutra.Keyspace.Auth;
 using static Lutra.Keyspace.Tests.Auth.AuthFixture;
 
@@ -30,13 +28,12 @@ public sealed class KeyRightsTests
 
     [Fact]
     public void Range_coverage_agrees_with_a_check_of_every_key() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed =>
+        Seeded.ForAll(5000, random =>
         {
-            var random = new System.Random(seed);
             var ranges = Enumerable.Range(0, random.Next(6)).Select(_ => Draw(random)).Where(range => AuthRules.CheckPermission(new Permission(PermissionKind.Read, range)) is null).ToArray();
             var asked = Draw(random);
             Assert.Equal(NaivelyCovered(ranges, asked), KeyPermissions.Of(ranges).Cover(asked));
-        }).Check(Seeded.Cases(5000));
+        });
 
     // All keys between two bounds have the same permissions, so the first key of each interval is enough.
     private static bool NaivelyCovered(KeyRange[] ranges, KeyRange asked)
@@ -48,7 +45,7 @@ public sealed class KeyRightsTests
         return firsts.All(key => ranges.Any(range => range.Contains(key.Span)));
     }
 
-    private static KeyRange Draw(System.Random random)
+    private static KeyRange Draw(Random random)
     {
         var from = Keys[random.Next(Keys.Length)];
         return random.Next(3) switch

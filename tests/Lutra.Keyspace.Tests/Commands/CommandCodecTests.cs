@@ -1,5 +1,3 @@
-using FsCheck;
-using FsCheck.Fluent;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Tests.Model;
 using Lutra.Storage.Bytes;
@@ -78,9 +76,8 @@ public sealed class CommandCodecTests
 
     [Fact]
     public void Every_command_is_read_back_and_has_one_encoding() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed =>
+        Seeded.ForAll(2000, random =>
         {
-            var random = new Random(seed);
             var draw = new RandomCommands(random);
             var key = draw.IdempotencyKey();
             var full = new CommandEnvelope(
@@ -89,7 +86,7 @@ public sealed class CommandCodecTests
             var (decodedEnvelope, decoded) = CommandCodec.Decode(payload);
             Assert.Equal(full, decodedEnvelope);
             Assert.Equal(payload, CommandCodec.Encode(decodedEnvelope, decoded));
-        }).Check(Seeded.Cases(2000));
+        });
 
     [Fact]
     public void C03_the_proposal_is_read_and_the_time_is_stamped_without_decoding()
@@ -207,15 +204,14 @@ public sealed class CommandCodecTests
 
     [Fact]
     public void Random_bytes_behind_a_header_give_a_command_or_a_format_exception_and_no_great_allocation() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed =>
+        Seeded.ForAll(5000, random =>
         {
-            var random = new Random(seed);
             var payload = CommandCodec.Encode(envelope, new RandomCommands(random).Command());
             Array.Resize(ref payload, payload.Length + random.Next(40));
             for (var flips = random.Next(1, 6); flips > 0; flips--)
                 payload[random.Next(payload.Length)] = (byte)(random.Next(2) == 0 ? random.Next(256) : random.Next(6));
             AssertRefusedOrReadCheaply(payload);
-        }).Check(Seeded.Cases(5000));
+        });
 
     [Fact]
     public void Nested_lists_with_huge_counts_allocate_little()
@@ -231,12 +227,20 @@ public sealed class CommandCodecTests
         }
 
         payload.Raw(new byte[size - payload.Written.Length]);
-        AssertRefusedOrReadCheaply(payload.Written.ToArray(), allocationMax: 1024 * 1024);
+        var bytes = payload.Written.ToArray();
+        Assert.InRange(Allocations.OfOnePass(() => DecodeOrRefuse(bytes)), 0, 1024 * 1024);
     }
 
-    private static void AssertRefusedOrReadCheaply(byte[] payload, long? allocationMax = null)
+    // A compare or an operation takes some hundred bytes of memory, but may take only three when encoded.
+    private static void AssertRefusedOrReadCheaply(byte[] payload)
     {
-        var before = GC.GetAllocatedBytesForCurrentThread();
+        var ceiling = (64L * payload.Length) + 20_000;
+        Assert.InRange(Allocations.OfOnePass(() => DecodeOrRefuse(payload)), 0, ceiling + Allocations.SlackBytes);
+        Assert.InRange(Allocations.Of(() => DecodeOrRefuse(payload)), 0, ceiling);
+    }
+
+    private static void DecodeOrRefuse(byte[] payload)
+    {
         try
         {
             CommandCodec.Decode(payload);
@@ -244,10 +248,6 @@ public sealed class CommandCodecTests
         catch (FormatException)
         {
         }
-
-        // A compare or an operation takes some hundred bytes of memory, but may take only three when encoded.
-        var ceiling = allocationMax ?? (64L * payload.Length) + 20_000;
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, ceiling);
     }
 
     // Records compare memory by reference, so their encodings are compared.

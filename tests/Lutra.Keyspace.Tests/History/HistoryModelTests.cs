@@ -12,12 +12,13 @@ public sealed class HistoryModelTests
     private readonly List<Change> changes = [];
     private readonly List<SortedDictionary<string, string>> states = [new(StringComparer.Ordinal), new(StringComparer.Ordinal)];
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Pick(12, full: 2000))];
+    public static TheoryData<int> Rounds => [.. Enumerable.Range(1, Tier.Pick(12, full: 2000))];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Changes_differences_and_times_agree_with_what_happened(int seed)
+    [MemberData(nameof(Rounds))]
+    public void Changes_differences_and_times_agree_with_what_happened(int round)
     {
+        var seed = Seeded.Seed(round);
         var random = new Random(seed);
         using var fixture = HistoryReads.Stamping(seed % 2 == 0 ? KeyspaceFixture.Small : KeyspaceFixture.Spilling);
         for (var step = 0; step < 150; step++)

@@ -14,25 +14,13 @@ public sealed class ModelTests
     [InlineData(false)]
     [InlineData(true)]
     public void K05_every_answer_every_old_revision_and_every_restart_agrees_with_the_model(bool spills) =>
-        Prop.ForAll(Steps(), steps =>
+        Prop.ForAll(Gen.Choose(0, int.MaxValue - 1).Arrays(), steps =>
         {
             using var run = new ModelComparison(spills ? KeyspaceFixture.Spilling : KeyspaceFixture.Small);
             foreach (var step in steps)
                 run.Step(new Random(step));
             run.CompareEverything();
         }).Check(Seeded.Cases(150).WithEndSize(150));
-
-    private static Arbitrary<int[]> Steps() =>
-        Arb.From(Gen.Choose(0, int.MaxValue - 1).ArrayOf(), Shorter);
-
-    private static IEnumerable<int[]> Shorter(int[] steps)
-    {
-        for (var piece = steps.Length / 2; piece > 0; piece /= 2)
-        {
-            for (var from = 0; from + piece <= steps.Length; from += piece)
-                yield return [.. steps[..from], .. steps[(from + piece)..]];
-        }
-    }
 }
 
 /// <summary>One run: a keyspace, a second one that replays the same log in other batches, and the model.</summary>

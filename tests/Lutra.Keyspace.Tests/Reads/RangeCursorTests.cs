@@ -5,9 +5,10 @@ public sealed class RangeCursorTests
     [Fact]
     public void A_read_that_pauses_anywhere_gives_the_same_result_while_the_store_changes()
     {
-        var random = new Random(1);
+        var random = new Random(Seeded.Seed());
         using var fixture = new KeyspaceFixture(KeyspaceFixture.MergesAlways);
-        foreach (var round in Search.Rounds(Tier.Pick(150, 3000)))
+        var search = new Search(Tier.Pick(150, 3000));
+        for (var round = 0; search.ContinuesAfter(round); round++)
         {
             for (var change = 0; change < 10; change++)
                 Change();

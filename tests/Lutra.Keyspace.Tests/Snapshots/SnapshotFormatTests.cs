@@ -1,7 +1,5 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using FsCheck;
-using FsCheck.Fluent;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Raft;
 using Lutra.Storage.Files;
@@ -74,22 +72,23 @@ public sealed class SnapshotFormatTests
 
     /// <summary>Content with valid checksums that makes no sense must be refused too, with the only declared exception.</summary>
     [Fact]
-    public void Any_entry_is_read_or_refused() => Prop.ForAll<int>(seed =>
+    public void Any_entry_is_read_or_refused() => Seeded.ForApplicable(100, random =>
     {
         using var fixture = SnapshotFixture.Furnished();
-        var random = new System.Random(seed);
         var mutated = SnapshotFixture.ToBytes(new Mutation(Source(fixture), random));
         try
         {
             using var restored = SnapshotFixture.Restore(mutated);
             restored.All();
             restored.Hash();
+            return true;
         }
         catch (DiskException)
         {
             // A declared exception.
+            return false;
         }
-    }).Check(Seeded.Cases(100));
+    });
 
     [Theory]
     [InlineData("0101", 99UL)]
@@ -149,7 +148,7 @@ public sealed class SnapshotFormatTests
     }
 
     /// <summary>Another file with valid checksums, in which some entries are missing, duplicated or changed.</summary>
-    private sealed class Mutation(SnapshotSource source, System.Random random) : ISnapshotEntries
+    private sealed class Mutation(SnapshotSource source, Random random) : ISnapshotEntries
     {
         private byte[] key = [];
         private byte[] value = [];

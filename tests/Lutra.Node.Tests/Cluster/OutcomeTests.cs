@@ -14,8 +14,8 @@ public sealed class OutcomeTests
     public void C02_nothing_that_was_said_not_to_be_done_is_ever_seen()
     {
         var totals = new Totals();
-        for (var seed = 1ul; seed <= Tier.Pick(12ul, full: 200ul); seed++)
-            new Run(seed).ThroughFaults(TimeSpan.FromSeconds(15), totals);
+        foreach (var seed in Search.Rounds(Tier.Pick(12, full: 200), first: 1))
+            new Run((ulong)seed).ThroughFaults(TimeSpan.FromSeconds(15), totals);
 
         // The test needs each kind of outcome to prove anything.
         Assert.True(totals is { Done: > 1000, NotDone: > 100, Unknown: > 20, UnknownButDone: > 0, UnknownAndLost: > 0 }, totals.ToString());

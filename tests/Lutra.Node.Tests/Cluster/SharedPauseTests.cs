@@ -82,9 +82,9 @@ public sealed class SharedPauseTests
     [InlineData(3, 3)]
     public void Slow_disks_elect_a_leader_and_keep_it(int nodes, double syncSeconds)
     {
-        for (var seed = 1UL; seed <= Tier.Pick(3UL, full: 50UL); seed++)
+        foreach (var seed in Search.Rounds(Tier.Pick(3, full: 50), first: 1))
         {
-            var cluster = Started(seed, nodes);
+            var cluster = Started((ulong)seed, nodes);
             Assert.True(cluster.Converge(Long));
             foreach (var node in cluster.Nodes)
                 node.Disk.AddedLatency = TimeSpan.FromSeconds(syncSeconds);

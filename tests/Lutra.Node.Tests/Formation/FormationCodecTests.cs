@@ -68,7 +68,7 @@ public sealed class FormationCodecTests
     [Fact]
     public void Changed_bytes_are_refused_by_the_declared_exception_or_read_as_what_they_say()
     {
-        var random = new Random(1);
+        var random = new Random(Seeded.Seed());
         for (var round = 0; round < 50_000; round++)
         {
             var bytes = Bytes(Messages[round % Messages.Length]);
@@ -93,9 +93,7 @@ public sealed class FormationCodecTests
         foreach (var bytes in new[] { peerView, offer })
         {
             Assert.Throws<FormatException>(() => FormationCodec.Read(bytes));
-            var before = GC.GetAllocatedBytesForCurrentThread();
-            Assert.Throws<FormatException>(() => FormationCodec.Read(bytes));
-            Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 64 * 1024);
+            Assert.InRange(Allocations.Of(() => Assert.Throws<FormatException>(() => FormationCodec.Read(bytes))), 0, 64 * 1024);
         }
     }
 

@@ -15,7 +15,7 @@ public sealed class SalvageTests
 
     public SalvageTests() => Fill(cluster);
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 40)];
+    public static TheoryData<int> Rounds => [.. Enumerable.Range(1, 40)];
 
     private SimulatedNode Only => cluster.Nodes[0];
 
@@ -137,9 +137,10 @@ public sealed class SalvageTests
 
     [Theory]
     [FullTier]
-    [MemberData(nameof(Seeds))]
-    public void Each_salvaged_key_has_the_value_that_it_had_after_the_last_replayed_write(int seed)
+    [MemberData(nameof(Rounds))]
+    public void Each_salvaged_key_has_the_value_that_it_had_after_the_last_replayed_write(int round)
     {
+        var seed = Seeded.Seed(round);
         var random = new Random(seed);
         string[] names = ["k00", "k29", "k30", "k31", "k39", "k50", "new"];
         string Key() => names[random.Next(names.Length)];

@@ -1,5 +1,3 @@
-using FsCheck;
-using FsCheck.Fluent;
 using Lutra.Node.Watches;
 
 namespace Lutra.Node.Tests.Watches;
@@ -9,7 +7,7 @@ public sealed class WatcherIndexTests
 {
     [Fact]
     public void It_finds_whom_a_look_at_each_finds_while_watchers_come_and_go() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed => Compare(new Random(seed))).Check(Seeded.Cases(60));
+        Seeded.ForAll(60, Compare);
 
     private static void Compare(Random random)
     {

@@ -8,7 +8,7 @@ public sealed class ConflictSearchTests
 {
     [Fact]
     public void L08_the_search_ends_at_the_last_common_entry_within_one_question_a_term() =>
-        Prop.ForAll<byte[], byte[], byte[]>((shared, leaders, followers) =>
+        Prop.ForAll(Generators.Byte.Arrays(), Generators.Byte.Arrays(), Generators.Byte.Arrays(), (shared, leaders, followers) =>
         {
             var common = Grow([], shared, 0);
             // Each term has only one leader, so after the common part one log has even terms and the other odd ones.

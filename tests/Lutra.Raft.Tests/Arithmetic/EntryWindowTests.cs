@@ -7,7 +7,7 @@ public sealed class EntryWindowTests
 {
     [Fact]
     public void The_ring_behaves_as_a_list_does() =>
-        Prop.ForAll<(byte Kind, byte Amount)[]>(steps =>
+        Prop.ForAll(Generators.TwoBytes.Arrays(), steps =>
         {
             var window = new EntryWindow(new LogIndex(1));
             List<Entry> plain = [];

@@ -21,14 +21,14 @@ public sealed class InflightWindowTests
 
     [Fact]
     public void It_counts_what_lies_beyond_the_matched_index() =>
-        Prop.ForAll<(bool Frees, byte Amount)[]>(steps =>
+        Prop.ForAll(Generators.TwoBytes.Arrays(), steps =>
         {
             var window = new InflightWindow(10, 1000);
             List<(ulong Last, int Bytes)> plain = [];
             var last = 0UL;
-            foreach (var (frees, amount) in steps)
+            foreach (var (kind, amount) in steps)
             {
-                if (frees)
+                if (kind % 2 == 0)
                 {
                     plain.RemoveAll(one => one.Last <= amount);
                     window.FreeUpTo(new LogIndex(amount));

@@ -32,23 +32,24 @@ public sealed class MajorityTests
 
     [Fact]
     public void It_is_the_largest_number_that_more_than_half_have_reached() =>
-        Prop.ForAll<uint[]>(values =>
+        Prop.ForAll(Gen.OneOf(Gen.Choose(0, 5), Gen.Choose(0, int.MaxValue - 1)).Arrays(), values =>
         {
             var reached = Majority.Reached(values.Select(value => (ulong)value).ToArray());
             if (values.Length == 0)
                 return reached == 0;
             var candidates = values.Where(one => values.Count(value => value >= one) * 2 > values.Length);
-            return reached == candidates.Max();
+            return reached == (ulong)candidates.Max();
         }).Check(Seeded.Cases(100));
 
     [Fact]
     public void Two_majorities_of_the_same_voters_always_meet() =>
-        Prop.ForAll<byte>(voters => Majority.Of(voters) * 2 > voters).Check(Seeded.Cases(100));
+        Assert.All(Enumerable.Range(0, 256), voters => Assert.True(Majority.Of(voters) * 2 > voters));
 
     [Fact]
     public void A_vote_is_won_exactly_when_each_half_has_more_than_half_of_its_voters() =>
-        Prop.ForAll<byte, byte, byte>((incoming, outgoing, granted) =>
+        Prop.ForAll(Generators.ThreeBytes.ToArbitrary(), sets =>
         {
+            var (incoming, outgoing, granted) = sets;
             var members = Nodes(incoming | outgoing).Select(
                 node => new Member(new MemberId(node.Value), node, "", "", "", Role(node, incoming)));
             var tally = new VoteTally();

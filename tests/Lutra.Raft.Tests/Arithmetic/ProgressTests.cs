@@ -80,7 +80,7 @@ public sealed class ProgressTests
 
     [Fact]
     public void L09_whatever_answers_come_matched_never_falls_and_next_stays_above_it() =>
-        Prop.ForAll<(byte Kind, byte Index, byte Other)[]>(steps =>
+        Prop.ForAll(Generators.ThreeBytes.Arrays(), steps =>
         {
             var progress = At(next: 20);
             var matched = LogIndex.Zero;

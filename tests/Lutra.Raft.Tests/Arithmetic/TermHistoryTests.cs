@@ -8,7 +8,7 @@ public sealed class TermHistoryTests
 {
     [Fact]
     public void It_answers_as_a_plain_list_of_terms_does_through_appends_truncations_and_cuts() =>
-        Prop.ForAll<(byte Kind, byte Amount)[]>(steps =>
+        Prop.ForAll(Generators.TwoBytes.Arrays(), steps =>
         {
             var start = new LogPosition(new LogIndex(10), new Term(2));
             var history = new TermHistory(start);

@@ -2,27 +2,20 @@ using System.Globalization;
 
 namespace Lutra.Raft.Tests.RandomWorlds;
 
-/// <summary>Many small runs with faults. <c>LUTRA_RAFT_SEEDS=5000</c> makes more of them, <c>LUTRA_RAFT_SEED=17</c> only one.</summary>
+/// <summary>Many small runs with faults. <c>LUTRA_RAFT_SEEDS=5000</c> makes more of them.</summary>
 public sealed class RandomTests
 {
     [Fact]
     public void Any_world_is_safe_and_recovers()
     {
-        var only = Number("LUTRA_RAFT_SEED");
-        var count = only is null ? Number("LUTRA_RAFT_SEEDS") ?? Tier.Pick(100, full: 3000) : 1;
+        var count = 0;
         var committed = 0;
-        for (var seed = only ?? 0; seed < (only ?? 0) + count; seed++)
+        foreach (var seed in Search.Rounds(Number("LUTRA_RAFT_SEEDS") ?? Tier.Pick(100, full: 3000)))
         {
-            try
-            {
-                var run = new RandomRun(seed);
-                run.Play();
-                committed += run.Committed;
-            }
-            catch (Exception broken)
-            {
-                Assert.Fail($"Repeat with: LUTRA_RAFT_SEED={seed} dotnet test tests/Lutra.Raft.Tests --filter Any_world\n{broken}");
-            }
+            var run = new RandomRun(seed);
+            run.Play();
+            committed += run.Committed;
+            count++;
         }
 
         // A run that commits nothing would prove nothing.

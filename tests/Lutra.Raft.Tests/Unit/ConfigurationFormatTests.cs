@@ -1,6 +1,3 @@
-using FsCheck;
-using FsCheck.Fluent;
-
 namespace Lutra.Raft.Tests.Unit;
 
 public sealed class ConfigurationFormatTests
@@ -63,12 +60,18 @@ public sealed class ConfigurationFormatTests
 
     [Fact]
     public void Random_bytes_are_refused_or_read_to_what_writes_the_same_bytes() =>
-        Prop.ForAll<byte[]>(bytes =>
+        Seeded.ForApplicable(2000, random =>
         {
-            byte[] source = [2, .. bytes];
-            if (Configuration.TryDecode(source, out var configuration, out _))
-                Assert.Equal(source, configuration.Encode());
-        }).Check(Seeded.Cases(100));
+            // Bytes that are all random are never accepted, so a random stretch replaces a part of a valid configuration.
+            var source = Convert.FromHexString(Vector);
+            var start = random.Next(1, source.Length);
+            var length = random.Next(1, random.Next(2) == 0 ? 8 : source.Length);
+            random.NextBytes(source.AsSpan(start, Math.Min(length, source.Length - start)));
+            if (!Configuration.TryDecode(source, out var configuration, out _))
+                return false;
+            Assert.Equal(source, configuration.Encode());
+            return true;
+        });
 
     [Fact]
     public void A_flipped_bit_is_refused_or_read_to_what_writes_the_same_bytes()

@@ -84,7 +84,7 @@ public sealed class RestSweepTests : IDisposable
     public async Task Random_requests_never_cause_an_internal_error()
     {
         await using var node = await StartedAsync();
-        var random = new Random(20261121);
+        var random = new Random(Seeded.Seed());
         var operations = ApiDocument.Own.Operations.Where(one => one.Path is not "/watch" && !one.Path.StartsWith("/raft/", StringComparison.Ordinal))
             .SelectMany(one => RequestCorruption.All(new Askable(one.Path, one.Verb, one.Operation)).Where(request => request.Body.Length < 100_000 && request.Target.Length < 10_000)).ToArray();
         string[] verbs = ["GET", "PUT", "POST", "DELETE", "HEAD", "PATCH"];

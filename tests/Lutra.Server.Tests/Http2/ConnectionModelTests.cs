@@ -18,7 +18,7 @@ public sealed class ConnectionModelTests : IAsyncLifetime
     private RawHttp2 connection = null!;
     private ModelClient client = null!;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Pick(3, full: 200))];
+    public static TheoryData<int> Rounds => [.. Enumerable.Range(1, Tier.Pick(3, full: 200))];
 
     private ClientAccounts Accounts => node.Clients;
 
@@ -42,9 +42,10 @@ public sealed class ConnectionModelTests : IAsyncLifetime
     }
 
     [Theory]
-    [MemberData(nameof(Seeds))]
-    public async Task Random_interleavings_leave_nothing_behind(int seed)
+    [MemberData(nameof(Rounds))]
+    public async Task Random_interleavings_leave_nothing_behind(int round)
     {
+        var seed = Seeded.Seed(round);
         var random = new Random(seed);
         List<(ModelClient.Exchange Exchange, string Outcome, int BytesMin)> expected = [OpenAny(random)];
         for (var step = 0; step < 3000; step++)

@@ -44,10 +44,11 @@ public sealed class MetricsTextTests
     {
         var histogram = new DurationHistogram(TimeProvider.System);
         histogram.Stop(histogram.Start());
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var at = 0; at < 1000; at++)
-            histogram.Stop(histogram.Start());
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Equal(0, Allocations.Of(() =>
+        {
+            for (var at = 0; at < 500; at++)
+                histogram.Stop(histogram.Start());
+        }));
 
         Parallel.For(0, 8, _ =>
         {

@@ -9,7 +9,7 @@ internal static class Operations
     private static readonly Gen<byte[]> Bytes = Gen.OneOf(
         Gen.Elements("a", "a/b", "a//b", "../x", "grün", "a%2Fb", "a?b#c", " ", "\"\\\n\u0001", "🦦").Select(System.Text.Encoding.UTF8.GetBytes),
         Gen.Elements(new byte[] { 0 }, new byte[] { 0xff }, new byte[] { 0xff, 0 }, new byte[] { 0xc3 }),
-        ArbMap.Default.GeneratorFor<byte[]>().Where(bytes => bytes is { Length: > 0 }));
+        Generators.Byte.ArrayOf().Where(bytes => bytes is { Length: > 0 }));
 
     private static readonly Gen<KeyRange> Ranges = Gen.OneOf(
         Bytes.Select(key => KeyRange.Single(key)),

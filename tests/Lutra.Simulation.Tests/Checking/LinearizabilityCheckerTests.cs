@@ -1,5 +1,3 @@
-using FsCheck;
-using FsCheck.Fluent;
 using Lutra.Simulation.Checking;
 using History = System.Collections.Generic.List<Lutra.Simulation.Checking.TimedOperation<Lutra.Simulation.Checking.RegisterOperation>>;
 
@@ -60,11 +58,11 @@ public sealed class LinearizabilityCheckerTests
 
     [Fact]
     public void Short_histories_are_judged_as_a_look_at_all_orders_judges_them() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed =>
+        Seeded.ForAll(2000, random =>
         {
-            var history = Any(new Random(seed));
+            var history = Any(random);
             Assert.Equal(ByAllOrders(history), Check(history).Kind == VerdictKind.Linearizable);
-        }).Check(Seeded.Cases(2000));
+        });
 
     [Fact]
     public void What_nobody_knows_may_have_happened_late_or_never()

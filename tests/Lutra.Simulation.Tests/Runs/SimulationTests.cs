@@ -5,13 +5,13 @@ namespace Lutra.Simulation.Tests.Runs;
 /// <summary>Whole nodes on one thread with every fault.</summary>
 public sealed class SimulationTests
 {
-    public static TheoryData<ulong> Seeds => [.. Enumerable.Range(1, Tier.Pick(4, full: 30)).Select(seed => (ulong)seed)];
+    public static TheoryData<int> Rounds => [.. Enumerable.Range(1, Tier.Pick(4, full: 30))];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
-    public void What_was_promised_holds_and_the_cluster_heals(ulong seed)
+    [MemberData(nameof(Rounds))]
+    public void What_was_promised_holds_and_the_cluster_heals(int round)
     {
-        var report = SimulationRun.Run(seed, TimeSpan.FromSeconds(15));
+        var report = SimulationRun.Run((ulong)Seeded.Seed(round), TimeSpan.FromSeconds(15));
         Assert.True(report.Violation is null, $"{report.Scenario.ReproLine}: {report.Violation}");
     }
 

@@ -21,9 +21,11 @@ public sealed class WorkloadTests
     [CheckTier]
     public void More_writes_than_a_node_takes_make_no_election_and_all_end()
     {
-        for (ulong seed = 1; seed <= Tier.Pick(1ul, full: 5ul); seed++)
+        foreach (var seed in Search.Rounds(Tier.Pick(1, full: 5), first: 1))
         {
-            var report = SimulationRun.Run(RandomScenario.Draw(seed, TimeSpan.FromSeconds(30)) with { Voters = 3, Clients = 3, Faults = [], Workloads = ["overload", "counting"], BareMajority = false });
+            var drawn = RandomScenario.Draw((ulong)seed, TimeSpan.FromSeconds(30));
+            var report = SimulationRun.Run(
+                drawn with { Voters = 3, Clients = 3, Faults = [], Workloads = ["overload", "counting"], BareMajority = false });
             Assert.True(report.Violation is null, $"{report.Scenario.ReproLine}: {report.Violation}");
             var healedAt = report.Timeline.First(entry => entry.Text.StartsWith("healed", StringComparison.Ordinal)).At;
             var transfers = report.LogLines.Count(line => line.At < healedAt && line.Text.EndsWith("which has a higher leader priority.", StringComparison.Ordinal));

@@ -1,6 +1,4 @@
 using System.Buffers.Binary;
-using FsCheck;
-using FsCheck.Fluent;
 using Lutra.Storage.Files;
 
 namespace Lutra.Storage.Tests.Bolt;
@@ -26,9 +24,8 @@ public sealed class BoltFormatTests
     }
 
     [Fact]
-    public void Records_of_every_size_are_read_back() => Prop.ForAll<int>(seed =>
+    public void Records_of_every_size_are_read_back() => Seeded.ForAll(100, random =>
     {
-        var random = new System.Random(seed);
         var items = Items(random, random.Next(3) == 0 ? random.Next(4) : random.Next(3000), random.Next(3) == 0 ? 20_000 : 300);
         var (read, pagesRead) = BoltFixture.Read(BoltFixture.File(items));
         Assert.Equal(items.Count, read.Count);
@@ -36,7 +33,7 @@ public sealed class BoltFormatTests
 
         // Each page except the first two belongs to exactly one tree.
         Assert.Equal((ulong)(BoltFixture.File(items).Length / 4096) - 2, pagesRead);
-    }).Check(Seeded.Cases(100));
+    });
 
     [Fact]
     public void Every_branch_page_has_at_least_two_children()
@@ -106,9 +103,8 @@ public sealed class BoltFormatTests
     }
 
     [Fact]
-    public void Any_file_is_read_or_refused() => Prop.ForAll<int>(seed =>
+    public void Any_file_is_read_or_refused() => Seeded.ForAll(100, random =>
     {
-        var random = new System.Random(seed);
         var bytes = BoltFixture.File(Items(random, random.Next(400), 300));
         for (var damages = random.Next(1, 6); damages > 0; damages--)
         {
@@ -129,7 +125,7 @@ public sealed class BoltFormatTests
         {
             // A bucket that became a plain value, which only readers of buckets notice.
         }
-    }).Check(Seeded.Cases(100));
+    });
 
     private static byte[] Deep() => BoltFixture.File([.. Enumerable.Range(0, 500).Select(number => (BigEndian(number), new byte[90]))]);
 
@@ -143,7 +139,7 @@ public sealed class BoltFormatTests
         return bytes;
     }
 
-    private static List<(byte[] Key, byte[] Value)> Items(System.Random random, int count, int valueBytesMax)
+    private static List<(byte[] Key, byte[] Value)> Items(Random random, int count, int valueBytesMax)
     {
         var keys = new SortedSet<string>(StringComparer.Ordinal);
         for (var number = 0; number < count; number++)
@@ -151,7 +147,7 @@ public sealed class BoltFormatTests
         return [.. keys.Select(key => (System.Text.Encoding.ASCII.GetBytes(key), Bytes(random, random.Next(random.Next(20) == 0 ? valueBytesMax : 100))))];
     }
 
-    private static byte[] Bytes(System.Random random, int count)
+    private static byte[] Bytes(Random random, int count)
     {
         var bytes = new byte[count];
         random.NextBytes(bytes);

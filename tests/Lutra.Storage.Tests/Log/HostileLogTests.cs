@@ -15,7 +15,7 @@ public sealed class HostileLogTests
         node.AppendAndRun(2, 40, 30);
         var saved = node.Disk.Save();
         var paths = node.Disk.Paths;
-        var random = new Random(1);
+        var random = new Random(Seeded.Seed());
         for (var round = 0; round < 1500; round++)
         {
             node.Disk.Restore(saved);

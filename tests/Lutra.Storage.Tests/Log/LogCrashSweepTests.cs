@@ -69,7 +69,7 @@ public sealed class LogCrashSweepTests
     [Fact]
     public void S02_a_power_cut_at_every_operation_of_creating_leaves_a_log_or_none()
     {
-        for (var seed = 0; seed < 20; seed++)
+        foreach (var seed in Search.Rounds(20))
         {
             for (var at = 1; ; at++)
             {
@@ -90,7 +90,7 @@ public sealed class LogCrashSweepTests
     [Fact]
     public void A_power_cut_at_every_operation_of_recovery_loses_nothing_acknowledged()
     {
-        for (var seed = 0; seed < 10; seed++)
+        foreach (var seed in Search.Rounds(10))
         {
             for (var at = 1; ; at++)
             {
@@ -114,7 +114,7 @@ public sealed class LogCrashSweepTests
     private static void Sweep(string procedure, bool withPowerCut)
     {
         var seeds = withPowerCut ? 6 : 1;
-        for (var seed = 0; seed < seeds; seed++)
+        foreach (var seed in Search.Rounds(seeds))
         {
             for (var at = 1; ; at++)
             {

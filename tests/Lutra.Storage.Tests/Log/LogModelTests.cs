@@ -8,12 +8,12 @@ public sealed class LogModelTests
     /// <summary>Each number is a command and its argument.</summary>
     [Fact]
     public void The_log_agrees_with_a_list_over_random_commands_and_crashes() =>
-        Prop.ForAll(ArbMap.Default.GeneratorFor<ushort>().ArrayOf(60).ToArbitrary(), commands => Execute(commands))
+        Prop.ForAll(Gen.Choose(0, ushort.MaxValue).ArrayOf(60).ToArbitrary(), commands => Execute(commands))
             .Check(Seeded.Cases(150));
 
-    private static void Execute(ushort[] commands)
+    private static void Execute(int[] commands)
     {
-        var node = new LogFixture((ulong)commands.Length + commands.FirstOrDefault());
+        var node = new LogFixture((ulong)commands[0]);
         node.Open();
         ulong term = 1;
         foreach (var command in commands)

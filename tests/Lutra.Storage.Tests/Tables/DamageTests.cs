@@ -182,7 +182,7 @@ public sealed class DamageTests
     {
         using var fixture = WithOneTable();
         var good = fixture.Disk.ReadAll(fixture.TablePaths[0]);
-        var random = new Random(2);
+        var random = new Random(Seeded.Seed(2));
         var refused = 0;
         for (var i = 0; i < 800; i++)
         {

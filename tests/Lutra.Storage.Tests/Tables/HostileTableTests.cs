@@ -18,9 +18,7 @@ public sealed class HostileTableTests
     {
         var table = Forge(newest, older);
         Verify(table);
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        Verify(table);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 1, 128 * 1024);
+        Assert.InRange(Allocations.Of(() => Verify(table)), 1, 128 * 1024);
     }
 
     [Fact]

@@ -1,6 +1,4 @@
 using System.Buffers.Binary;
-using FsCheck;
-using FsCheck.Fluent;
 using Lutra.Raft;
 using Lutra.Storage.Tables;
 
@@ -14,9 +12,8 @@ public sealed class MemtableTests
 
     [Fact]
     public void Views_show_what_a_sorted_map_held_when_they_were_pinned() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed =>
+        Seeded.ForAll(Tier.Pick(15, full: 400), random =>
         {
-            var random = new Random(seed);
             using var store = OpenEmpty();
             var model = new ModelState();
             var published = model.Copy();
@@ -57,7 +54,7 @@ public sealed class MemtableTests
                 state.AssertShownBy(view, random);
                 view.Dispose();
             }
-        }).Check(Seeded.Cases(Tier.Pick(15, full: 400)));
+        });
 
     [Fact]
     public void Key_cursors_skip_old_versions_and_puts_that_the_view_does_not_see()

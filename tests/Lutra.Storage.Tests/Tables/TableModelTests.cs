@@ -1,5 +1,3 @@
-using FsCheck;
-using FsCheck.Fluent;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Storage.Tests.Tables;
@@ -10,11 +8,11 @@ public sealed class TableModelTests
     [InlineData(false)]
     [InlineData(true)]
     public void The_store_is_a_sorted_map_through_flushes_merges_kills_and_power_cuts(bool withBlobs) =>
-        Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed =>
+        Seeded.ForAll(Tier.Pick(15, full: 400), random =>
         {
-            var random = new Random(seed);
             var options = OptionsOf(withBlobs, random);
-            using var fixture = new TableFixture((ulong)seed, options);
+            var plainFormat = random.Next(2) == 0 ? TableFormat.Version3 : TableFormat.Version2;
+            using var fixture = new TableFixture((ulong)random.Next(), options);
             fixture.Open();
             List<TableView> views = [];
             for (var step = 0; step < 80; step++)
@@ -46,7 +44,7 @@ public sealed class TableModelTests
                             fixture.Scheduler.RunOne();
                         break;
                     default:
-                        var raised = withBlobs ? TableFormat.Version4 : seed % 2 == 0 ? TableFormat.Version3 : TableFormat.Version2;
+                        var raised = withBlobs ? TableFormat.Version4 : plainFormat;
                         fixture.Store.Format = step > 20 ? raised : TableFormat.Version2;
                         fixture.Batch(random, puts: random.Next(12), valueBytesMax: random.Next(8) == 0 ? 3 * Block.SharedBytesMax : 60);
                         break;
@@ -65,17 +63,16 @@ public sealed class TableModelTests
             Assert.True(options != TableFixture.Small || fixture.TablePaths.Count <= options.TablesMax);
             Assert.Empty(fixture.Failures);
             Assert.Null(fixture.Crash);
-        }).Check(Seeded.Cases(Tier.Pick(15, full: 400)));
+        });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_merge_drops_what_its_rule_drops_and_readings_above_the_floor_do_not_notice(bool withBlobs) =>
-        Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed =>
+        Seeded.ForAll(Tier.Pick(15, full: 400), random =>
         {
-            var random = new Random(seed);
             var rule = new DropBelowFloorRule();
-            using var fixture = new TableFixture((ulong)seed, OptionsOf(withBlobs, random), rule);
+            using var fixture = new TableFixture((ulong)random.Next(), OptionsOf(withBlobs, random), rule);
             fixture.Open();
             for (var batch = 0; batch < 60; batch++)
             {
@@ -96,16 +93,15 @@ public sealed class TableModelTests
                 Assert.Equal(expected, found);
             }
             Assert.True(rule.Dropped > 0);
-        }).Check(Seeded.Cases(Tier.Pick(15, full: 400)));
+        });
 
     [Fact]
     public void Every_reference_has_its_blob_through_sweeps_interrupted_merges_and_power_cuts() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed =>
+        Seeded.ForAll(Tier.Pick(10, full: 400), random =>
         {
-            var random = new Random(seed);
             var rule = new DropBelowFloorRule();
             var options = TableFixture.WithBlobs with { TableBytes = random.Next(100, 3_000), StepBytes = random.Next(100, 10_000) };
-            using var fixture = new TableFixture((ulong)seed, options, rule);
+            using var fixture = new TableFixture((ulong)random.Next(), options, rule);
             fixture.Open();
             for (var step = 0; step < 100; step++)
             {
@@ -131,7 +127,7 @@ public sealed class TableModelTests
             fixture.Settle();
             Assert.Empty(fixture.Failures);
             Assert.Null(fixture.Crash);
-        }).Check(Seeded.Cases(Tier.Pick(10, full: 400)));
+        });
 
     private static TableOptions OptionsOf(bool withBlobs, Random random) =>
         withBlobs ? TableFixture.WithBlobs : random.Next(2) == 0 ? TableFixture.Small : TableFixture.SmallTables;

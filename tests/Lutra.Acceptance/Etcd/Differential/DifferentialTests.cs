@@ -6,8 +6,7 @@ namespace Lutra.Acceptance.Etcd.Differential;
 
 /// <summary>
 /// Sends the same requests, valid and invalid, to etcd and to Lutra. The responses must be equal except for ids, times and what <see
-/// cref="VersionDifferences"/> lists. Each sequence depends only on its seed. LUTRA_DIFFERENTIAL_REQUESTS sets the number of requests,
-/// LUTRA_DIFFERENTIAL_SEED the first seed.
+/// cref="VersionDifferences"/> lists. Each sequence depends only on its seed. LUTRA_DIFFERENTIAL_REQUESTS sets the number of requests.
 /// </summary>
 public sealed class DifferentialTests : IAsyncLifetime
 {
@@ -33,7 +32,7 @@ public sealed class DifferentialTests : IAsyncLifetime
             Tools.NotRun("the etcd on the PATH is not 3.4, and VersionDifferences knows no other");
         using var pair = new StorePair(etcd.Endpoints[0], lutra.Endpoints[0]);
         var search = new Search(Amount.Of("LUTRA_DIFFERENTIAL_REQUESTS", Tier.Pick(5000, full: 100_000)));
-        var seed = Amount.Of("LUTRA_DIFFERENTIAL_SEED", 1);
+        var seed = Seeded.Seed();
         var reports = new List<string>();
         for (; search.ContinuesAfter(pair.Asked) && reports.Count < ReportsMax; seed++)
         {
@@ -52,7 +51,8 @@ public sealed class DifferentialTests : IAsyncLifetime
         foreach (var step in smallest)
             text.Append(CutAt($"    {step}", 2000)).Append('\n');
         return text.Append($"  etcd:\n        {disagreement.Theirs}\n  Lutra:\n        {disagreement.Ours}\n")
-            .Append($"Again: LUTRA_DIFFERENTIAL_SEED={seed} LUTRA_DIFFERENTIAL_REQUESTS=1 dotnet test tests/Lutra.Acceptance --filter FullyQualifiedName~Differential")
+            .Append($"Again: LUTRA_SEED={seed - 1} LUTRA_DIFFERENTIAL_REQUESTS=1 ")
+            .Append("dotnet test tests/Lutra.Acceptance --filter FullyQualifiedName~Differential")
             .ToString();
     }
 

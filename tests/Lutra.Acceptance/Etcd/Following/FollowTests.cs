@@ -322,8 +322,7 @@ public sealed class FollowTests
     [FullTier]
     public async Task Random_writes_with_kills_on_both_sides_end_in_equal_hashes()
     {
-        var seed = Tier.Pick(1, full: Random.Shared.Next(1000));
-        TestContext.Current.TestOutputHelper?.WriteLine($"Seed {seed}");
+        var seed = Seeded.Seed();
         var random = new Random(seed);
         await using var etcd = await RealEtcd.StartAsync(members: 3);
         await using var lutra = new LutraStore(3, $"--follow={etcd.Endpoints}", "--follow-compare-interval=2s");

@@ -15,7 +15,7 @@ public sealed class OptionDifferentialTests : IDisposable
     private readonly EtcdSite site = new();
     private readonly HttpClient anonymous = EtcdSite.CreateClient(new TlsFiles(null, null, null));
 
-    public static TheoryData<int> Seeds()
+    public static TheoryData<int> Rounds()
     {
         var range = (Environment.GetEnvironmentVariable("LUTRA_OPTION_SEEDS") ?? Tier.Pick("20-22", full: "1-120")).Split('-');
         var (first, last) = (int.Parse(range[0], CultureInfo.InvariantCulture), int.Parse(range[^1], CultureInfo.InvariantCulture));
@@ -29,9 +29,10 @@ public sealed class OptionDifferentialTests : IDisposable
     }
 
     [Theory]
-    [MemberData(nameof(Seeds))]
-    public async Task Options_mean_the_same_as_in_etcd(int seed)
+    [MemberData(nameof(Rounds))]
+    public async Task Options_mean_the_same_as_in_etcd(int round)
     {
+        var seed = Seeded.Seed(round);
         var draw = new OptionDraw(seed);
         foreach (var options in new[] { draw.First, draw.Restart })
         {

@@ -1,6 +1,4 @@
 using System.Security.Cryptography;
-using FsCheck;
-using FsCheck.Fluent;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Snapshots.Etcd;
@@ -13,9 +11,9 @@ namespace Lutra.Keyspace.Tests.Snapshots.Etcd;
 public sealed class EtcdReadTests
 {
     [Fact]
-    public void A_store_is_the_same_after_its_way_through_a_file_of_etcds() => Prop.ForAll<int>(seed =>
+    public void A_store_is_the_same_after_its_way_through_a_file_of_etcds() => Seeded.ForAll(100, random =>
     {
-        using var fixture = Drawn(seed, 200);
+        using var fixture = Drawn(random.Next(), 200);
         using var restored = EtcdFixture.Restore(EtcdFixture.Save(fixture));
         AssertSame(fixture, restored);
         Assert.Equal(fixture.Store.CompactRevision, restored.Store.CompactRevision);
@@ -34,19 +32,19 @@ public sealed class EtcdReadTests
         fixture.Put("next");
         restored.Put("next");
         AssertSame(fixture, restored);
-    }).Check(Seeded.Cases(100));
+    });
 
     [Fact]
-    public void S10_after_a_jump_no_revision_of_the_old_store_can_be_read_or_comes_again() => Prop.ForAll<int>(seed =>
+    public void S10_after_a_jump_no_revision_of_the_old_store_can_be_read_or_comes_again() => Seeded.ForAll(100, random =>
     {
-        using var fixture = Drawn(seed, 100);
+        using var fixture = Drawn(random.Next(), 100);
         using var restored = EtcdFixture.Restore(EtcdFixture.Save(fixture), jump: 1000);
         Assert.Equal(fixture.All(), restored.All());
         Assert.Equal(fixture.Store.Revision.Value + 1000, restored.Store.Revision.Value);
         Assert.Equal(restored.Store.Revision, restored.Store.CompactRevision);
         Assert.Throws<LutraException>(() => restored.All(fixture.Store.Revision.Value));
         Assert.Equal(restored.Store.Revision.Value + 1, restored.Put("next").Revision.Value);
-    }).Check(Seeded.Cases(100));
+    });
 
     [Fact]
     public void Users_and_roles_come_with_their_hashes_and_rights()
@@ -88,14 +86,14 @@ public sealed class EtcdReadTests
     }
 
     [Fact]
-    public void Keys_are_counted_though_a_file_holds_versions() => Prop.ForAll<int>(seed =>
+    public void Keys_are_counted_though_a_file_holds_versions() => Seeded.ForAll(100, random =>
     {
-        using var fixture = Drawn(seed, 60);
+        using var fixture = Drawn(random.Next(), 60);
         var saved = EtcdFixture.Save(fixture);
         using var file = EtcdFixture.OnDisk(saved);
         var contents = EtcdFixture.Check(saved);
         Assert.Equal((fixture.Store.Counts.Keys, fixture.Store.Counts.Leases, fixture.Store.Revision), (EtcdKeyCount.Of(file, contents, _ => { }), contents.Leases, contents.Revision));
-    }).Check(Seeded.Cases(100));
+    });
 
     [Fact]
     public void Every_damaged_byte_is_found()
@@ -150,11 +148,10 @@ public sealed class EtcdReadTests
     /// Files with valid hashes and valid pages that are not a history of keys must be refused too, with the declared exceptions.
     /// </summary>
     [Fact]
-    public void Any_record_is_restored_or_refused() => Prop.ForAll<int>(seed =>
+    public void Any_record_is_restored_or_refused() => Seeded.ForApplicable(100, random =>
     {
-        using var fixture = Drawn(seed, 30);
+        using var fixture = Drawn(random.Next(), 30);
         var saved = EtcdFixture.Save(fixture);
-        var random = new System.Random(seed);
         for (var damages = random.Next(1, 4); damages > 0; damages--)
             saved[8192 + random.Next(saved.Length - 8192 - 32)] = (byte)random.Next(256);
         SHA256.HashData(saved.AsSpan(..^32), saved.AsSpan(^32..));
@@ -163,12 +160,14 @@ public sealed class EtcdReadTests
             using var restored = EtcdFixture.Restore(saved);
             restored.All();
             restored.Hash();
+            return true;
         }
         catch (Exception refused) when (refused is DiskException or LutraException)
         {
             // A declared exception.
+            return false;
         }
-    }).Check(Seeded.Cases(100));
+    });
 
     [Theory]
     [InlineData(true)]
@@ -186,7 +185,7 @@ public sealed class EtcdReadTests
     private static KeyspaceFixture Drawn(int seed, int commands)
     {
         var fixture = new KeyspaceFixture(KeyspaceFixture.Small, (ulong)(uint)seed) { Compresses = true };
-        var draw = new RandomCommands(new System.Random(seed));
+        var draw = new RandomCommands(new Random(seed));
         for (var number = 0; number < commands; number++)
         {
             var key = draw.IdempotencyKey();

@@ -1,5 +1,3 @@
-using FsCheck;
-using FsCheck.Fluent;
 using Lutra.Keyspace;
 using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
@@ -13,21 +11,21 @@ namespace Lutra.Node.Tests.Peers.Frames;
 public sealed class FrameCodecTests
 {
     [Fact]
-    public void Every_frame_survives_the_wire() => Prop.ForAll<int>(seed =>
+    public void Every_frame_survives_the_wire() => Seeded.ForAll(100, random =>
     {
-        foreach (var frame in new FrameSamples(new Random(seed)).All())
+        foreach (var frame in new FrameSamples(random).All())
             Assert.Equal(FrameText.Of(frame), FrameText.Of(Decode(Encode(frame))));
-    }).Check(Seeded.Cases(100));
+    });
 
     [Fact]
-    public void A_hello_survives_the_wire_and_what_a_later_protocol_adds_is_passed_over() => Prop.ForAll<int, byte[]>((seed, more) =>
+    public void A_hello_survives_the_wire_and_what_a_later_protocol_adds_is_passed_over() => Seeded.ForAll(100, random =>
     {
-        var hello = new FrameSamples(new Random(seed)).Hello();
+        var hello = new FrameSamples(random).Hello();
         var writer = new ByteWriter();
         HelloCodec.Write(writer, hello);
-        byte[] longer = [.. writer.Written[FrameHeader.SizeBytes..].ToArray(), .. more];
+        byte[] longer = [.. writer.Written[FrameHeader.SizeBytes..].ToArray(), .. random.NextArray(lengthMax: 100)];
         Assert.Equal(FrameText.Of(hello), FrameText.Of(HelloCodec.ReadHello(new ByteReader(longer.AsMemory(1)), out _, out _)));
-    }).Check(Seeded.Cases(100));
+    });
 
     [Fact]
     public void Every_kind_of_frame_and_of_message_is_among_the_samples()
@@ -101,15 +99,15 @@ public sealed class FrameCodecTests
     }
 
     [Fact]
-    public void Every_beginning_of_a_frame_is_refused() => Prop.ForAll<int>(seed =>
+    public void Every_beginning_of_a_frame_is_refused() => Seeded.ForAll(100, random =>
     {
-        foreach (var frame in new FrameSamples(new Random(seed)).All())
+        foreach (var frame in new FrameSamples(random).All())
         {
             var body = Encode(frame).AsMemory(FrameHeader.SizeBytes);
             for (var length = 1; length < body.Length; length++)
                 Assert.Throws<FormatException>(() => DecodeBody(body[..length]));
         }
-    }).Check(Seeded.Cases(100));
+    });
 
     [Fact]
     public void What_follows_a_frame_inside_its_length_is_refused()
@@ -181,12 +179,14 @@ public sealed class FrameCodecTests
             new RaftFrame(new AppendAccepted(FrameSamples.From, FrameSamples.To, new Term(1), new LogIndex(1), 1)),
             new RaftFrame(new Heartbeat(FrameSamples.From, FrameSamples.To, new Term(1), new LogIndex(1), 1)),
         ];
-        foreach (var frame in frames)
-            PeerFrameCodec.Write(writer, frame);
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        foreach (var frame in frames)
-            PeerFrameCodec.Write(writer, frame);
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        WriteAll();
+        Assert.Equal(0, Allocations.Of(WriteAll));
+
+        void WriteAll()
+        {
+            foreach (var frame in frames)
+                PeerFrameCodec.Write(writer, frame);
+        }
     }
 
     internal static byte[] Encode(PeerFrame frame)

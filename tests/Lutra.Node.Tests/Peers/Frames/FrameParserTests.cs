@@ -1,6 +1,4 @@
 using System.Buffers.Binary;
-using FsCheck;
-using FsCheck.Fluent;
 using Lutra.Node.Peers.Frames;
 using Lutra.Storage.Bytes;
 
@@ -10,9 +8,8 @@ namespace Lutra.Node.Tests.Peers.Frames;
 public sealed class FrameParserTests
 {
     [Fact]
-    public void Frames_come_out_whole_wherever_the_stream_is_cut() => Prop.ForAll<int>(seed =>
+    public void Frames_come_out_whole_wherever_the_stream_is_cut() => Seeded.ForAll(100, random =>
     {
-        var random = new Random(seed);
         var frames = new FrameSamples(random).All().ToArray();
         var stream = frames.SelectMany(FrameCodecTests.Encode).ToArray();
         var parser = new FrameParser { BodyBytesMax = FrameHeader.BodyBytesMax };
@@ -29,12 +26,11 @@ public sealed class FrameParserTests
 
         Assert.False(parser.IsInsideFrame);
         Assert.Equal(frames.Select(FrameText.Of), taken);
-    }).Check(Seeded.Cases(100));
+    });
 
     [Fact]
-    public void Every_flipped_bit_is_seen() => Prop.ForAll<int>(seed =>
+    public void Every_flipped_bit_is_seen() => Seeded.ForAll(100, random =>
     {
-        var random = new Random(seed);
         foreach (var frame in new FrameSamples(random).All())
         {
             var bytes = FrameCodecTests.Encode(frame);
@@ -44,7 +40,7 @@ public sealed class FrameParserTests
             byte[] stream = [.. bytes, .. new byte[256 * 1024]];
             Assert.Throws<FormatException>(() => ReadAll(parser, stream, stopAfter: 1));
         }
-    }).Check(Seeded.Cases(100));
+    });
 
     [Theory]
     [InlineData(0u)]
@@ -79,13 +75,12 @@ public sealed class FrameParserTests
         var parser = new FrameParser { BodyBytesMax = FrameHeader.BodyBytesMax };
         var before = GC.GetAllocatedBytesForCurrentThread();
         ReadAll(parser, start);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 70_000);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 70_000 + Allocations.SlackBytes);
     }
 
     [Fact]
-    public void Hostile_bytes_end_in_one_kind_of_exception_and_cost_little() => Prop.ForAll<int>(seed =>
+    public void Hostile_bytes_end_in_one_kind_of_exception_and_cost_little() => Seeded.ForAll(100, random =>
     {
-        var random = new Random(seed);
         foreach (var frame in new FrameSamples(random).All())
         {
             var body = FrameCodecTests.Encode(frame)[FrameHeader.SizeBytes..];
@@ -105,7 +100,7 @@ public sealed class FrameParserTests
                 Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, (4L * mutated.Length) + (1024 * 1024));
             }
         }
-    }).Check(Seeded.Cases(100));
+    });
 
     [Fact]
     public void The_most_items_in_the_fewest_bytes_cost_little()
@@ -139,9 +134,8 @@ public sealed class FrameParserTests
     }
 
     [Fact]
-    public void Hostile_hellos_end_in_one_kind_of_exception() => Prop.ForAll<int>(seed =>
+    public void Hostile_hellos_end_in_one_kind_of_exception() => Seeded.ForAll(100, random =>
     {
-        var random = new Random(seed);
         var writer = new ByteWriter();
         HelloCodec.Write(writer, new FrameSamples(random).Hello());
         var body = writer.Written[(FrameHeader.SizeBytes + 1)..].ToArray();
@@ -156,7 +150,7 @@ public sealed class FrameParserTests
                 // The declared exception.
             }
         }
-    }).Check(Seeded.Cases(100));
+    });
 
     private static int ReadAll(FrameParser parser, byte[] stream, int stopAfter = int.MaxValue)
     {

@@ -75,7 +75,7 @@ public sealed class AsynchronousWriteTests
     [Fact]
     public void L11_what_was_acknowledged_survives_a_power_cut_of_all_nodes_at_any_moment()
     {
-        for (var seed = 0; seed < 1000; seed++)
+        foreach (var seed in Search.Rounds(1000))
         {
             var random = new Random(seed);
             var cluster = TestCluster.Of(3, seed: seed);

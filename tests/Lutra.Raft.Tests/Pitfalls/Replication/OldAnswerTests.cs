@@ -8,7 +8,7 @@ public sealed class OldAnswerTests
     [Fact]
     public void L09_replayed_answers_change_nothing_in_200_runs()
     {
-        for (var seed = 0; seed < 200; seed++)
+        foreach (var seed in Search.Rounds(200))
         {
             Replay(new Random(seed));
         }

@@ -1,6 +1,6 @@
-namespace Lutra.Acceptance;
+namespace Lutra.Cli.Tests;
 
-/// <summary>The only acceptance test that plain <c>dotnet test</c> runs. It needs nothing but the SDK.</summary>
+/// <summary>The only cluster of real processes in plain <c>dotnet test</c>. Lutra.Acceptance has the others.</summary>
 public sealed class SmokeTests
 {
     [Fact]

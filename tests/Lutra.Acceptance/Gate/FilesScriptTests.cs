@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Lutra.Acceptance.Gate;
 
-public sealed class LineWidthTests
+public sealed class FilesScriptTests
 {
     [Theory]
     [InlineData(1, 0, "Only 1 lines")]
@@ -21,5 +21,18 @@ public sealed class LineWidthTests
         var run = await checkout.RunAsync("bash", "build/files");
         Assert.Matches(message, run.Output);
         Assert.Equal(exitCode, run.ExitCode);
+    }
+
+    [Theory]
+    [InlineData("Long.cs", 500, 0)]
+    [InlineData("Long.cs", 501, 1)]
+    [InlineData("src/Lutra.Raft/Long.cs", 401, 1)]
+    public async Task Comments_do_not_count_toward_the_length_of_a_file(string file, int codeLines, int exitCode)
+    {
+        using var checkout = new FakeCheckout("build/files");
+        checkout.Write("tests/mutants/01.patch", "--- /dev/null\n+++ b/New.cs\n@@ -0,0 +1 @@\n+\n");
+        checkout.Write(file, string.Concat(Enumerable.Repeat("    /// What.\n// Why.\nint field; // How.\n", codeLines)));
+        checkout.Git("add", "--all");
+        Assert.Equal(exitCode, (await checkout.RunAsync("build/files")).ExitCode);
     }
 }
