@@ -84,6 +84,7 @@ public sealed class HistoryCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    [CheckTier]
     public async Task An_undo_says_what_it_left_alone_and_when_it_takes_batches()
     {
         await FillAsync(8200);

@@ -3,7 +3,7 @@ namespace Lutra.Fuzz;
 /// <summary>Mutated inputs for all parsers, and every input that once revealed a bug.</summary>
 public sealed class FuzzTests
 {
-    private static readonly long Inputs = Tier.Pick(50_000, full: 1_000_000);
+    private static readonly long Inputs = Tier.Pick(15_000, check: 50_000, full: 1_000_000);
 
     private static string Found => Path.Combine(Path.GetTempPath(), "lutra-fuzz-found");
 

@@ -34,7 +34,6 @@ internal static class Seeded
     {
         var applied = 0;
         ForAll(cases, random => applied += check(random) ? 1 : 0);
-        File.AppendAllText("/tmp/tc/applied", $"{applied}/{cases} {TestContext.Current.TestMethod?.MethodName}\n");
         Assert.True(applied > 0, $"None of {cases} cases reached the assertion.");
     }
 

@@ -6,6 +6,7 @@ namespace Lutra.Cli.Tests.Architecture;
 public sealed class LayerTests
 {
     [Theory]
+    [CheckTier]
     [InlineData("Keyspace", "Lutra.Keyspace")]
     [InlineData("Node", "Lutra.Node")]
     [InlineData("Server", "Lutra.Server")]

@@ -7,7 +7,7 @@ namespace Lutra.Cli.Tests.BadInput;
 /// <summary>
 /// Runs every command of the program with every mistake that its description suggests. The result must be exit code 2 and a message, never
 /// a stack trace. New commands are included automatically. Its collection runs alone, and is for all classes that
-/// change the directory or the variables of the process.
+/// change the directory or the variables of the process, or that other tests would slow past a timeout.
 /// </summary>
 [CollectionDefinition(nameof(CommandSweepTests), DisableParallelization = true)]
 [Collection(nameof(CommandSweepTests))]
@@ -35,6 +35,7 @@ public sealed class CommandSweepTests
     }
 
     [Fact]
+    [CheckTier]
     public async Task Unusual_input_ends_with_a_known_exit_code_and_message()
     {
         var directory = Directory.CreateTempSubdirectory("lutra-cli-sweep-");

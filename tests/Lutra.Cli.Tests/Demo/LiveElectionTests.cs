@@ -69,6 +69,7 @@ public sealed class LiveElectionTests
     public void Only_quit_keys_end_the_demo(char letter, bool goesOn) => Assert.Equal(goesOn, election.Press(Key(letter)));
 
     [Fact]
+    [CheckTier]
     public void Random_keys_never_crash_the_demo()
     {
         for (var seed = 0; seed < 20; seed++)

@@ -153,6 +153,7 @@ public sealed class EverydayCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    [CheckTier]
     public async Task Replacing_the_largest_file_and_undoing_that_take_one_revision_each()
     {
         var start = Node.Revision.Value;

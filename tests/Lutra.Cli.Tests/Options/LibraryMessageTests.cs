@@ -37,6 +37,7 @@ public sealed partial class LibraryMessageTests
     ];
 
     [Fact]
+    [CheckTier]
     public void No_library_spells_a_flag_outside_of_a_whole_command() =>
         Assert.All(lines, line => Assert.False(SpellsFlag(line.Text), $"Look the option up in {nameof(OptionNames)}."));
 

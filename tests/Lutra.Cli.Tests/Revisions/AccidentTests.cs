@@ -13,6 +13,7 @@ public sealed partial class AccidentTests
     private static readonly int Rounds = Tier.Pick(usual: 2, full: 40);
 
     [Theory]
+    [CheckTier]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]

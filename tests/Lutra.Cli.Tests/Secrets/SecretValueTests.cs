@@ -26,6 +26,7 @@ public sealed class SecretValueTests(KeyPairs keys) : IClassFixture<KeyPairs>
     }
 
     [Fact]
+    [CheckTier]
     public void Every_truncation_and_changed_character_is_refused()
     {
         var (secret, ring) = (keys.Encrypt("hunter2"), keys.Ring("old.key"));

@@ -111,6 +111,7 @@ public sealed partial class UpdateTests(RunningStore store)
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_remote_caller_gets_through_while_the_node_keeps_the_key_busy(bool isShared)

@@ -52,6 +52,7 @@ public sealed partial class DotnetPageTests(RunningStore empty) : IClassFixture<
     }
 
     [Fact]
+    [CheckTier]
     public async Task A_silo_registers_in_the_node_of_its_app()
     {
         var builder = WebApplication.CreateBuilder(Arguments);

@@ -14,6 +14,7 @@ public sealed class BaseRuntimeTests(RunningStore source) : IClassFixture<Runnin
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
     [Fact]
+    [CheckTier]
     public async Task Only_a_client_address_needs_ASP_NET_Core()
     {
         await source.Node.PutAsync("name", "otter");

@@ -26,6 +26,7 @@ public sealed class SoakTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    [CheckTier]
     public async Task Disk_memory_unshared_leases_and_watches_stay_flat()
     {
         var (rounds, operations) = Tier.Pick((2, 1_000), (20, 250_000));

@@ -83,6 +83,7 @@ public sealed class IdempotencyTests : IDisposable
     }
 
     [Fact]
+    [CheckTier]
     public void The_last_hundred_thousand_keys_are_remembered()
     {
         using var large = new KeyspaceFixture();

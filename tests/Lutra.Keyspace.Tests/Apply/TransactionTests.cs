@@ -215,6 +215,7 @@ public sealed class TransactionTests : IDisposable
     }
 
     [Fact]
+    [CheckTier]
     public void An_answer_that_would_be_too_large_refuses_the_transaction_on_every_node_before_anything_is_written()
     {
         var value = new string('v', 1024 * 1024);

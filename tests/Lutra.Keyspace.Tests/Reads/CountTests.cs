@@ -28,7 +28,7 @@ public sealed class CountTests
                 Check(fixture, Range(from, end), wanted);
                 Check(fixture, KeyRange.All, model.Count);
             }
-        }).Check(Seeded.Cases(100));
+        }).Check(Seeded.Cases(Tier.Pick(25, check: 100, full: 100)));
     }
 
     [Fact]
@@ -53,6 +53,7 @@ public sealed class CountTests
     }
 
     [Fact]
+    [CheckTier]
     public async Task Readers_on_other_threads_count_what_their_view_holds()
     {
         using var fixture = new KeyspaceFixture();

@@ -78,6 +78,7 @@ public sealed class UsageTests
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(200)]
     [InlineData(9000)]
     public void A_few_live_keys_among_many_deleted_ones_are_counted_exactly(int valueBytes)

@@ -72,7 +72,7 @@ public sealed class SnapshotFormatTests
 
     /// <summary>Content with valid checksums that makes no sense must be refused too, with the only declared exception.</summary>
     [Fact]
-    public void Any_entry_is_read_or_refused() => Seeded.ForApplicable(100, random =>
+    public void Any_entry_is_read_or_refused() => Seeded.ForApplicable(Tier.Pick(100, full: 1000), random =>
     {
         using var fixture = SnapshotFixture.Furnished();
         var mutated = SnapshotFixture.ToBytes(new Mutation(Source(fixture), random));

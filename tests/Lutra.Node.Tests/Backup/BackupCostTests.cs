@@ -8,6 +8,7 @@ public sealed class BackupCostTests
     private static readonly TimeSpan Week = TimeSpan.FromDays(7);
 
     [Theory]
+    [CheckTier]
     [InlineData(1)]
     [InlineData(6)]
     [InlineData(200)]
@@ -27,6 +28,7 @@ public sealed class BackupCostTests
     }
 
     [Fact]
+    [CheckTier]
     public void One_write_every_two_seconds_takes_little_more_than_one_request_and_is_restorable_within_two_seconds()
     {
         var backup = new BackedUpCluster(nodes: 3);
@@ -50,6 +52,7 @@ public sealed class BackupCostTests
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(0.05, 12)]
     [InlineData(2, 27)]
     [InlineData(12.4, 27)]

@@ -151,6 +151,7 @@ public sealed class PruneTests
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(25)] // The least that always has room for a second base copy.
     [InlineData(26)]
     [InlineData(27)]

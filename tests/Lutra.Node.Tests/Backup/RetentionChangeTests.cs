@@ -28,6 +28,7 @@ public sealed class RetentionChangeTests
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(false)]
     [InlineData(true)]
     public void An_exact_copy_of_an_idle_cluster_deletes_nothing_that_the_original_retains(bool hasOriginalRestarted)

@@ -48,7 +48,7 @@ public sealed class BootstrapTests
     {
         foreach (var wipe in (bool[])[false, true])
         {
-            for (var at = 1; ; at++)
+            for (var at = 1; ; at += Tier.Pick(5, check: 1, full: 1))
             {
                 var cluster = Listed((ulong)at, joining: at % 8);
                 var node = cluster.Nodes[victim];
@@ -109,7 +109,7 @@ public sealed class BootstrapTests
             reference.StartAll();
             Assert.True(reference.Scheduler.RunUntil(() => Begun(reference).Count == 3, Long), Told(reference));
             var events = (int)reference.Scheduler.EventsRun;
-            for (var at = 0; at <= events; at += Tier.Pick(1 + (events / 20), full: 1))
+            for (var at = 0; at <= events; at += Tier.Pick(1 + (events / 5), check: 1 + (events / 20), full: 1))
             {
                 var cluster = Listed(seed, joining: (int)seed);
                 cluster.StartAll();

@@ -18,7 +18,7 @@ public sealed class DiskErrorTests
     {
         var cluster = Small(seed: 1);
         var ledger = new Ledger(cluster);
-        for (var at = 1; at <= 150; at += Tier.Pick(7, full: 1))
+        for (var at = 1; at <= 150; at += Tier.Pick(23, check: 7, full: 1))
             FailSync(cluster, ledger, ofTheLeader, faults => faults.FailSyncIn = at, $"sync {at}");
         foreach (var file in (string[])["log/0", "log/start", "log/spare", "tables/manifest"])
         {
@@ -61,7 +61,7 @@ public sealed class DiskErrorTests
         var stopped = 0;
         var cluster = Small(seed: 3);
         var ledger = new Ledger(cluster);
-        for (var at = 1; at <= 150; at += Tier.Pick(3, full: 1))
+        for (var at = 1; at <= 150; at += Tier.Pick(7, check: 3, full: 1))
         {
             var victim = Victim(cluster, ofTheLeader: at % 2 == 0);
             victim.Disk.Faults.FailWriteIn = at;
@@ -84,6 +84,7 @@ public sealed class DiskErrorTests
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(2_000)]
     [InlineData(200_000)]
     [InlineData(1_400_000)]

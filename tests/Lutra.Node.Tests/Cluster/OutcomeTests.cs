@@ -11,6 +11,7 @@ namespace Lutra.Node.Tests.Cluster;
 public sealed class OutcomeTests
 {
     [Fact]
+    [CheckTier]
     public void C02_nothing_that_was_said_not_to_be_done_is_ever_seen()
     {
         var totals = new Totals();

@@ -33,15 +33,15 @@ public sealed class PowerCutTests
     {
         var cluster = Small(seed: 1);
         var ledger = new Ledger(cluster);
-        for (var at = 1; at <= 400; at += Tier.Pick(37, full: 1))
+        for (var at = 1; at <= 400; at += Tier.Pick(97, check: 37, full: 1))
             CutWhileWriting(cluster, ledger, ofTheLeader, faults => faults.CrashIn = at, $"operation {at}");
         foreach (var part in Writing)
         {
-            for (var round = 0; round < Tier.Pick(4, full: 20); round++)
+            for (var round = 0; round < Tier.Pick(1, check: 4, full: 20); round++)
                 CutWhileWriting(cluster, ledger, ofTheLeader, faults => faults.CrashOn = part, part);
         }
 
-        Assert.True(ledger.Acknowledged > 1000, $"{ledger.Acknowledged} writes were acknowledged.");
+        Assert.True(ledger.Acknowledged > Tier.Pick(300, check: 1000, full: 1000), $"{ledger.Acknowledged} writes were acknowledged.");
     }
 
     [Theory]
@@ -82,7 +82,7 @@ public sealed class PowerCutTests
             });
         }
 
-        for (var at = 1; at <= 400; at += Tier.Pick(7, full: 1))
+        for (var at = 1; at <= 400; at += Tier.Pick(29, check: 7, full: 1))
         {
             for (var writer = 0; writer < Writers; writer++)
                 WriteOn(writer);

@@ -74,6 +74,7 @@ public sealed class QuotaTests
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(1)]
     [InlineData(3)]
     public void D09_a_disk_full_of_the_stores_own_data_is_cleared_by_deletions_and_a_compaction(int nodes)

@@ -55,6 +55,7 @@ public sealed class TableRepairTests
     }
 
     [Fact]
+    [CheckTier]
     public void D14_a_node_that_dies_while_it_heals_begins_again()
     {
         for (var crashIn = 1; crashIn < 200; crashIn += 7)
@@ -134,6 +135,7 @@ public sealed class TableRepairTests
     }
 
     [Fact]
+    [CheckTier]
     public void D14_a_node_that_read_its_whole_tables_wrongly_once_needs_no_other_member()
     {
         var readsAgain = false;
@@ -157,6 +159,7 @@ public sealed class TableRepairTests
     }
 
     [Fact]
+    [CheckTier]
     public void D14_a_running_node_that_read_its_whole_tables_wrongly_once_needs_no_other_member()
     {
         var readsAgain = false;

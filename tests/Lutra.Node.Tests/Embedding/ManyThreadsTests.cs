@@ -17,6 +17,7 @@ public sealed class ManyThreadsTests : IAsyncLifetime
     }
 
     [Fact]
+    [CheckTier]
     public async Task Whatever_many_threads_ask_of_three_nodes_is_done_or_refused_and_nothing_acknowledged_is_lost()
     {
         await StartAsync(3);

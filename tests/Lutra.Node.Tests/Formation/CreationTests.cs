@@ -30,7 +30,7 @@ public sealed class CreationTests
         for (var seed = 0; seed < (size == 5 ? 1 : 4); seed++)
         {
             var steps = StepsToSettle(seed, size);
-            for (var at = 0; at <= steps; at += Tier.Pick(7, full: 1))
+            for (var at = 0; at <= steps; at += Tier.Pick(23, check: 7, full: 1))
             {
                 // One of five nodes: the proposer, then each of the others.
                 foreach (var victim in size == 5 ? [0, 1 + (at % 4)] : Enumerable.Range(0, size).ToArray())
@@ -58,7 +58,7 @@ public sealed class CreationTests
     [InlineData(5)]
     public void Nodes_that_come_and_go_make_one_cluster(int size)
     {
-        foreach (var seed in Search.Rounds(Tier.Pick(100, full: 1000)))
+        foreach (var seed in Search.Rounds(Tier.Pick(25, check: 100, full: 1000)))
         {
             var world = World(seed, size);
             var random = new Random(seed);
@@ -86,7 +86,7 @@ public sealed class CreationTests
     [InlineData(5, 2)]
     public void Wiped_minorities_make_no_second_cluster(int size, int wipes)
     {
-        foreach (var seed in Search.Rounds(Tier.Pick(100, full: 1000)))
+        foreach (var seed in Search.Rounds(Tier.Pick(25, check: 100, full: 1000)))
         {
             var world = World(seed, size);
             var random = new Random(seed);
@@ -112,6 +112,7 @@ public sealed class CreationTests
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(2)]
     [InlineData(3)]
     public void The_begin_of_a_drafter_that_was_wiped_arrives_at_any_later_step(int size)

@@ -44,6 +44,7 @@ public sealed class CatchUpTests : IDisposable
     public void Dispose() => writes.Dispose();
 
     [Theory]
+    [CheckTier]
     [InlineData(0)]
     [InlineData(25)]
     public void It_catches_up_with_each_byte_sent_about_once_and_the_log_is_released(int outageSeconds)

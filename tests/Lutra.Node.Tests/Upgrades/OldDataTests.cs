@@ -152,6 +152,7 @@ public sealed class OldDataTests : IDisposable
     }
 
     [Theory]
+    [CheckTier]
     [InlineData("0.3.0", 0.01)]
     [InlineData("0.3.0", 1000)]
     [InlineData("0.4.0", 0.01)]

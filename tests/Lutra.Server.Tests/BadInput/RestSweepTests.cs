@@ -21,6 +21,7 @@ public sealed class RestSweepTests : IDisposable
     public void Dispose() => directory.Delete(recursive: true);
 
     [Theory]
+    [CheckTier]
     [MemberData(nameof(Operations))]
     public async Task Bad_requests_are_refused_with_a_reason_and_change_nothing(string operation)
     {

@@ -15,6 +15,7 @@ public sealed class FleetTests
     public FleetTests() => accounts = new(new(), time);
 
     [Theory]
+    [CheckTier]
     [InlineData("shop", 100, "100 hosts (user shop): 300")]
     [InlineData(null, 100, "100 hosts: 300")]
     [InlineData("shop", 3000, "at least 3,000 hosts (user shop): 9,000")]

@@ -78,6 +78,7 @@ public sealed class ConnectionTests : IAsyncLifetime
     }
 
     [Fact]
+    [CheckTier]
     public async Task A_connection_carries_two_thousand_calls_and_cancelled_calls_free_their_stream()
     {
         const int Streams = 2000, OpenedAtOnce = 100;
@@ -106,6 +107,7 @@ public sealed class ConnectionTests : IAsyncLifetime
     }
 
     [Fact]
+    [CheckTier]
     public async Task K02_a_slow_reader_delays_nobody_and_misses_nothing()
     {
         const int Changes = 200, Watches = 20;

@@ -33,6 +33,7 @@ public sealed class LostMajorityTests : IAsyncLifetime
     }
 
     [Fact]
+    [CheckTier]
     public async Task Streams_that_require_a_leader_end_also_while_a_renewal_waits()
     {
         using var client = new GrpcClient(remaining.Address);

@@ -35,6 +35,7 @@ public sealed class RangeStreamTests(EtcdNode node) : IClassFixture<EtcdNode>
     /// etcd's clients list thousands of objects in one response, which may be larger than what a node holds in memory for a read.
     /// </summary>
     [Fact]
+    [CheckTier]
     public async Task A_range_beyond_the_memory_of_a_read_is_one_reply()
     {
         var name = node.Name();

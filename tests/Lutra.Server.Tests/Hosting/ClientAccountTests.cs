@@ -206,6 +206,7 @@ public sealed class ClientAccountTests
     }
 
     [Fact]
+    [CheckTier]
     public void What_every_connection_is_guaranteed_does_not_add_up_without_bound()
     {
         for (var number = 0; number < 10_000; number++)

@@ -38,6 +38,7 @@ public sealed class LargeRequestTests : IDisposable
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_stalled_upload_is_refused_only_if_another_needs_its_memory(bool anotherWaits)

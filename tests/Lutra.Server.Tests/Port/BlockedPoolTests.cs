@@ -20,6 +20,7 @@ public sealed class BlockedPoolTests : IAsyncDisposable
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Nodes_reconnect_elect_replicate_and_apply(bool usesTls)

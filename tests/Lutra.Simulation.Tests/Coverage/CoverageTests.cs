@@ -16,6 +16,7 @@ public sealed class CoverageTests
     }
 
     [Fact]
+    [CheckTier]
     public void Common_marks_are_hit_by_a_few_runs_and_counted_once_for_each_run()
     {
         var tally = new CoverageTally();

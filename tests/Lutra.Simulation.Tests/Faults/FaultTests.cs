@@ -9,6 +9,7 @@ public sealed class FaultTests
     public static TheoryData<string> Faults => [.. RandomScenario.FaultNames.Where((_, at) => at % Tier.Pick(4, full: 1) == 0)];
 
     [Theory]
+    [CheckTier]
     [MemberData(nameof(Faults))]
     public void Each_fault_strikes_and_the_cluster_survives_it(string fault)
     {

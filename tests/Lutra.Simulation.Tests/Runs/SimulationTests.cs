@@ -16,6 +16,7 @@ public sealed class SimulationTests
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(42)]
     [InlineData(43)]
     public void One_seed_run_twice_gives_the_same_bytes(ulong seed) =>

@@ -10,6 +10,7 @@ namespace Lutra.Simulation.Tests.Workloads;
 public sealed class PermissionWorkloadTests
 {
     [Theory]
+    [CheckTier]
     [InlineData(5)]
     [InlineData(6)]
     [InlineData(7)]

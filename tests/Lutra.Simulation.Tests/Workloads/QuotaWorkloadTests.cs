@@ -21,6 +21,7 @@ public sealed class QuotaWorkloadTests
     }
 
     [Fact]
+    [CheckTier]
     public void A_store_is_filled_cleared_and_filled_again()
     {
         var workload = new QuotaWorkload(Context("quota"));

@@ -4,7 +4,8 @@ namespace Lutra.Simulation.Tests.Workloads;
 
 public sealed class WorkloadTests
 {
-    public static TheoryData<string> Workloads => [.. RandomScenario.WorkloadNames];
+    public static TheoryData<string> Workloads =>
+        [.. RandomScenario.WorkloadNames.Where((_, at) => at % Tier.Pick(4, check: 1, full: 1) == 0)];
 
     [Theory]
     [MemberData(nameof(Workloads))]

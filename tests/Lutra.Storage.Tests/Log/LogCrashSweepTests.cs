@@ -113,7 +113,7 @@ public sealed class LogCrashSweepTests
 
     private static void Sweep(string procedure, bool withPowerCut)
     {
-        var seeds = withPowerCut ? 6 : 1;
+        var seeds = withPowerCut ? Tier.Pick(2, check: 6, full: 6) : 1;
         foreach (var seed in Search.Rounds(seeds))
         {
             for (var at = 1; ; at++)

@@ -84,6 +84,7 @@ public sealed class BlockCacheTests
     }
 
     [Fact]
+    [CheckTier]
     public async Task Many_threads_read_what_belongs_to_each_place_while_blocks_are_evicted()
     {
         var cache = new BlockCache(Capacity);

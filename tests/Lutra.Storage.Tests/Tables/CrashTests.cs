@@ -7,7 +7,7 @@ namespace Lutra.Storage.Tests.Tables;
 /// <summary>Cuts the power at every disk operation. Whatever unsynced data survive, a published state is there again.</summary>
 public sealed class CrashTests
 {
-    private const int SubsetsPerOperation = 3;
+    private static readonly int SubsetsPerOperation = Tier.Pick(1, check: 3, full: 3);
 
     [Theory]
     [InlineData(false)]

@@ -108,6 +108,7 @@ public sealed class MergeTests
     }
 
     [Fact]
+    [CheckTier]
     public void Writes_go_on_while_everything_is_merged_and_tables_do_not_pile_up()
     {
         using var fixture = new TableFixture(options: TableFixture.Small with { TableBytes = 100_000, StepBytes = 300 });

@@ -8,6 +8,7 @@ namespace Lutra.Storage.Tests.Tables;
 public sealed class SkippingTests
 {
     [Theory]
+    [CheckTier]
     [InlineData(1, 200, 0)]
     [InlineData(2, 1024, 0)]
     [InlineData(3, 2048, 0)]

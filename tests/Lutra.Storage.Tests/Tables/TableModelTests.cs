@@ -8,7 +8,7 @@ public sealed class TableModelTests
     [InlineData(false)]
     [InlineData(true)]
     public void The_store_is_a_sorted_map_through_flushes_merges_kills_and_power_cuts(bool withBlobs) =>
-        Seeded.ForAll(Tier.Pick(15, full: 400), random =>
+        Seeded.ForAll(Tier.Pick(5, check: 15, full: 400), random =>
         {
             var options = OptionsOf(withBlobs, random);
             var plainFormat = random.Next(2) == 0 ? TableFormat.Version3 : TableFormat.Version2;
@@ -69,7 +69,7 @@ public sealed class TableModelTests
     [InlineData(false)]
     [InlineData(true)]
     public void A_merge_drops_what_its_rule_drops_and_readings_above_the_floor_do_not_notice(bool withBlobs) =>
-        Seeded.ForAll(Tier.Pick(15, full: 400), random =>
+        Seeded.ForAll(Tier.Pick(5, check: 15, full: 400), random =>
         {
             var rule = new DropBelowFloorRule();
             using var fixture = new TableFixture((ulong)random.Next(), OptionsOf(withBlobs, random), rule);
@@ -97,7 +97,7 @@ public sealed class TableModelTests
 
     [Fact]
     public void Every_reference_has_its_blob_through_sweeps_interrupted_merges_and_power_cuts() =>
-        Seeded.ForAll(Tier.Pick(10, full: 400), random =>
+        Seeded.ForAll(Tier.Pick(4, check: 10, full: 400), random =>
         {
             var rule = new DropBelowFloorRule();
             var options = TableFixture.WithBlobs with { TableBytes = random.Next(100, 3_000), StepBytes = random.Next(100, 10_000) };

@@ -9,6 +9,7 @@ namespace Lutra.Storage.Tests.Tables;
 public sealed class ThreadTests
 {
     [Fact]
+    [CheckTier]
     public async Task Readers_see_whole_batches_while_memtables_are_flushed_and_tables_merged_below_them()
     {
         // Every batch writes its number to all keys. A view with two numbers, or without all keys, shows half a batch.

@@ -10,8 +10,10 @@ namespace Lutra.Keyspace.Tests.Snapshots.Etcd;
 
 public sealed class EtcdReadTests
 {
+    private static readonly int Cases = Tier.Pick(20, check: 100, full: 1000);
+
     [Fact]
-    public void A_store_is_the_same_after_its_way_through_a_file_of_etcds() => Seeded.ForAll(100, random =>
+    public void A_store_is_the_same_after_its_way_through_a_file_of_etcds() => Seeded.ForAll(Cases, random =>
     {
         using var fixture = Drawn(random.Next(), 200);
         using var restored = EtcdFixture.Restore(EtcdFixture.Save(fixture));
@@ -35,7 +37,7 @@ public sealed class EtcdReadTests
     });
 
     [Fact]
-    public void S10_after_a_jump_no_revision_of_the_old_store_can_be_read_or_comes_again() => Seeded.ForAll(100, random =>
+    public void S10_after_a_jump_no_revision_of_the_old_store_can_be_read_or_comes_again() => Seeded.ForAll(Cases, random =>
     {
         using var fixture = Drawn(random.Next(), 100);
         using var restored = EtcdFixture.Restore(EtcdFixture.Save(fixture), jump: 1000);
@@ -72,6 +74,7 @@ public sealed class EtcdReadTests
     }
 
     [Fact]
+    [CheckTier]
     public void Values_beyond_the_default_limit_are_restored_at_a_level_that_older_releases_refuse()
     {
         using var fixture = new KeyspaceFixture(KeyspaceFixture.Small);
@@ -86,7 +89,7 @@ public sealed class EtcdReadTests
     }
 
     [Fact]
-    public void Keys_are_counted_though_a_file_holds_versions() => Seeded.ForAll(100, random =>
+    public void Keys_are_counted_though_a_file_holds_versions() => Seeded.ForAll(Cases, random =>
     {
         using var fixture = Drawn(random.Next(), 60);
         var saved = EtcdFixture.Save(fixture);
@@ -96,6 +99,7 @@ public sealed class EtcdReadTests
     });
 
     [Fact]
+    [CheckTier]
     public void Every_damaged_byte_is_found()
     {
         using var fixture = SnapshotFixture.Furnished();
@@ -148,7 +152,7 @@ public sealed class EtcdReadTests
     /// Files with valid hashes and valid pages that are not a history of keys must be refused too, with the declared exceptions.
     /// </summary>
     [Fact]
-    public void Any_record_is_restored_or_refused() => Seeded.ForApplicable(100, random =>
+    public void Any_record_is_restored_or_refused() => Seeded.ForApplicable(Tier.Pick(100, full: 1000), random =>
     {
         using var fixture = Drawn(random.Next(), 30);
         var saved = EtcdFixture.Save(fixture);

@@ -10,15 +10,17 @@ namespace Lutra.Node.Tests.Peers.Frames;
 /// <summary>Every frame reads as it was written and has the bytes in docs/formats.md. Nothing else is accepted.</summary>
 public sealed class FrameCodecTests
 {
+    private static readonly int Cases = Tier.Pick(20, check: 100, full: 1000);
+
     [Fact]
-    public void Every_frame_survives_the_wire() => Seeded.ForAll(100, random =>
+    public void Every_frame_survives_the_wire() => Seeded.ForAll(Cases, random =>
     {
         foreach (var frame in new FrameSamples(random).All())
             Assert.Equal(FrameText.Of(frame), FrameText.Of(Decode(Encode(frame))));
     });
 
     [Fact]
-    public void A_hello_survives_the_wire_and_what_a_later_protocol_adds_is_passed_over() => Seeded.ForAll(100, random =>
+    public void A_hello_survives_the_wire_and_what_a_later_protocol_adds_is_passed_over() => Seeded.ForAll(Cases, random =>
     {
         var hello = new FrameSamples(random).Hello();
         var writer = new ByteWriter();
@@ -99,7 +101,7 @@ public sealed class FrameCodecTests
     }
 
     [Fact]
-    public void Every_beginning_of_a_frame_is_refused() => Seeded.ForAll(100, random =>
+    public void Every_beginning_of_a_frame_is_refused() => Seeded.ForAll(Cases, random =>
     {
         foreach (var frame in new FrameSamples(random).All())
         {
@@ -146,6 +148,7 @@ public sealed class FrameCodecTests
         () => Decode(Encode(new DataDiffersFrame(1, [.. Enumerable.Range(1, 257).Select(node => new NodeId((ulong)node))]))));
 
     [Fact]
+    [CheckTier]
     public void F02_what_one_place_lets_pass_the_next_takes()
     {
         var raft = new NodeTuning().RaftOf(new LutraNodeOptions());

@@ -7,8 +7,10 @@ namespace Lutra.Node.Tests.Peers.Frames;
 /// <summary>Streams split at any place, and invalid streams.</summary>
 public sealed class FrameParserTests
 {
+    private static readonly int Cases = Tier.Pick(20, check: 100, full: 1000);
+
     [Fact]
-    public void Frames_come_out_whole_wherever_the_stream_is_cut() => Seeded.ForAll(100, random =>
+    public void Frames_come_out_whole_wherever_the_stream_is_cut() => Seeded.ForAll(Cases, random =>
     {
         var frames = new FrameSamples(random).All().ToArray();
         var stream = frames.SelectMany(FrameCodecTests.Encode).ToArray();
@@ -29,7 +31,7 @@ public sealed class FrameParserTests
     });
 
     [Fact]
-    public void Every_flipped_bit_is_seen() => Seeded.ForAll(100, random =>
+    public void Every_flipped_bit_is_seen() => Seeded.ForAll(Cases, random =>
     {
         foreach (var frame in new FrameSamples(random).All())
         {
@@ -79,7 +81,7 @@ public sealed class FrameParserTests
     }
 
     [Fact]
-    public void Hostile_bytes_end_in_one_kind_of_exception_and_cost_little() => Seeded.ForAll(100, random =>
+    public void Hostile_bytes_end_in_one_kind_of_exception_and_cost_little() => Seeded.ForAll(Cases, random =>
     {
         foreach (var frame in new FrameSamples(random).All())
         {
@@ -134,7 +136,7 @@ public sealed class FrameParserTests
     }
 
     [Fact]
-    public void Hostile_hellos_end_in_one_kind_of_exception() => Seeded.ForAll(100, random =>
+    public void Hostile_hellos_end_in_one_kind_of_exception() => Seeded.ForAll(Cases, random =>
     {
         var writer = new ByteWriter();
         HelloCodec.Write(writer, new FrameSamples(random).Hello());

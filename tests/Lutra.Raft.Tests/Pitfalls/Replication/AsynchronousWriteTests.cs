@@ -75,7 +75,7 @@ public sealed class AsynchronousWriteTests
     [Fact]
     public void L11_what_was_acknowledged_survives_a_power_cut_of_all_nodes_at_any_moment()
     {
-        foreach (var seed in Search.Rounds(1000))
+        foreach (var seed in Search.Rounds(Tier.Pick(200, check: 1000, full: 1000)))
         {
             var random = new Random(seed);
             var cluster = TestCluster.Of(3, seed: seed);

@@ -238,6 +238,7 @@ public sealed class WorkloadTokenTests : IAsyncLifetime
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(LutraTransport.Grpc)]
     [InlineData(LutraTransport.Rest)]
     public async Task A_watch_and_a_lease_outlast_the_tokens_in_a_file(LutraTransport transport)
