@@ -93,8 +93,35 @@ internal static class CommandLine
         var command => command is not (ClientCommand or { Name: "version" }),
     };
 
-    private static Task<int> InvokeAsync(ParseResult parsed, CancellationToken cancellationToken) => parsed.InvokeAsync(
-        new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }, cancellationToken);
+    private static async Task<int> InvokeAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var configuration = new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
+            return await parsed.InvokeAsync(configuration, cancellationToken);
+        }
+        catch (UsageException wrong)
+        {
+            Refuse(parsed, [new Advice(wrong.Message)]);
+            return (int)ExitCode.Usage;
+        }
+    }
+
+    private static void Refuse(ParseResult parsed, IReadOnlyList<Advice> faults)
+    {
+        foreach (var fault in faults)
+            ErrorOutput.Write(fault.Text);
+        var path = CommandPath(parsed);
+        if (!faults.Any(fault => fault.IsSure) && HelpTopics.Of(path.TrimEnd()).Examples is { Count: > 0 } examples)
+            Console.Error.WriteLine(string.Join($"{Environment.NewLine}  ", examples.Prepend("Examples:")));
+        ErrorOutput.Hint($"See: lutra {path}--help");
+    }
+
+    internal static ParseResult ParseUnfinished(string[] args)
+    {
+        var root = Root();
+        return root.Parse(LeadingOptions.Move(args, root), parserOptions);
+    }
 
     /// <summary>Returns null after it has reported what is wrong with the arguments.</summary>
     private static ParseResult? ParseValid(RootCommand root, string[] args)
@@ -103,7 +130,7 @@ internal static class CommandLine
         if (args[0] == "help")
         {
             if (args is [_, [not '-', ..] topic, ..] && root.FindCommand(topic) is null && FaultOfGroup(root, [topic]) is { } unknown)
-                ErrorOutput.Note(unknown);
+                ErrorOutput.Note(unknown.Text);
             args = [.. args[1..], "--help"];
         }
 
@@ -111,9 +138,7 @@ internal static class CommandLine
         var parsed = Parse(args);
         if (FaultsOf(root, args, parsed) is { Count: > 0 } faults)
         {
-            foreach (var fault in faults)
-                ErrorOutput.Write(fault);
-            ErrorOutput.Hint($"See: lutra {CommandPath(parsed)}--help");
+            Refuse(parsed, faults);
             return null;
         }
 
@@ -130,6 +155,8 @@ internal static class CommandLine
         PutCommand.Create(),
         GetCommand.Create(),
         DelCommand.Create(),
+        new CopyCommand(moves: false),
+        new CopyCommand(moves: true),
         new EditCommand(),
         new ApplyCommand(),
         SecretCommand.Create(),
@@ -167,7 +194,7 @@ internal static class CommandLine
         CertCommand.Create(),
         DemoCommand.Create(),
         CompletionCommand.Create(),
-        CompletionCommand.CreateComplete(Root),
+        CompletionCommand.CreateComplete(ParseUnfinished),
         SimCommand.Create(),
         new BenchCommand(),
         VersionCommand.Create(),
@@ -190,32 +217,33 @@ internal static class CommandLine
         return root;
     }
 
-    private static IReadOnlyList<string> FaultsOf(RootCommand root, string[] args, ParseResult parsed)
+    private static IReadOnlyList<Advice> FaultsOf(RootCommand root, string[] args, ParseResult parsed)
     {
         if (parsed.Errors.Count > 0 && FaultOfGroup(root, args) is { } fault)
             return [fault];
         if (UnknownOptions.FindFlag(args, parsed) is { } flag)
-            return [$"{flag}: this option must be true or false."];
+            return [new($"{flag}: this option must be true or false.", IsSure: true)];
         if (UnknownOptions.FindBeforeDryRun(args, parsed) is { } empty)
-            return [$"{Shown(empty)} needs a value, but is followed by --dry-run."];
+            return [new($"{Shown(empty)} needs a value, but is followed by --dry-run.", IsSure: true)];
 
         // An unknown option takes the place of an argument, and the parser then blames a later word.
         var command = parsed.CommandResult.Command;
         if (UnknownOptions.Find(parsed) is not { } stray)
         {
-            return parsed is { Errors: [var only], UnmatchedTokens.Count: 1 } && command.FindOption("--from") is not null
-                ? [$"{only.Message} For a range, use --from and --to."]
-                : [.. parsed.Errors.Select(ParseErrors.Explain)];
+            return Suggestions.ForWords(parsed) is { } meant
+                ? [meant with { Text = $"{ParseErrors.Explain(parsed.Errors[0])} {meant.Text}" }]
+                : [.. parsed.Errors.Select(error => new Advice(ParseErrors.Explain(error)))];
         }
 
         var name = Shown(stray.Split('=')[0]);
+        var mayBeText = parsed.Errors.Count == 0 && command.Arguments.Any(KeyCompletion.TakesKey);
         var advice = Suggestions.ForOption(Root(), command, name)
-            ?? (command.Arguments.Count > 0 ? "If it is a key or value, put -- before it." : "");
-        return [$"This command has no option {name}. {advice}".TrimEnd()];
+            ?? new Advice(mayBeText ? "If it is a key or value, put -- before it." : "");
+        return [advice with { Text = $"This command has no option {name}. {advice.Text}".TrimEnd() }];
     }
 
     /// <summary>Explains a missing or unknown command. Returns null for other errors.</summary>
-    private static string? FaultOfGroup(RootCommand root, string[] args)
+    private static Advice? FaultOfGroup(RootCommand root, string[] args)
     {
         var (group, length) = root.Descend(args);
         if (group.Subcommands.Count == 0 || group.Arguments.Count > 0)
@@ -223,8 +251,9 @@ internal static class CommandLine
         var path = string.Join(' ', args[..length].Prepend("lutra"));
         var known = string.Join(", ", group.Subcommands.Where(each => !each.Hidden).Select(each => each.Name));
         if (args[length..] is not [var word, ..] || (word.StartsWith('-') && args.Length > 1))
-            return group.Action is null ? $"{path} needs one of these commands: {known}." : null;
-        return $"There is no command \"{path} {Shown(word)}\". {Suggestions.ForCommand(group, Shown(word)) ?? $"Commands: {known}."}";
+            return group.Action is null ? new Advice($"{path} needs one of these commands: {known}.") : null;
+        var meant = Suggestions.ForCommand(group, Shown(word).ToLowerInvariant());
+        return new Advice($"There is no command \"{path} {Shown(word)}\". {meant ?? $"Commands: {known}."}", IsSure: meant is not null);
     }
 
     private static string Shown(string word) => ResultWriter.Text(PrintableText.Shorten(word));

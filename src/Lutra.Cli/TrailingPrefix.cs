@@ -23,6 +23,10 @@ internal static class TrailingPrefix
         if (!takesValue || KeyOf(without) is not { } key)
             return args;
 
+        // An unknown option after --prefix is the fault to report, and not a prefix beside the key.
+        if (!UnknownOptions.IsOption(key) && UnknownOptions.Find(without) is not null)
+            return others;
+
         // The same word may also be the value of an option.
         return Enumerable.Range(0, others.Length).Where(index => others[index] == key)
             .Select(string[] (index) => [.. others[..index], Name, .. others[index..]])

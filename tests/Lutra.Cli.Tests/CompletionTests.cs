@@ -36,13 +36,18 @@ public sealed class CompletionTests
     }
 
     [Fact]
-    public void Bash_completes_with_the_output_of_lutra()
+    public void Bash_takes_the_output_of_lutra_as_text()
     {
         Tools.Require("bash");
         using var run = Process.Start(new ProcessStartInfo("bash") { RedirectStandardInput = true, RedirectStandardOutput = true })!;
-        run.StandardInput.Write(
-            $"{CompletionCommand.ScriptFor("bash")}\nlutra() {{ echo \"snapshot\"; echo \"status\"; }}\nCOMP_WORDS=(lutra sn)\nCOMP_CWORD=1\n_lutra\necho \"${{COMPREPLY[@]}}\"\n");
+        run.StandardInput.Write($$"""
+            {{CompletionCommand.ScriptFor("bash")}}
+            lutra() { printf '%s\n' "$2" '$(id) *'; }
+            COMP_LINE='lutra get a --local' COMP_POINT=11
+            _lutra lutra a
+            echo "${COMPREPLY[@]}"
+            """);
         run.StandardInput.Close();
-        Assert.Equal("snapshot", run.StandardOutput.ReadToEnd().Trim());
+        Assert.Equal("--line=lutra get a $(id) *", run.StandardOutput.ReadToEnd().Trim());
     }
 }

@@ -136,7 +136,7 @@ public sealed class HistoryCommandTests : IAsyncLifetime
     [InlineData(2, "cannot be combined", "history", "--follow", "--to", "1m ago")]
     [InlineData(2, "negative", "history", "--limit", "-1")]
     [InlineData(2, "negative", "history", "--from-revision", "-1")]
-    [InlineData(2, "not a time", "get", "a", "--at", "14:02")]
+    [InlineData(2, "not a time", "get", "a", "--at", "teatime")]
     [InlineData(2, "single argument", "get", "a", "--at", "1m ago", "--revision", "1")]
     [InlineData(2, "what to compare", "diff")]
     [InlineData(2, "revision", "undo", "0")]

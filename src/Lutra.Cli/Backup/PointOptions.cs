@@ -22,7 +22,8 @@ internal sealed class PointOptions
     {
         var moment = at.AsTyped(parsed);
         long? revision = at.IsGiven(parsed) && moment.Time is null ? moment.Revision.Value : null;
-        var request = new RestoreRequest { Timeline = timeline, Time = moment.Time, Revision = revision, Index = parsed.GetValue(index) };
+        var time = moment.IsNow ? null : moment.Time;
+        var request = new RestoreRequest { Timeline = timeline, Time = time, Revision = revision, Index = parsed.GetValue(index) };
         request.Validate(OptionNames.Serve);
         return request;
     }

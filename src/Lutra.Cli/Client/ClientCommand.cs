@@ -51,6 +51,20 @@ internal abstract class ClientCommand : Command
     /// </summary>
     public LutraClientOptions? Session { get; set; }
 
+    /// <summary>For completion of an unfinished line. Returns null if its options are invalid, or could lead to a prompt.</summary>
+    public LutraClient? TryConnectSilently(ParseResult parsed)
+    {
+        try
+        {
+            return user.MayPrompt(parsed, LoginOf(parsed)) ? null : Connect(EndpointsOf(parsed), parsed, waitsForStart: false);
+        }
+        catch (Exception wrong)
+            when (wrong is LutraException or FormatException or ArgumentException or InvalidOperationException or Tls.TlsException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>For a command that always uses gRPC.</summary>
     protected void HasNoTransport() => Options.Remove(transport);
 

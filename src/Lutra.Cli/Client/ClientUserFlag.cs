@@ -42,6 +42,10 @@ internal sealed class ClientUserFlag
 
     public string? TextOf(ParseResult parsed) => Choose(parsed, parsed.GetValue(user)).Login;
 
+    /// <summary>Whether logging in would ask for a password, or run a command that could.</summary>
+    public bool MayPrompt(ParseResult parsed, string? login) =>
+        Choose(parsed, login) is var chosen && (chosen.TokenCommand is not null || chosen.Login?.Contains(':') is false);
+
     /// <summary>Returns null if no user was given. A command may connect to several servers, but asks for the password once.</summary>
     /// <param name="login">The value of <c>--user</c>.</param>
     public ClientCredentials? Of(ParseResult parsed, string? login)

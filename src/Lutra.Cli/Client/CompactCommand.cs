@@ -38,7 +38,7 @@ internal sealed class CompactCommand : ClientCommand
                 (await Moment.Parse(Name, given).InPast("The time").ResolveAsync(client.History, default, cancellationToken)).Value,
             (null, { } kept) when kept >= 0 => (await client.RangeAsync(Probe, default, cancellationToken)).Revision.Value - kept,
             (null, { }) => throw new LutraException(LutraError.InvalidArgument, "--keep must be at least 0."),
-            _ => throw new LutraException(LutraError.InvalidArgument, "Specify either a revision or --keep."),
+            _ => throw new UsageException("Specify either a revision or --keep."),
         };
         target = Math.Max(target, 0);
         try

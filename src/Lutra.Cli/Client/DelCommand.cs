@@ -29,6 +29,7 @@ internal sealed class DelCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         var what = keys.Of(parsed, notesFolder: false);
+        var hasEmptyBound = keys.NoteEmpty(parsed, "deletes");
         if (confirmation.IsDryRun(parsed))
             return ExitCodeOf(parsed, await PreviewAsync(client, what, keys.Describe(parsed), writer, cancellationToken));
         if (!what.IsSingleKey && !confirmation.IsGiven(parsed))
@@ -43,7 +44,7 @@ internal sealed class DelCommand : ClientCommand
             ResultWriter.Json(new JsonObject { ["deleted"] = done.Deleted, ["revision"] = done.Revision.Value });
         else
             Console.Out.WriteLine(done.Deleted);
-        if (!what.IsSingleKey && done.Deleted > 0 && writer.IsTable && CanUndo(client))
+        if (!what.IsSingleKey && done.Deleted > 0 && (writer.IsTable || hasEmptyBound) && CanUndo(client))
             ErrorOutput.Hint($"To get the keys back: lutra undo {done.Revision}");
         return ExitCodeOf(parsed, done.Deleted);
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Lutra.Cli.Input;
+using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Client;
 
@@ -28,9 +29,16 @@ internal static class TransactionParser
         ["get", var key] => new RangeOperation(Single(key)),
         ["del" or "delete", var key] => new DeleteOperation(Single(key)),
         ["keys", var prefix] => new RangeOperation(KeyRange.Prefix(Bytes(prefix)), KeysOnly: true),
-        ["del-prefix", var prefix] => new DeleteOperation(KeyRange.Prefix(Bytes(prefix))),
+        ["del-prefix", var prefix] => DeletePrefix(prefix),
         _ => throw Fault(text, "expected an operation such as: put name otter, get name, del name, keys prefix, del-prefix prefix"),
     };
+
+    private static DeleteOperation DeletePrefix(string prefix)
+    {
+        if (prefix.Length == 0)
+            ErrorOutput.Note("the prefix of del-prefix is empty, so it deletes all keys.");
+        return new DeleteOperation(KeyRange.Prefix(Bytes(prefix)));
+    }
 
     private static CompareTarget Target(string word, string text) => word switch
     {

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Documents;
@@ -8,9 +9,17 @@ namespace Lutra.Cli.Documents;
 internal sealed record PreviewedChange(string Name, string? Before, string? After)
 {
     public char Sign => Before is null ? '+' : After is null ? '-' : '~';
+
+    /// <summary>Null unless this is the change of a key.</summary>
+    public KeyDifference? Versions { get; private init; }
+
+    public static PreviewedChange Of(KeyDifference change) =>
+        new(ResultWriter.Text(change.Key.Span), TextOf(change.Before), TextOf(change.After)) { Versions = change };
+
+    private static string? TextOf(KeyValue? version) => version is null ? null : ResultWriter.Text(version.Value.Span);
 }
 
-/// <summary>Shows what applying a file would change.</summary>
+/// <summary>Shows what applying a file, or copying keys, would change.</summary>
 internal static class ChangePreview
 {
     // Of each kind, so that many additions cannot hide a deletion.
@@ -22,12 +31,16 @@ internal static class ChangePreview
     {
         var counts = new Dictionary<char, int> { ['+'] = 0, ['~'] = 0, ['-'] = 0 };
         var omitted = 0;
+        var view = DiffView.ForPreview(text, isWhole);
         foreach (var change in changes)
         {
-            if (++counts[change.Sign] <= ChangesShown || isWhole)
-                text.WriteLine(showsValues ? Line(change, isWhole) : $"{change.Sign} {change.Name}");
-            else
+            var heading = $"{change.Sign} {change.Name}";
+            if (++counts[change.Sign] > ChangesShown && !isWhole)
                 omitted++;
+            else if (!showsValues)
+                text.WriteLine(heading);
+            else if (view?.TryWrite(heading, change.Versions?.Before, change.Versions?.After) is not true)
+                text.WriteLine(Line(change, isWhole));
         }
 
         if (omitted > 0)
@@ -35,6 +48,25 @@ internal static class ChangePreview
         text.WriteLine(counts.Values.Sum() == 0
             ? $"No changes; {unchanged} unchanged."
             : $"{counts['+']} to create, {counts['~']} to change, {counts['-']} to delete; {unchanged} unchanged.");
+    }
+
+    public static JsonObject JsonOf(IEnumerable<KeyDifference> changes, int unchanged, Revision revision, bool isApplied) => new()
+    {
+        ["revision"] = revision.Value,
+        ["applied"] = isApplied,
+        ["unchanged"] = unchanged,
+        ["changes"] = new JsonArray([.. changes.Select(JsonOf)]),
+    };
+
+    private static JsonObject JsonOf(KeyDifference change)
+    {
+        var json = new JsonObject();
+        ResultWriter.Bytes(json, "key", change.Key);
+        if (change.Before is { } before)
+            ResultWriter.Bytes(json, "before", before.Value);
+        if (change.After is { } after)
+            ResultWriter.Bytes(json, "after", after.Value);
+        return json;
     }
 
     private static string Line(PreviewedChange change, bool isWhole)

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
@@ -67,7 +66,8 @@ internal sealed class ApplyCommand : ClientCommand
 
         // Standard output has only JSON, if that was asked for.
         var text = writer.IsJson ? Console.Error : Console.Out;
-        ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, confirmation.IsDryRun(parsed), showValues.Of(parsed));
+        var changes = plan.Changes.Select(PreviewedChange.Of);
+        ChangePreview.Write(text, changes, plan.Unchanged, confirmation.IsDryRun(parsed), showValues.Of(parsed));
         foreach (var note in faults.Concat(NotesOf(plan, document, CanUndo(client))))
             ErrorOutput.Note(note);
 
@@ -85,7 +85,7 @@ internal sealed class ApplyCommand : ClientCommand
         if (writes)
             await text.WriteLineAsync($"Applied as revision {revision}.{advice}");
         if (writer.IsJson)
-            ResultWriter.Json(JsonOf(plan, revision, writes));
+            ResultWriter.Json(ChangePreview.JsonOf(plan.Changes, plan.Unchanged, revision, writes));
         return ExitCode.Ok;
     }
 
@@ -104,11 +104,6 @@ internal sealed class ApplyCommand : ClientCommand
                 refused);
         }
     }
-
-    private static PreviewedChange PreviewOf(KeyDifference change) => new(
-        ResultWriter.Text(change.Key.Span),
-        change.Before is { } before ? ResultWriter.Text(before.Value.Span) : null,
-        change.After is { } after ? ResultWriter.Text(after.Value.Span) : null);
 
     private static IEnumerable<string> NotesOf(SettingsPreview plan, SettingsDocument document, bool canUndo)
     {
@@ -132,24 +127,5 @@ internal sealed class ApplyCommand : ClientCommand
             [var only] => ResultWriter.Text(only.Key.Span),
             [var first, .. var rest] => $"{ResultWriter.Text(first.Key.Span)} and {Plural.Of(rest.Length, "more key")}",
         };
-    }
-
-    private static JsonObject JsonOf(SettingsPreview plan, Revision revision, bool isApplied) => new()
-    {
-        ["revision"] = revision.Value,
-        ["applied"] = isApplied,
-        ["unchanged"] = plan.Unchanged,
-        ["changes"] = new JsonArray([.. plan.Changes.Select(JsonOf)]),
-    };
-
-    private static JsonObject JsonOf(KeyDifference change)
-    {
-        var json = new JsonObject();
-        ResultWriter.Bytes(json, "key", change.Key);
-        if (change.Before is { } before)
-            ResultWriter.Bytes(json, "before", before.Value);
-        if (change.After is { } after)
-            ResultWriter.Bytes(json, "after", after.Value);
-        return json;
     }
 }

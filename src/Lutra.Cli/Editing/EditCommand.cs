@@ -13,6 +13,8 @@ namespace Lutra.Cli.Editing;
 
 internal sealed class EditCommand : ClientCommand
 {
+    private const int ChangedLinesShown = 40;
+
     private readonly Argument<string> key = new("key") { Description = "The key; it is created if it does not exist" };
 
     public EditCommand()
@@ -37,13 +39,20 @@ internal sealed class EditCommand : ClientCommand
                 return Fail(ExitCode.Error, $"The editor '{editor.Command}' failed, so nothing was saved. VISUAL or EDITOR chooses it.");
             if (!hasUnsavedText)
                 return Report(writer, before.ModRevision, hasChanged: false);
+            var view = writer.IsTable ? DiffView.OnTerminal(ChangedLinesShown, option: null) : null;
+            view?.Write("Your change:", before.Value.Span, after);
             if (DoubtOf(before, after) is { } doubt && !await ConfirmAsync(doubt, cancellationToken))
                 return Fail(ExitCode.Error, "Nothing was saved.");
 
             var put = new PutOperation(before.Key, after, before.Lease);
             var isUnchanged = AtomicWrite.IsAt(before.Key, before.ModRevision.Value);
             if (await AtomicWrite.TryAsync(client, [isUnchanged], [put], cancellationToken) is not { } revision)
+            {
+                if (view is not null && await client.GetAsync(name, cancellationToken: cancellationToken) is { } theirs)
+                    view.Write($"Changed meanwhile, as of revision {theirs.ModRevision}:", before.Value.Span, theirs.Value.Span);
                 return Fail(ExitCode.CompareFailed, "The key was changed or deleted while you were editing, so nothing was saved.");
+            }
+
             hasUnsavedText = false;
             return Report(writer, revision, hasChanged: true);
         }

@@ -13,8 +13,12 @@ internal static class CompletionCommand
     private const string Bash = """
         # lutra completion for bash. To use it: source <(lutra completion bash)
         _lutra() {
-            local IFS=$'\n'
-            COMPREPLY=($(compgen -W "$(lutra complete -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)" -- "${COMP_WORDS[COMP_CWORD]}"))
+            local found
+            COMPREPLY=()
+            while IFS= read -r found; do
+                COMPREPLY+=("$found")
+            done < <(lutra complete --line="${COMP_LINE:0:COMP_POINT}" --bash -- "$2" 2>/dev/null)
+            if [[ ${COMPREPLY[0]-} == */ ]]; then compopt -o nospace 2>/dev/null; fi
         }
         complete -o default -F _lutra lutra ./lutra
         """;
@@ -24,8 +28,11 @@ internal static class CompletionCommand
         # lutra completion for zsh. To use it: source <(lutra completion zsh)
         _lutra() {
             local -a found
-            found=(${(f)"$(lutra complete -- "${(@)words[2,CURRENT]}" 2>/dev/null)"})
-            if (( $#found )); then compadd -a found; else _files; fi
+            found=(${(f)"$(lutra complete --line="${words[1,CURRENT]}" 2>/dev/null)"})
+            (( $#found )) || { _files; return }
+            compadd -S '' -- ${(M)found:#*/}
+            compadd -- ${found:#*/}
+            return 0
         }
         compdef _lutra lutra
         """;
@@ -33,7 +40,7 @@ internal static class CompletionCommand
     private const string Fish = """
         # lutra completion for fish. To use it: lutra completion fish | source
         function __lutra_words
-            set -l found (lutra complete -- (commandline -opc)[2..-1] (commandline -ct) 2>/dev/null)
+            set -l found (lutra complete --line=(commandline -cp | string collect) 2>/dev/null)
             if test (count $found) -gt 0
                 printf '%s\n' $found
             else
@@ -52,6 +59,8 @@ internal static class CompletionCommand
             lutra complete '--' @words 2>$null | ForEach-Object { [System.Management.Automation.CompletionResult]::new($_, $_, 'ParameterValue', $_) }
         }
         """;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     public static Command Create()
     {
@@ -84,15 +93,22 @@ internal static class CompletionCommand
     };
 
     /// <summary>The command that the scripts call with the words typed so far.</summary>
-    /// <param name="root">Creates the command tree. Called only when the command runs.</param>
-    public static Command CreateComplete(Func<Command> root)
+    /// <param name="parse">Parses arguments as the program does.</param>
+    public static Command CreateComplete(Func<string[], ParseResult> parse)
     {
         var words = new Argument<string[]>("words");
-        var command = new Command("complete", "Completes a command line") { words };
+        var line = new Option<string?>("--line") { Description = "The line up to the cursor, instead of its words" };
+        var bash = new Option<bool>("--bash") { Description = "Print quoted replacements for the given end of the line" };
+        var command = new Command("complete", "Completes a command line") { words, line, bash };
         command.Hidden = true;
-        command.SetAction(parsed =>
+        command.SetAction(async (parsed, _) =>
         {
-            foreach (var each in Words(root(), parsed.GetValue(words) ?? []))
+            // Only --line gets keys. A saved bash script of 0.7.0 or earlier expands its candidates, and so would run $(...) in a key.
+            var typed = parsed.GetValue(words) ?? [];
+            var found = parsed.GetValue(line) is { } text
+                ? await new LineCompletion(parse, Patience).CompleteAsync(text, parsed.GetValue(bash) ? string.Concat(typed) : null)
+                : Words(parsed.RootCommandResult.Command, typed);
+            foreach (var each in found)
                 Console.Out.WriteLine(each);
             return (int)ExitCode.Ok;
         });

@@ -13,6 +13,9 @@ internal static class HelpTopics
     private const string Backups = "0; 1 the backup cannot be read, or does not have that point; 2 invalid command line.";
 
     private const string Admin = "0 done; 1 refused, for example because it exists already; 3 no such user or role; 5 not done; 6 denied; 7 unknown.";
+    private const string Copies = "0 done, or a dry run; 1 not confirmed; 2 invalid, too large or unsafe; 3 no such key; "
+        + "4 --overwrite is needed, or keys changed meanwhile; 5 not done; 6 denied; 7 unknown.";
+
     private static readonly HelpTopic None = new([]);
 
     private static readonly SortedDictionary<string, HelpTopic> All = new(StringComparer.Ordinal)
@@ -70,6 +73,16 @@ internal static class HelpTopics
                 "lutra get name -o json", "lutra get --prefix shop/", "lutra get --prefix shop/ --format yaml > shop.yaml",
             ],
             "0; 2 invalid command line, or a key that the format cannot hold; 3 no such key; 5 no server available."),
+        ["cp"] = new(
+            ["lutra cp app/url app/old-url", "lutra cp staging/ prod/      shows the changes and asks", "lutra cp a/ b/ --overwrite --yes"],
+            Copies,
+            "Writes up to 4,096 keys as one revision or not at all, which lutra undo takes back. Other keys of the target stay. "
+            + "The copy of a folder leaves out keys with a lease."),
+        ["mv"] = new(
+            ["lutra mv app/url app/address", "lutra mv app/ shop/      shows the changes and asks", "lutra mv app/url archive/ --yes"],
+            Copies,
+            "Moves up to 4,096 keys as one revision or not at all, which lutra undo takes back. Keys keep their lease; "
+            + "their history stays with the old name. Locks and state machines cannot be moved."),
         ["edit"] = new(
             ["lutra edit nginx/site.conf", "EDITOR='code --wait' lutra edit shop/rules.json"],
             "0 saved, or unchanged; 1 the editor failed; 4 the key was changed meanwhile; 5 not done; 6 denied; 7 unknown.",
@@ -122,8 +135,12 @@ internal static class HelpTopics
             "0; 1 the revision is compacted; 2 invalid command line; 5 no server available; 6 denied.",
             "Prints revision, time, user, change, key and value, oldest first, as far back as revisions are retained."),
         ["diff"] = new(
-            ["lutra diff --from '10m ago'", "lutra diff --prefix user/ --from '2h ago' --to '1h ago'", "lutra diff name --from 42"],
-            "0; 1 the revision is compacted; 2 invalid command line; 5 no server available; 6 denied."),
+            [
+                "lutra diff --from '10m ago'", "lutra diff --prefix user/ --from '2h ago' --to '1h ago'", "lutra diff name --from 42",
+                "lutra diff staging/ prod/", "lutra diff --from yesterday --patch | less",
+            ],
+            "0, even if keys differ; 1 the revision is compacted; 2 invalid command line; 3 nothing to compare; 5 no server available; "
+            + "6 denied."),
         ["undo"] = new(
             ["lutra undo 42                       shows the plan and asks", "lutra undo 42 --prefix user/ --yes", "lutra undo 42 --dry-run -o json"],
             "0 done; 1 not confirmed, or compacted; 3 the revision changed no keys; 4 some keys were refused or skipped; 5 not finished; 6 denied; 7 unknown.",

@@ -3,7 +3,11 @@ using Lutra.Cli.Input;
 
 namespace Lutra.Cli.Help;
 
-/// <summary>What to type instead of an unknown command or option: a typo, or a name from etcdctl, Consul, Git or a sibling.</summary>
+/// <summary>What is said about a refused command line.</summary>
+/// <param name="IsSure">It says what to type, so the command's examples would only distract.</param>
+internal sealed record Advice(string Text, bool IsSure = false);
+
+/// <summary>What to type instead of an unknown command or option: a typo, or a name from etcdctl, Consul, Redis or Git.</summary>
 internal static class Suggestions
 {
     private static readonly string[][] CommandSynonyms =
@@ -25,49 +29,84 @@ internal static class Suggestions
     }
 
     /// <inheritdoc cref="ForCommand"/>
-    public static string? ForOption(Command root, Command command, string guess)
+    public static Advice? ForOption(Command root, Command command, string guess)
     {
         if (LineFor(CommandPage.PathOf(command), guess.TrimStart('-')) is { } line)
-            return $"Use: lutra {line}";
-        var names = command.Options.Where(each => !each.Hidden).SelectMany(each => each.Aliases.Prepend(each.Name)).Append("--help");
+            return new Advice($"Use: lutra {line}", IsSure: true);
 
         // --from and --to are times in some commands and keys in others, and must not be offered for the wrong one.
         var moments = command.Options.OfType<MomentOption>().Select(each => each.Name).ToArray();
         var synonym = guess.TrimStart('-') switch
         {
-            "at" or "time" or "rev" or "revision" or "since" or "after" or "from-revision" => moments.FirstOrDefault(),
-            "until" or "before" or "to-revision" => moments.LastOrDefault(),
+            "at" or "time" or "date" or "rev" or "revision" or "since" or "after" or "from-revision" => moments.FirstOrDefault(),
+            "until" or "before" or "to-revision" => moments.FirstOrDefault(each => each == "--to"),
             var other => OptionsFor(other).FirstOrDefault(each => command.FindOption(each.Split(' ')[0]) is not (null or MomentOption)),
         };
-        if ((synonym ?? Spelling.Nearest(guess, names)) is { } meant)
-            return $"Did you mean {meant}?";
+
+        // A synonym comes from another program, where it may be used differently.
+        if (synonym is not null)
+            return new Advice($"Did you mean {synonym}?");
+
+        // The option of a sibling is no typo. --key is that of TLS, and never what a guess about keys means.
         var owners = root.Descendants().Where(each => each.FindOption(guess) is not null).Select(CommandPage.PathOf).ToArray();
-        return guess.Length > 2 && owners.Length is > 0 and <= 20 ? $"These commands have it: {string.Join(", ", owners)}." : null;
+        if (owners.Length > 0)
+            return guess.Length > 2 && owners.Length <= 5 ? new Advice($"These commands have it: {string.Join(", ", owners)}.") : null;
+        var names = command.Options.Where(each => !each.Hidden && each.Name != "--key").SelectMany(each => each.Aliases.Prepend(each.Name));
+        return Spelling.Nearest(guess, names.Append("--help")) is { } meant
+            ? new Advice($"Did you mean {meant}?", IsSure: guess.Length > 6 && Math.Abs(meant.Length - guess.Length) <= 1)
+            : null;
     }
+
+    /// <summary>For words beyond the arguments of a command; null if there are none, or their meaning is unknown.</summary>
+    public static Advice? ForWords(ParseResult parsed) =>
+        (CommandPage.PathOf(parsed.CommandResult.Command), parsed.UnmatchedTokens) switch
+        {
+            _ when parsed.Errors.Count == 0 => null,
+            ("put", ["EX" or "ex" or "PX" or "px", ..]) => new("Use: lutra put KEY VALUE --ttl 30s", IsSure: true),
+            ("put", ["NX" or "nx", ..]) => new("Use: lutra put KEY VALUE --if-absent", IsSure: true),
+            ("put", [_, ..]) => new("Quote a value that contains spaces."),
+            ("get" or "del", [_, ..]) => new("For a range, use --from and --to; for several keys, lutra txn."),
+            ("keys" or "history" or "diff", [_]) => new("For a range, use --from and --to."),
+            _ => null,
+        };
 
     private static string? CommandFor(string guess) => guess switch
     {
-        "list" or "dir" or "tree" or "find" or "scan" or "count" => "keys [PREFIX]",
-        "read" or "cat" or "show" or "exists" => "get KEY",
+        "list" or "dir" or "tree" or "find" or "scan" or "search" or "grep" => "keys [PREFIX]",
+        "count" or "dbsize" => "keys --count",
+        "mget" or "hgetall" or "getall" => "get --prefix PREFIX",
+        "mset" or "multi" => "txn --then 'put a 1' --then 'put b 2'",
+        "read" or "cat" or "exists" => "get KEY",
+        "show" => "get KEY, or for a revision: lutra history --from N --to N --patch",
         "write" or "add" or "create" or "update" => "put KEY VALUE",
-        "expire" or "ttl" => "put KEY VALUE --ttl 30s",
-        "remove" or "unset" => "del KEY",
+        "expire" or "setex" => "put KEY VALUE --ttl 30s",
+        "ttl" => "get KEY -o json, and then: lutra lease get LEASE",
+        "setnx" => "put KEY VALUE --if-absent",
+        "incr" or "decr" or "cas" => "get KEY -o json, and then: lutra put KEY VALUE --if-revision N",
+        "rmdir" or "flushdb" or "flushall" => "del --prefix PREFIX",
+        "monitor" or "subscribe" or "tail" => "watch --prefix PREFIX",
+        "remove" or "unset" or "unlink" => "del KEY",
         "kv" => "get, put, del, export or import, without kv",
-        "cp" or "copy" or "mv" or "move" or "rename" => "export and lutra import, as in \"Keys from the command line\" in the manual",
+        "copy" or "clone" => "cp SOURCE TARGET",
+        "move" or "rename" => "mv SOURCE TARGET",
+        "compare" or "cmp" => "diff FOLDER/ OTHER/",
         "load" or "sync" or "config" => "apply FILE --prefix PREFIX",
         "dump" => "export FILE",
-        "log" or "blame" => "history [KEY]",
+        "log" or "reflog" or "blame" => "history [KEY]",
         "reset" or "rollback" or "checkout" => "revert --prefix PREFIX --to TIME",
         "elect" => "lock NAME -- COMMAND",
         "unlock" => "lock NAME --show, and then: lutra lease revoke LEASE",
         "exec" or "env" => "run --prefix PREFIX -- COMMAND",
-        "endpoint" or "health" or "cluster" => "status",
+        "endpoint" or "health" or "cluster" or "ping" or "info" => "status",
         "check" => "doctor",
         "members" or "nodes" => "member list",
         "move-leader" => "leader transfer",
         "agent" or "start" => "serve",
         "alarms" => "alarm list",
-        "-v" or "-V" => "version",
+        "session" => "lease",
+        "acl" => "user, role or auth",
+        "compaction" or "defrag" or "gc" => "compact REVISION",
+        "-v" => "version",
         _ => null,
     };
 
@@ -76,6 +115,18 @@ internal static class Suggestions
         ("get" or "keys", "keys-only" or "keys") => "keys PREFIX",
         ("get", "count-only" or "count") => "keys PREFIX --count",
         ("get", "print-value-only") => "get KEY, which prints only the value",
+        ("get" or "keys", "since" or "after") => "history --from TIME",
+        ("get" or "keys", "watch" or "follow" or "f") => "watch KEY",
+        ("put", "value") => "put KEY VALUE",
+        ("put", "file" or "from-file" or "stdin") => "put KEY - < FILE",
+        ("apply" or "import" or "export", "f" or "file") => $"{command} FILE{(command == "apply" ? " --prefix PREFIX" : "")}",
+        ("import", "prune" or "delete") => "apply FILE --prefix PREFIX --prune with a settings file. An import never deletes.",
+        ("cp" or "mv" or "diff", "r" or "R" or "recursive" or "recurse") => $"{command} FOLDER/ OTHER/",
+        ("cp" or "mv", "f" or "force" or "replace") => $"{command} SOURCE TARGET --overwrite",
+        ("diff" or "history", "u" or "unified" or "diff" or "full") => $"{command} --patch",
+        ("serve" or "member add" or "snapshot restore" or "backup restore", "name") => $"{command} --id NAME",
+        ("lease grant", "ttl") => "lease grant 30s",
+        ("undo", "to" or "since" or "at") => "revert --prefix PREFIX --to TIME",
         ("del", "if-revision" or "cas") => "txn --if 'revision KEY = N' --then 'del KEY'",
         _ => null,
     };
@@ -83,8 +134,10 @@ internal static class Suggestions
     private static string[] OptionsFor(string guess) => guess switch
     {
         "recurse" or "recursive" or "r" or "rf" or "all" => ["--prefix"],
+        "l" or "long" => ["--values"],
+        "pattern" or "match" => ["--prefix"],
         "from-key" => ["--from"],
-        "force" => ["--yes"],
+        "force" or "f" => ["--yes"],
         "n" or "max-count" => ["--limit", "--dry-run"],
         "w" or "write-out" or "format" => ["--output"],
         "json" or "detailed" => ["--output json"],
@@ -92,13 +145,13 @@ internal static class Suggestions
         "count-only" => ["--count"],
         "consistency" or "stale" => ["--local"],
         "cas" or "modify-index" => ["--if-revision"],
-        "expire" or "expires" => ["--ttl"],
+        "expire" or "expires" or "ex" => ["--ttl"],
+        "nx" or "if-not-exists" => ["--if-absent"],
         "author" => ["--by"],
         "u" or "username" or "password" => ["--user NAME:PASSWORD"],
         "http-addr" or "addr" or "host" or "url" => ["--endpoints"],
         "command-timeout" or "dial-timeout" => ["--timeout"],
         "data-dir" => ["--dir"],
-        "name" => ["--id"],
         _ => [],
     };
 }

@@ -56,11 +56,11 @@ internal sealed class KeySelection(KeyForms forms, bool isRequired = false)
     {
         var (key, start, first, last) = (KeyOf(parsed), PrefixOf(parsed), parsed.GetValue(from), parsed.GetValue(to));
         if (parsed.GetValue(argument) is not null && parsed.GetValue(prefix) is not null)
-            throw new LutraException(LutraError.InvalidArgument, $"Specify either a {argument.Name} or --prefix, not both.");
+            throw new UsageException($"Specify either a {argument.Name} or --prefix, not both.");
         if ((key ?? start) is not null && (first ?? last) is not null)
-            throw new LutraException(LutraError.InvalidArgument, "A key or a prefix cannot be combined with --from or --to.");
+            throw new UsageException("A key or a prefix cannot be combined with --from or --to.");
         if (isRequired && (key ?? start ?? first ?? last) is null)
-            throw new LutraException(LutraError.InvalidArgument, "Specify a key or --prefix. --prefix '' selects all keys.");
+            throw new UsageException("Specify a key or --prefix. --prefix '' selects all keys.");
 
         NoteMoment(parsed, from);
         NoteMoment(parsed, to);
@@ -71,6 +71,17 @@ internal sealed class KeySelection(KeyForms forms, bool isRequired = false)
         return key is not null ? KeyRange.Single(TextFormat.ToBytes(key))
             : start is not null ? KeyRange.Prefix(TextFormat.ToBytes(start))
             : new KeyRange(TextFormat.ToBytes(first ?? ""), TextFormat.ToBytes(last ?? ""));
+    }
+
+    /// <summary>For writes. An unset shell variable gives an empty prefix or bound, but a script may also mean it.</summary>
+    /// <param name="effect">Such as "deletes".</param>
+    /// <returns>Whether there was one.</returns>
+    public bool NoteEmpty(ParseResult parsed, string effect)
+    {
+        if (Array.Find([prefix, from, to], option => parsed.GetValue(option) is "") is not { } empty)
+            return false;
+        ErrorOutput.Note($"{empty.Name} is empty, so this {effect} all keys {Describe(parsed)}.");
+        return true;
     }
 
     public void NoteFolder(ParseResult parsed)

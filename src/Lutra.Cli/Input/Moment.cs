@@ -1,14 +1,18 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Input;
 
 /// <summary>A point in the history, named by a time or by a revision. The default is neither.</summary>
 internal readonly partial record struct Moment(Revision Revision, DateTimeOffset? Time = null)
 {
+    /// <summary>"now" is the newest revision, even if this machine's clock is behind that of the cluster.</summary>
+    public bool IsNow { get; private init; }
+
     public bool IsFuture => Time > TimeProvider.System.GetUtcNow();
 
-    /// <summary>A number is a revision, and anything else a time.</summary>
+    /// <summary>A number is a revision, and anything else a time. A terminal is told how a time was read.</summary>
     /// <param name="name">The option or argument, for messages.</param>
     public static Moment Parse(string name, string text)
     {
@@ -16,7 +20,10 @@ internal readonly partial record struct Moment(Revision Revision, DateTimeOffset
             return revision >= 1 ? new Moment(new Revision(revision)) : throw Invalid($"{name}: a revision must be at least 1.");
         try
         {
-            return new Moment(Revision.None, PointInTime.Parse(text, TimeProvider.System));
+            var time = PointInTime.Parse(text, TimeProvider.System);
+            if (!Console.IsErrorRedirected && PointInTime.Format(time.ToLocalTime()) is var read && read != text)
+                ErrorOutput.Hint($"{name} {ShellWord.QuoteIfNeeded(text)} is {read}.");
+            return new Moment(Revision.None, time) { IsNow = PointInTime.IsNow(text) };
         }
         catch (FormatException invalid)
         {
@@ -32,7 +39,7 @@ internal readonly partial record struct Moment(Revision Revision, DateTimeOffset
     public Moment InPast(string name) => IsFuture ? throw Invalid($"{name} is in the future ({Time:u}). Check the time zone.") : this;
 
     public ValueTask<Revision> ResolveAsync(ILutraHistory history, ReadOptions options, CancellationToken cancellationToken) =>
-        Time is { } time ? history.RevisionAtAsync(time, options, cancellationToken) : new(Revision);
+        Time is { } time ? history.RevisionAtAsync(IsNow ? time.AddYears(1) : time, options, cancellationToken) : new(Revision);
 
     /// <summary>Where a list of changes begins: with the revision, or after the time.</summary>
     public async Task<Revision> FirstChangeAsync(ILutraHistory history, ReadOptions options, CancellationToken cancellationToken) =>

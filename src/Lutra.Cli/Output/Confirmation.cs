@@ -16,9 +16,10 @@ internal sealed class Confirmation(string preview, string consent = "Do not ask 
     /// <summary>Asks a question on the terminal. Without one it says that --yes is needed, and returns false.</summary>
     public static async Task<bool> AskAsync(string question, CancellationToken cancellationToken)
     {
-        var prompt = new ConfirmationPrompt(Markup.Escape(ResultWriter.Text(question))) { DefaultValue = false };
+        var prompt = new TextPrompt<string>($"{Markup.Escape(ResultWriter.Text(question))} [blue][[y/n]][/]")
+            .DefaultValue("n").Validate(answer => MeaningOf(answer) is not null, "Answer yes or no.");
         if (!Console.IsInputRedirected && !Console.IsOutputRedirected)
-            return await prompt.ShowAsync(ResultWriter.Styled, cancellationToken);
+            return MeaningOf(await prompt.ShowAsync(ResultWriter.Styled, cancellationToken)) is true;
         ErrorOutput.Write($"{question} Confirm with --yes, because this is not a terminal. Nothing was changed.");
         return false;
     }
@@ -36,6 +37,13 @@ internal sealed class Confirmation(string preview, string consent = "Do not ask 
 
     public async Task<bool> GetAsync(ParseResult parsed, string question, CancellationToken cancellationToken) =>
         IsGiven(parsed) || await AskAsync(question, cancellationToken);
+
+    private static bool? MeaningOf(string answer) => answer.Trim().ToLowerInvariant() switch
+    {
+        "y" or "yes" => true,
+        "n" or "no" => false,
+        _ => null,
+    };
 
     // By this type a test tells these options from those that a command declares itself.
     private sealed class Part(string name, params string[] aliases) : Option<bool>(name, aliases);

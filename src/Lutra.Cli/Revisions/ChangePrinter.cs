@@ -5,7 +5,8 @@ namespace Lutra.Cli.Revisions;
 
 /// <summary>Prints changes as they arrive, a line for each. A table shows only the first keys of a large revision.</summary>
 /// <param name="withLeases">Whether plain lines end with the lease. Tables and JSON always show it.</param>
-internal sealed class ChangePrinter(ResultWriter writer, bool withLeases)
+/// <param name="view">Shows the changes within long values of a table; null: only their beginning.</param>
+internal sealed class ChangePrinter(ResultWriter writer, bool withLeases, DiffView? view)
 {
     private const int KeysShown = 10;
     private const int KeysCounted = 20_000;
@@ -19,7 +20,9 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases)
     public Revision Revision { get; private set; }
 
     /// <summary>The rest of this revision is not worth reading only to count it.</summary>
-    public bool HasCountedEnough => writer.IsTable && keys >= KeysCounted;
+    public bool HasCountedEnough => writer.IsTable && HasOmittedKeys && keys >= KeysCounted;
+
+    private bool HasOmittedKeys => keys > KeysShown && view is not { IsWhole: true };
 
     public void Write(IReadOnlyList<KeyChange> changes)
     {
@@ -33,7 +36,7 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases)
     /// <param name="isWhole">False if the rest of the revision is skipped.</param>
     public void EndRevision(bool isWhole = true)
     {
-        if (keys > KeysShown)
+        if (HasOmittedKeys)
             Console.Out.WriteLine($"{"".PadRight(widths[0])}  ... and {(isWhole ? "" : "at least ")}{Plural.Of(keys - KeysShown, "more key")}; -o plain lists all");
         keys = 0;
     }
@@ -71,7 +74,9 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases)
             if (change.Revision != Revision)
                 EndRevision();
             Revision = change.Revision;
-            if (++keys <= KeysShown)
+            keys++;
+            var heading = CompactTable.Padded(row, widths)[..^2] + ChangeText.LeaseNote(VersionOf(change));
+            if (!HasOmittedKeys && view?.TryWrite(heading, change.Previous, change.Difference.After) is not true)
                 WriteRow(row, ValueOf(change));
         }
     }

@@ -8,7 +8,7 @@ namespace Lutra.Cli.Revisions;
 /// <summary>How history, diff, undo and revert print changes and values.</summary>
 internal static class ChangeText
 {
-    private const int ShortValueBytes = 40;
+    private const int ShortValueBytes = DiffView.ShortValueBytes;
 
     public static string TypeOf(KeyChange change) => HistoryNames.Types[(int)change.Kind];
 

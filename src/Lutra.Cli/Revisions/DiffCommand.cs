@@ -2,27 +2,37 @@ using System.CommandLine;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Server.Changes;
 
 namespace Lutra.Cli.Revisions;
 
-/// <summary>Lists the keys whose value or lease differs between two times or revisions.</summary>
+/// <summary>Lists the keys that differ between two times or revisions, or between two folders.</summary>
 internal sealed class DiffCommand : ClientCommand
 {
     private readonly KeySelection keys = new(KeyForms.KeyArgument);
+    private readonly Argument<string?> other = new("other")
+    {
+        Description = "Compare with this key instead of the past. Names that end with / or : are folders",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
     private readonly MomentOption from =
         new("--from", $"Compare the store as of this revision or time: {PointInTime.Examples}", "--from-revision");
 
     private readonly MomentOption to = new("--to", "With the store as of this revision or time [default: now]", "--to-revision");
+    private readonly PatchOption patch = new();
     private readonly LocalOption local = new();
     private readonly Option<bool> leases = new("--leases") { Description = "Add the leases before and after as columns to plain output" };
     private readonly BackupSourceOptions backup = new();
 
     private DiffCommand()
-        : base("diff", "Shows which keys differ between two points in time")
+        : base("diff", "Compares two points in time, or two keys or folders")
     {
         keys.AddTo(this);
+        Add(other);
         Add(from);
         Add(to);
+        Add(patch);
         Add(local);
         Add(leases);
         backup.AddTo(this);
@@ -33,8 +43,11 @@ internal sealed class DiffCommand : ClientCommand
     protected override Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
+        writer = patch.WriterOf(parsed, writer);
+        if (PairOf(parsed) is { } names)
+            return CompareAsync(client, parsed, writer, names, cancellationToken);
         if (!from.IsGiven(parsed))
-            throw new LutraException(LutraError.InvalidArgument, "Specify what to compare with, such as --from '10m ago' or --from 42.");
+            throw new UsageException("Specify what to compare with, such as --from '10m ago' or --from 42.");
         if (backup.IsGiven(parsed) && parsed.GetValue(local))
             throw new LutraException(LutraError.InvalidArgument, "--from-backup cannot be combined with --local.");
         var options = local.Of(parsed);
@@ -47,12 +60,21 @@ internal sealed class DiffCommand : ClientCommand
             {
                 To = await last.ResolveAsync(history, options, stop),
             };
-            var (count, withLeases) = (0L, parsed.GetValue(leases));
+            var view = ViewOf(parsed, range);
+            var count = 0L;
             do
             {
                 var page = await history.DiffPageAsync(query, options, stop);
-                if (!page.Items.IsEmpty)
-                    Console.Out.WriteLine(string.Join(Environment.NewLine, page.Items.Select(each => Line(each, writer, withLeases))));
+                if (writer.IsTable)
+                {
+                    foreach (var each in page.Items)
+                        WriteRow($"{ChangeText.TypeOf(each)}  {ResultWriter.Text(each.Key.Span)}", each, view);
+                }
+                else if (!page.Items.IsEmpty)
+                {
+                    Console.Out.WriteLine(string.Join(Environment.NewLine, page.Items.Select(each => Line(each, parsed, writer))));
+                }
+
                 count += page.Items.Length;
                 query = query with { To = page.Revision, Page = page.Next };
             }
@@ -64,18 +86,76 @@ internal sealed class DiffCommand : ClientCommand
         }
     }
 
-    private static string Line(KeyDifference difference, ResultWriter writer, bool withLeases)
+    private KeyPair? PairOf(ParseResult parsed) => (keys.PrefixOf(parsed), keys.KeyOf(parsed), parsed.GetValue(other)) switch
+    {
+        (null, { } first, { } second) => KeyPair.Of(first, second),
+        ({ } first, { } second, null) when !from.IsGiven(parsed) => KeyPair.Of(first, second, isPrefix: true),
+        (_, _, null) => null,
+        _ => throw new UsageException("Only two keys or folders can be compared."),
+    };
+
+    private async Task<ExitCode> CompareAsync(
+        ILutraClient client, ParseResult parsed, ResultWriter writer, KeyPair names, CancellationToken cancellationToken)
+    {
+        if (from.IsGiven(parsed) || backup.IsGiven(parsed))
+            throw new UsageException("Two keys or folders cannot be combined with --from or --from-backup.");
+        var options = local.Of(parsed);
+        var at = await to.Of(parsed).ResolveAsync(client.History, options, cancellationToken);
+        var left = names.RangeOf(names.From);
+        var view = ViewOf(parsed, left);
+        var compared = 0L;
+        var differing = 0L;
+        await foreach (var pair in PrefixComparison.PairsAsync(client, left, names.RangeOf(names.To), options, at, cancellationToken))
+        {
+            if (!names.IsPrefix && (pair.Before is null || pair.After is null))
+                throw Missing(pair.Before is null ? names.From : names.To);
+            compared++;
+            if (!PrefixComparison.Differs(pair))
+                continue;
+            differing++;
+            var key = ResultWriter.Text(pair.Key.Span);
+            if (!writer.IsTable)
+                Console.Out.WriteLine(Line(pair, parsed, writer));
+            else if (pair is { Before: { } first, After: not null })
+                WriteRow($"differ  {ResultWriter.Text(first.Key.Span)}  {key}", pair, view);
+            else
+                WriteRow($"only    {key}", pair, view);
+        }
+
+        if (compared == 0)
+            throw Missing(names.From);
+        if (writer.IsTable)
+            ErrorOutput.Hint($"{Plural.Of(differing, "key differs", "keys differ")}; {compared - differing} equal.");
+        return ExitCode.Ok;
+
+        LutraException Missing(string name) => new(
+            LutraError.KeyNotFound,
+            Moment.Lookalike().IsMatch(name) || name != names.From
+                ? $"There is no key {ShellWord.Quote(name)}. For times or revisions, use --from and --to."
+                : names.DescribeMissing(name));
+    }
+
+    private DiffView? ViewOf(ParseResult parsed, KeyRange range) => patch.ViewOf(parsed, range.IsSingleKey ? 200 : 20, DiffView.ListedKeys);
+
+    private string Line(KeyDifference difference, ParseResult parsed, ResultWriter writer)
     {
         if (writer.IsJson)
             return ChangeText.Json(difference).ToJsonString();
-        var (type, key, (before, after)) = (ChangeText.TypeOf(difference), ResultWriter.Text(difference.Key.Span), difference);
-        if (!writer.IsTable)
-        {
-            var columns = withLeases ? ChangeText.LeaseColumn(before) + ChangeText.LeaseColumn(after) : "";
-            return $"{type}\t{key}\t{ChangeText.Whole(before)}\t{ChangeText.Whole(after)}{columns}";
-        }
+        var (before, after) = difference;
+        var key = ResultWriter.Text(difference.Key.Span);
+        var columns = parsed.GetValue(leases) ? ChangeText.LeaseColumn(before) + ChangeText.LeaseColumn(after) : "";
+        return $"{ChangeText.TypeOf(difference)}\t{key}\t{ChangeText.Whole(before)}\t{ChangeText.Whole(after)}{columns}";
+    }
 
+    private static void WriteRow(string heading, KeyDifference difference, DiffView? view)
+    {
+        var (before, after) = difference;
+        var lease = before is not null && after is not null && before.Lease != after.Lease
+            ? $"  (lease {before.Lease} -> {after.Lease})"
+            : ChangeText.LeaseNote(after ?? before);
+        if (view?.TryWrite(heading + lease, before, after) is true)
+            return;
         var values = new[] { before, after }.OfType<KeyValue>().Select(each => ChangeText.Short(each) + ChangeText.LeaseNote(each));
-        return $"{type}  {key}  {string.Join(" -> ", values)}";
+        Console.Out.WriteLine($"{heading}  {string.Join(" -> ", values)}");
     }
 }

@@ -22,6 +22,7 @@ internal sealed class HistoryCommand : ClientCommand
     };
 
     private readonly Option<bool> follow = new("--follow", "-f") { Description = "Keep printing new changes until Ctrl+C" };
+    private readonly PatchOption patch = new();
     private readonly LocalOption local = new();
     private readonly Option<bool> leases = new("--leases") { Description = "Add the lease as a column to plain output" };
     private readonly BackupSourceOptions backup = new();
@@ -34,6 +35,7 @@ internal sealed class HistoryCommand : ClientCommand
         Add(to);
         Add(limit);
         Add(follow);
+        Add(patch);
         Add(local);
         Add(leases);
         backup.AddTo(this);
@@ -44,6 +46,7 @@ internal sealed class HistoryCommand : ClientCommand
     protected override Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
+        writer = patch.WriterOf(parsed, writer);
         var revisions = parsed.GetValue(limit) ?? (writer.IsTable && !from.IsGiven(parsed) ? TableRevisions : 0);
         if (revisions < 0)
             throw new LutraException(LutraError.InvalidArgument, $"--limit must not be negative, but is {revisions}.");
@@ -51,6 +54,8 @@ internal sealed class HistoryCommand : ClientCommand
             throw new LutraException(LutraError.InvalidArgument, "--follow cannot be combined with --to or --local.");
         if (backup.IsGiven(parsed) && (parsed.GetValue(follow) || parsed.GetValue(local)))
             throw new LutraException(LutraError.InvalidArgument, "--from-backup cannot be combined with --follow or --local.");
+        if (keys.KeyOf(parsed) is ['-', >= '1' and <= '9', ..] count)
+            ErrorOutput.Note($"{count} is taken for a key. For the newest revisions, use --limit N.");
         var (range, first, last) = (keys.Of(parsed), from.Of(parsed), to.Of(parsed));
 
         // The first change is shown with the version before it.
@@ -80,7 +85,8 @@ internal sealed class HistoryCommand : ClientCommand
                 ErrorOutput.Hint($"Showing the newest {revisions} revisions; --limit 0 shows all.");
         }
 
-        var printer = new ChangePrinter(writer, parsed.GetValue(leases));
+        var view = patch.ViewOf(parsed, lines: 10, keysInDetail: asked.Keys.IsSingleKey ? int.MaxValue : 0);
+        var printer = new ChangePrinter(writer, parsed.GetValue(leases), view);
         var last = await PrintAsync(history, query, printer, options, cancellationToken);
         if (query.From == Revision.None && last.CompactRevision != Revision.None)
             ErrorOutput.Note($"The history before revision {last.CompactRevision} has been compacted.");

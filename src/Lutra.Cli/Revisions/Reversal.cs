@@ -56,6 +56,7 @@ internal abstract class Reversal<T>
     private async Task<RevertTally> PlanAsync(TextWriter text, ReversalChoices choices, bool isJson, CancellationToken cancellationToken)
     {
         var (plan, shown) = (new RevertTally(), 0L);
+        var view = choices.ShowsValues ? DiffView.ForPreview(text, choices.IsDryRun) : null;
         await RunPassAsync(isDryRun: true, plan, item =>
         {
             if (plan.Keys == 1)
@@ -66,7 +67,7 @@ internal abstract class Reversal<T>
                 shown++;
                 if (choices.IsDryRun && isJson)
                     Console.Out.WriteLine(JsonLine(item));
-                else
+                else if (!TryWriteDiff(view, revert))
                     text.WriteLine(RevertTally.Line(revert, choices.ShowsValues));
             }
             else if (plan.Keys % KeysPerReport == 0)
@@ -79,6 +80,11 @@ internal abstract class Reversal<T>
             await text.WriteLineAsync($"  ... and {Plural.Of(plan.Keys - shown, "more key")}; --dry-run lists all");
         return plan;
     }
+
+    // A reversal leads from the later version to the earlier one.
+    private static bool TryWriteDiff(DiffView? view, KeyRevert revert) =>
+        view is not null && revert is { Action: UndoAction.Restore or UndoAction.RestoreWithoutLease, StateMachine: null }
+        && view.TryWrite(RevertTally.Line(revert, showsValue: false), revert.Difference.After, revert.Difference.Before);
 
     private string JsonLine(T item)
     {

@@ -49,7 +49,8 @@ internal sealed class RevertCommand : ClientCommand
     {
         var (first, last, choices) = (to.AsTyped(parsed).InPast(to.Name), until.AsTyped(parsed).InPast(until.Name), reversal.Of(parsed));
         if (first is { Time: null, Revision.Value: < 1 })
-            throw Invalid("Specify what to go back to, such as --to '10m ago' or --to 42.");
+            throw new UsageException("Specify what to go back to, such as --to '10m ago' or --to 42. lutra undo reverts one revision.");
+        keys.NoteEmpty(parsed, "reverts");
         var request = new RevertRequest(keys.Of(parsed), Revision.None)
         {
             User = (UserWhere(parsed, hasPassword: false), parsed.GetValue(by)) switch

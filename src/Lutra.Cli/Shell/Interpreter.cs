@@ -57,7 +57,8 @@ internal sealed class Interpreter
     public IEnumerable<string> ArgumentsOf(string name) =>
         name.Equals("help", StringComparison.OrdinalIgnoreCase) ? Names : byName.TryGetValue(name, out var verb) ? verb.Words : [];
 
-    public bool TakesKeys(string name) => byName.TryGetValue(name, out var verb) && verb.TakesKeys;
+    public bool TakesKeys(string name) => (byName.TryGetValue(name, out var verb) && verb.TakesKeys)
+        || commands?.Find(name)?.Arguments.Any(KeyCompletion.TakesKey) is true;
 
     /// <summary>Runs a line. A line that fails within a transaction makes its commit fail.</summary>
     public async Task<ExitCode> RunAsync(string line, CancellationToken cancellationToken)

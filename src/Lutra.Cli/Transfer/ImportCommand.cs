@@ -117,7 +117,12 @@ internal sealed class ImportCommand : ClientCommand
             var key = Convert.ToHexString(put.Key.Span);
             var size = put.Key.Length + put.Value.Length;
             if (batch.ContainsKey(key) || batch.Count == BatchKeysMax || (batch.Count > 0 && bytes + size > BatchBytesMax))
+            {
+                if (count == 0 && !Console.IsErrorRedirected)
+                    ErrorOutput.Note("this import takes several revisions. It deletes nothing, and can be repeated if it is interrupted.");
                 await FlushAsync(line, cancellationToken);
+            }
+
             batch.Add(key, put);
             bytes += size;
         }

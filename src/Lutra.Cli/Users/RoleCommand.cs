@@ -38,6 +38,7 @@ internal abstract class PermissionCommand : AuthChangeCommand
     protected KeyRange RangeOf(ParseResult parsed)
     {
         var range = keys.Of(parsed);
+        keys.NoteEmpty(parsed, "permission covers");
         return range is { From.IsEmpty: true, IsSingleKey: false } ? new KeyRange(Permission.Everything.From, range.End) : range;
     }
 }

@@ -121,7 +121,7 @@ public sealed partial class TutorialTests : IDisposable
     [GeneratedRegex(@"^```(?<kind>\w+)\n(?<text>.*?)\n```$", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Block();
 
-    [GeneratedRegex("^ {4}(.+)$", RegexOptions.Multiline)]
+    [GeneratedRegex(@"\n\n {4}(.+)$", RegexOptions.Multiline)]
     private static partial Regex IndentedCommand();
 
     [GeneratedRegex("localhost:(2379|2381|2383)")]

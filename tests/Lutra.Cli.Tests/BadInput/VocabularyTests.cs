@@ -22,8 +22,10 @@ public sealed class VocabularyTests
             .Where(option => option.Aliases.Append(option.Name).Intersect(SharedNames).Any() && !IsShared(option))
             .Select(option => $"{one.Path} {option.Name}"));
 
-        // These are other ideas: destinations, and the layers of an environment.
-        Assert.Equal(["apply --prefix", "bench kubernetes --prefix", "recover --to", "run --prefix"], own.Order(StringComparer.Ordinal));
+        // These are other ideas: destinations, a switch for two names, and the layers of an environment.
+        Assert.Equal(
+            ["apply --prefix", "bench kubernetes --prefix", "cp --prefix", "mv --prefix", "recover --to", "run --prefix"],
+            own.Order(StringComparer.Ordinal));
 
         static bool IsShared(Option option) => option is MomentOption
             || option.GetType().DeclaringType == typeof(KeySelection) || option.GetType().DeclaringType == typeof(Confirmation);
@@ -41,7 +43,7 @@ public sealed class VocabularyTests
     [InlineData("--usr=u:secret get a", "no option --usr. Did you mean --user?")]
     [InlineData("del app/ -recurse", "mean --prefix?")]
     [InlineData("history --since 1", "mean --from?")]
-    [InlineData("del --since 1", "put -- before it")]
+    [InlineData("del --since", "put -- before it")]
     [InlineData("get a --if-absent", "have it: put.")]
     [InlineData("get a b", "use --from and --to")]
     [InlineData("watch --prefix=app/ --from a", "a prefix cannot be combined")]

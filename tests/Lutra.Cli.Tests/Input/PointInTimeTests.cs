@@ -16,6 +16,14 @@ public sealed class PointInTimeTests
     [InlineData(" 1h30m ago ", "2026-12-01T10:30:00.000Z")]
     [InlineData("2 days 1.5s ago", "2026-11-29T11:59:58.500Z")]
     [InlineData("250ms ago", "2026-12-01T11:59:59.750Z")]
+    [InlineData("1 week ago", "2026-11-24T12:00:00.000Z")]
+    [InlineData("now", "2026-12-01T12:00:00.000Z")]
+    [InlineData("today", "2026-12-01T00:00:00.000+01:00")]
+    [InlineData("Yesterday 9:30", "2026-11-30T09:30:00.000+01:00")]
+    [InlineData("2026-07-14", "2026-07-14T00:00:00.000+02:00")]
+    [InlineData("12:02:31 AM", "2026-12-01T00:02:31.000+01:00")]
+    [InlineData("00:30+13:00", "2026-12-02T00:30:00.000+13:00")]
+    [InlineData("2026-03-14 13:02:03 +0000", "2026-03-14T13:02:03.000Z")]
     public void Reads_a_time(string text, string expected)
     {
         var time = PointInTime.Parse(text, new Clock());
@@ -42,8 +50,8 @@ public sealed class PointInTimeTests
     [InlineData("", "not a time")]
     [InlineData("10m", "not a time")]
     [InlineData("-10m ago", "not a time")]
-    [InlineData("14:02", "not a time")]
-    [InlineData("2026-03-14", "not a time")]
+    [InlineData("14:02 AM", "does not exist")]
+    [InlineData("2026-03-14-14:00", "not a time")]
     [InlineData("03/04/2026 14:02", "not a time")]
     [InlineData("2026-03-14 14:02 CST", "not a time")]
     [InlineData("1773493320", "not a time")]

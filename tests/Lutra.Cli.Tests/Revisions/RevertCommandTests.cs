@@ -196,7 +196,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
             (2, "what to go back to", ["revert", "--prefix", "app/"]),
             (2, "a key or --prefix", ["revert", "--to", "1"]),
             (2, "at least 1", ["revert", "app/a", "--to", "0"]),
-            (2, "not a time", ["revert", "app/a", "--to", "14:02"]),
+            (2, "not a time", ["revert", "app/a", "--to", "teatime"]),
             (2, "in the future", ["revert", "app/a", "--to", "2999-01-01T00:00:00Z"]),
             (2, "in the future", ["revert", "app/a", "--to", "1", "--until", "2999-01-01T00:00:00Z"]),
             (1, "future", ["revert", "app/a", "--to", "3"]),

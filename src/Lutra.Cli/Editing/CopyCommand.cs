@@ -1,0 +1,79 @@
+using System.CommandLine;
+using Lutra.Cli.Client;
+using Lutra.Cli.Documents;
+using Lutra.Cli.Input;
+using Lutra.Cli.Output;
+using Lutra.Server.Changes;
+
+namespace Lutra.Cli.Editing;
+
+/// <summary><c>lutra cp</c> and <c>lutra mv</c>.</summary>
+internal sealed class CopyCommand : ClientCommand
+{
+    private readonly Argument<string> source = new("source") { Description = "A key, or a folder if it ends with / or :" };
+    private readonly Argument<string> target = new("target") { Description = "The new name, or the folder that receives the keys" };
+    private readonly Option<bool> isPrefix = new("--prefix") { Description = "Take both names as prefixes, even without / or :" };
+    private readonly Option<bool> overwrite = new("--overwrite") { Description = "Replace keys that exist with another value" };
+    private readonly Confirmation confirmation = new("List every change");
+    private readonly ShowValuesOption showValues = new();
+    private readonly bool moves;
+
+    public CopyCommand(bool moves)
+        : base(moves ? "mv" : "cp", $"{(moves ? "Renames" : "Copies")} a key or a folder, as one revision")
+    {
+        this.moves = moves;
+        Add(source);
+        Add(target);
+        Add(isPrefix);
+        Add(overwrite);
+        confirmation.AddTo(this);
+        Add(showValues);
+    }
+
+    protected override async Task<ExitCode> RunAsync(
+        ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
+    {
+        var names = KeyPair.Of(parsed.GetRequiredValue(source), parsed.GetRequiredValue(target), parsed.GetValue(isPrefix));
+        var request = new CopyRequest(TextFormat.ToBytes(names.From), TextFormat.ToBytes(names.To), names.IsPrefix) { Moves = moves };
+        var plan = await CopyPlan.CreateAsync(client, request, Revision.None, cancellationToken);
+        if (plan.SourceKeys == 0)
+            throw new LutraException(LutraError.KeyNotFound, names.DescribeMissing(names.From));
+
+        // Standard output has only JSON, if that was asked for.
+        var text = writer.IsJson ? Console.Error : Console.Out;
+        var isDryRun = confirmation.IsDryRun(parsed);
+        ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, isDryRun, showValues.Of(parsed));
+        foreach (var note in plan.Notes)
+            ErrorOutput.Note(note);
+        if (plan.Overwritten > 0 && !parsed.GetValue(overwrite))
+        {
+            ErrorOutput.Write($"This would replace {Plural.Of(plan.Overwritten, "key")}, which needs --overwrite. Nothing was written.");
+            return ExitCode.CompareFailed;
+        }
+
+        var writes = plan.Changes.Count > 0 && !isDryRun;
+        var question = $"{(moves ? "Move" : "Copy")} {ShellWord.Quote(names.From)} to {ShellWord.Quote(names.To)}?";
+        if (writes && !await confirmation.GetAsync(parsed, question, cancellationToken))
+            return ExitCode.Error;
+        if ((writes ? await plan.TryApplyAsync(parsed.GetValue(overwrite), cancellationToken) : plan.Revision) is not { } revision)
+        {
+            ErrorOutput.Write("Some of these keys changed meanwhile. Nothing was written; run the command again.");
+            return ExitCode.CompareFailed;
+        }
+
+        var advice = CanUndo(client) ? $" To take it back: lutra undo {revision}" : "";
+        if (writes)
+            await text.WriteLineAsync($"{(moves ? "Moved" : "Copied")} as revision {revision}.{advice}");
+        if (writer.IsJson)
+            ResultWriter.Json(ChangePreview.JsonOf(plan.Changes, plan.Unchanged, revision, writes));
+        return ExitCode.Ok;
+    }
+
+    // A value that only gets another name needs no review.
+    private static PreviewedChange PreviewOf(KeyDifference difference) => PreviewedChange.Of(difference) switch
+    {
+        { Before: null, After: { } value } created => created with { After = PrintableText.Shorten(value, DiffView.ShortValueBytes) },
+        { Before: { } value, After: null } deleted => deleted with { Before = PrintableText.Shorten(value, DiffView.ShortValueBytes) },
+        var replaced => replaced,
+    };
+}

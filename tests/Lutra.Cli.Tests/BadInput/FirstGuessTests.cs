@@ -1,0 +1,44 @@
+namespace Lutra.Cli.Tests.BadInput;
+
+[Collection(nameof(CommandSweepTests))]
+public sealed class FirstGuessTests
+{
+    [Theory]
+    [InlineData("cp -r a b", "lutra cp FOLDER/ OTHER/", false)]
+    [InlineData("mv a b --force", "--overwrite", false)]
+    [InlineData("RENAME a b", "lutra mv", false)]
+    [InlineData("put a b EX 10", "--ttl", false)]
+    [InlineData("get --prefx a", "mean --prefix?", false)]
+    [InlineData("revert a --before 1", "mean --to?", true)]
+    [InlineData("del --keys a", "lutra del --prefix", true)]
+    [InlineData("get a/ --prefix --keys-only", "lutra keys PREFIX", false)]
+    [InlineData("get", "lutra get name", true)]
+    [InlineData("diff a", "lutra diff name --from 42", true)]
+    [InlineData("diff a/ b/ --from 1", "cannot be combined", true)]
+    [InlineData("history -p -o json", "cannot be combined", true)]
+    [InlineData("undo HEAD", "lutra undo 42", true)]
+    public async Task A_refused_line_has_examples_unless_the_suggestion_is_sure(string line, string said, bool hasExamples)
+    {
+        var run = await CommandRun.OfAsync(line.Split(' '));
+        Assert.Equal((2, "", hasExamples), (run.Exit, run.Output, run.Errors.Contains("Examples:", StringComparison.Ordinal)));
+        Assert.Contains(said, run.Errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("del|--prefix=|--yes", "--prefix is empty, so this deletes all keys(?s:.*)lutra undo 3")]
+    [InlineData("del|--from=a|--to=|--yes", "--to is empty.* to the end of the store")]
+    [InlineData("revert|--prefix=|--to=1|--yes", "reverts all keys")]
+    [InlineData("role|grant-permission|staff|read|--prefix=", "covers all keys")]
+    [InlineData("txn|--then|del-prefix ''", "deletes all keys")]
+    [InlineData("del|--prefix=a|--yes", "^$")]
+    [InlineData("keys|--prefix=|--at=now", "^$")]
+    public async Task A_write_with_an_empty_bound_gets_a_note(string line, string note)
+    {
+        await using var served = await ServedNode.StartAsync();
+        await served.Node.PutAsync("a", "1");
+        await served.Node.Users.ChangeAsync(new AddRole("staff"));
+        var run = await CommandRun.OfAsync([.. line.Split('|'), "-s", served.Address, "--timeout", "60"]);
+        Assert.Equal(0, run.Exit);
+        Assert.Matches(note, run.Errors);
+    }
+}

@@ -1,0 +1,119 @@
+using Lutra.Cli.Tests.BadInput;
+using Lutra.Server.Changes;
+
+namespace Lutra.Cli.Tests.Changes;
+
+/// <summary>cp, mv, and diff of two folders.</summary>
+[Collection(nameof(CommandSweepTests))]
+public sealed class CopyTests : IAsyncLifetime
+{
+    private const string Initial = "a/x=one a/y=two b/y=old b/z=own";
+
+    private ServedNode served = null!;
+
+    private LutraNode Node => served.Node;
+
+    public async ValueTask InitializeAsync()
+    {
+        served = await ServedNode.StartAsync();
+        foreach (var pair in Initial.Split(' '))
+            await Node.PutAsync(pair[..3], pair[4..]);
+    }
+
+    public ValueTask DisposeAsync() => served.DisposeAsync();
+
+    [Theory]
+    [InlineData("cp a/ c", $"{Initial} c/x=one c/y=two")]
+    [InlineData("cp a/x c/", $"{Initial} c/x=one")]
+    [InlineData("mv a/x a/x2", "a/x2=one a/y=two b/y=old b/z=own")]
+    [InlineData("mv a/ b/ --overwrite --transport rest", "b/x=one b/y=two b/z=own")]
+    [InlineData("mv --prefix a c", "b/y=old b/z=own c/x=one c/y=two")]
+    public async Task It_is_one_revision_that_undo_takes_back(string line, string expected)
+    {
+        Assert.Contains("lutra undo 6", await RunAsync(0, $"{line} --yes"), StringComparison.Ordinal);
+        Assert.Equal(expected, await ContentAsync());
+        await RunAsync(0, "undo 6 --yes");
+        Assert.Equal(Initial, await ContentAsync());
+    }
+
+    [Theory]
+    [InlineData("mv a/ c/ --dry-run --yes", 0, "+ c/x\n+ c/y\n- a/x\n- a/y\n2 to create")]
+    [InlineData("cp a/x c --dry-run -o json", 0, """{"key":"c","after":"one"}""")]
+    [InlineData("mv a/ c/", 1, "--yes")]
+    [InlineData("mv a/ b/ --yes", 4, "--overwrite")]
+    [InlineData("mv a/ a/old/ --yes", 2, "overlap")]
+    [InlineData("mv a/x a/ --yes", 2, "the same")]
+    [InlineData("mv a c --yes", 3, "write 'a/'")]
+    [InlineData("diff a/ b/", 0, "deleted\ta/x\tone\t\nchanged\tb/y\ttwo\told\ncreated\tb/z\t\town\n")]
+    [InlineData("diff --prefix a b --to 3", 0, "deleted\ta/y")]
+    [InlineData("diff a/y b/y -p", 0, "differ  a/y  b/y\n    1 - two\n    1 + old\n")]
+    [InlineData("diff 2 3", 3, "use --from and --to")]
+    public async Task Previews_and_refusals_write_nothing(string line, int exit, string said)
+    {
+        Assert.Contains(said, await RunAsync(exit, line), StringComparison.Ordinal);
+        Assert.Equal(5, Node.Revision.Value);
+    }
+
+    [Theory]
+    [InlineData("put a/x new", false)]
+    [InlineData("put a/new new", false)]
+    [InlineData("del a/x", false)]
+    [InlineData("put b/x new", false)]
+    [InlineData("del b/y", false)]
+    [InlineData("put b/z new", true)]
+    public async Task A_write_after_the_preview_stops_a_move_that_it_concerns(string meanwhile, bool succeeds)
+    {
+        var request = new CopyRequest("a/"u8.ToArray(), "b/"u8.ToArray(), IsPrefix: true) { Moves = true };
+        var preview = await CopyPlan.CreateAsync(Node, request, Revision.None, default);
+        await Assert.ThrowsAsync<LutraException>(() => preview.TryApplyAsync(overwrites: false, default));
+        await RunAsync(0, meanwhile);
+        var plan = await CopyPlan.CreateAsync(Node, request, preview.Revision, default);
+        Assert.Equal(succeeds, await plan.TryApplyAsync(overwrites: true, default) is not null);
+        Assert.Equal(succeeds ? 7 : 6, Node.Revision.Value);
+    }
+
+    [Fact]
+    public async Task Leases_move_but_locks_and_state_machines_do_not()
+    {
+        await Node.GrantLeaseAsync(3600, 7);
+        await RunAsync(0, "put a/host up --lease 7");
+        await RunAsync(0, "mv a/ c/ --yes");
+        Assert.Equal(7, (await Node.GetAsync("c/host"))!.Lease);
+
+        await RunAsync(0, "put c/lock/7 me --lease 7");
+        Assert.Contains("'c/lock/7' belongs to a lock", await RunAsync(2, "mv c/ d/ --yes"), StringComparison.Ordinal);
+        Assert.Contains("not copied: 'c/host' and 1 more", await RunAsync(0, "cp c/ d/ --yes"), StringComparison.Ordinal);
+        Assert.EndsWith("c/y=two d/x=one d/y=two", await ContentAsync(), StringComparison.Ordinal);
+
+        await Node.PutAsync("b/bank/log/tail", $"{Guid.Empty:N}-1");
+        Assert.Contains("'b/bank/' is a state machine", await RunAsync(2, "cp b/ e/ --yes"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_limits_are_those_of_apply()
+    {
+        var settings = string.Join(',', Enumerable.Range(0, 4096).Select(key => $"\"service-{key}\": {key}"));
+        await Node.ApplySettingsAsync("many/", $"{{{settings}}}");
+        await RunAsync(0, "mv many/ moved/ --yes");
+        await RunAsync(0, "undo 7 --yes");
+        await RunAsync(0, "cp many/ copy/ --yes");
+        await Node.PutAsync("many/more", "1");
+        Assert.Equal("deleted\tmany/more\t1\t\n", await RunAsync(0, "diff many/ copy/"));
+        Assert.Contains("more than 4096 keys", await RunAsync(2, "mv many/ moved/ --yes"), StringComparison.Ordinal);
+
+        await Node.PutAsync("a/x", new string('x', 1 << 20));
+        await Node.PutAsync("a/y", new string('y', 1 << 20));
+        Assert.Contains("one subfolder at a time", await RunAsync(2, "mv a/ c/ --yes"), StringComparison.Ordinal);
+        Assert.Equal(12, Node.Revision.Value);
+    }
+
+    private async Task<string> ContentAsync() => string.Join(
+        ' ', (await Node.RangeAsync(new RangeOperation(KeyRange.All))).KeyValues.Select(key => $"{key.KeyText()}={key.Text()}"));
+
+    private async Task<string> RunAsync(int exit, string line)
+    {
+        var run = await CommandRun.OfAsync([.. line.Split(' '), "-s", served.Address, "--timeout", "60"]);
+        Assert.True(exit == run.Exit, $"{line}: {run}");
+        return (run.Output + run.Errors).ReplaceLineEndings("\n");
+    }
+}
