@@ -25,7 +25,8 @@ public sealed class HeldLease : IAsyncDisposable
     private int isEnded;
     private volatile string? lastFailure;
 
-    private HeldLease(ILutraClient client, GrantLeaseResult granted, HoldOptions options, long askedAt)
+    /// <param name="askedAt">The timestamp before the lease was granted or last renewed.</param>
+    internal HeldLease(ILutraClient client, GrantLeaseResult granted, HoldOptions options, long askedAt)
     {
         this.client = client;
         time = options.Time;

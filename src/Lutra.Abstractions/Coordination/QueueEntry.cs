@@ -12,13 +12,15 @@ internal sealed class QueueEntry : IAsyncDisposable
 
     private readonly ILutraClient client;
     private readonly LockQueue queue;
+    private readonly Operation removal;
 
-    private QueueEntry(ILutraClient client, HeldLease lease, LockQueue queue)
+    private QueueEntry(ILutraClient client, HeldLease lease, LockQueue queue, Operation? removal = null)
     {
         this.client = client;
         this.queue = queue;
         Lease = lease;
         Key = queue.KeyOf(lease.Id);
+        this.removal = removal ?? new DeleteOperation(KeyRange.Single(Key));
     }
 
     public HeldLease Lease { get; }
@@ -49,6 +51,11 @@ internal sealed class QueueEntry : IAsyncDisposable
             throw;
         }
     }
+
+    /// <summary>An entry whose key the caller has written.</summary>
+    /// <param name="removal">Takes it out of the queue when its time has run out.</param>
+    public static QueueEntry Adopt(ILutraClient client, HeldLease lease, LockQueue queue, Revision createdAt, Operation removal) =>
+        new(client, lease, queue, removal) { Revision = createdAt };
 
     /// <summary>Waits until this entry is the first, and from then on watches its key. Throws if the entry is lost meanwhile.</summary>
     /// <param name="timedOut">Ends only the wait for other entries, so a free lock is acquired however short the timeout is.</param>
@@ -107,10 +114,9 @@ internal sealed class QueueEntry : IAsyncDisposable
         {
             while ((await queue.FirstAsync(keysOnly: true, cancellationToken).ConfigureAwait(false)).Holder is { } holder)
             {
-                if (holder.Key.Span.SequenceEqual(Key.Span))
+                if (holder.Key.Span.SequenceEqual(Key.Span) && holder.CreateRevision == Revision)
                     return false;
-                var leave = new TransactionOperation(
-                    [CreatedAt(KeyRange.Single(holder.Key), holder.CreateRevision)], [new DeleteOperation(KeyRange.Single(Key))], []);
+                var leave = new TransactionOperation([CreatedAt(KeyRange.Single(holder.Key), holder.CreateRevision)], [removal], []);
                 if ((await client.TransactAsync(leave, cancellationToken: cancellationToken).ConfigureAwait(false)).Succeeded)
                     break;
             }

@@ -53,26 +53,36 @@ internal sealed class SettingsPlan
     /// <returns>The prefix after it; null, with nothing written, if a key was changed, created or deleted since it was read.</returns>
     public async Task<StoredSettings?> WriteAsync(ILutraClient store, CancellationToken cancellationToken)
     {
-        if (changes.Count == 0)
-            return stored;
         var now = stored;
         for (var attempt = 0; attempt < AttemptsMax && Guarded(now).SequenceEqual(Guarded(stored)); attempt++)
         {
-            // The compare of the range notices puts, and those of the keys notice deletions.
-            var written = await AtomicWrite.TryAsync(
-                store,
-                [
-                    new Compare(now.Range, CompareTarget.ModRevision, CompareResult.Less, now.Revision.Next.Value),
-                    .. Guarded(now).Select(static each => AtomicWrite.IsAt(each.Key, each.ModRevision.Value)),
-                ],
-                [.. changes.Select(OperationOf)],
-                cancellationToken).ConfigureAwait(false);
-            if (written is { } revision)
-                return After(now, revision);
+            if (await TryWriteAsync(store, now, default, cancellationToken).ConfigureAwait(false) is { } after)
+                return after;
             now = await StoredSettings.ReadAsync(store, stored.Prefix, default, default, cancellationToken).ConfigureAwait(false);
         }
 
         return null;
+    }
+
+    /// <summary>Sends one transaction, which depends only on this plan and on <paramref name="now"/>.</summary>
+    /// <returns>The prefix after it; null, with nothing written, if the prefix is no longer in that state.</returns>
+    public async Task<StoredSettings?> TryWriteAsync(
+        ILutraClient store, StoredSettings now, WriteOptions options, CancellationToken cancellationToken)
+    {
+        if (changes.Count == 0)
+            return now;
+
+        // The compare of the range notices puts, and those of the keys notice deletions.
+        var written = await AtomicWrite.TryAsync(
+            store,
+            [
+                new Compare(now.Range, CompareTarget.ModRevision, CompareResult.Less, now.Revision.Next.Value),
+                .. Guarded(now).Select(static each => AtomicWrite.IsAt(each.Key, each.ModRevision.Value)),
+            ],
+            [.. changes.Select(OperationOf)],
+            options,
+            cancellationToken).ConfigureAwait(false);
+        return written is { } revision ? After(now, revision) : null;
     }
 
     private static Operation OperationOf(KeyDifference change) => change.After is { } after

@@ -20,15 +20,21 @@ internal static class AtomicWrite
         new(KeyRange.Single(key), CompareTarget.ModRevision, CompareResult.Equal, modRevision);
 
     /// <returns>The revision of the writes; null if a compare was false.</returns>
+    public static Task<Revision?> TryAsync(
+        ILutraClient store, ImmutableArray<Compare> compares, ImmutableArray<Operation> writes, CancellationToken cancellationToken) =>
+        TryAsync(store, compares, writes, default, cancellationToken);
+
+    /// <returns>The revision of the writes; null if a compare was false.</returns>
     public static async Task<Revision?> TryAsync(
-        ILutraClient store, ImmutableArray<Compare> compares, ImmutableArray<Operation> writes, CancellationToken cancellationToken)
+        ILutraClient store, ImmutableArray<Compare> compares, ImmutableArray<Operation> writes, WriteOptions options,
+        CancellationToken cancellationToken)
     {
         var transaction = Math.Max(compares.Length, writes.Length) <= LutraLimits.TransactionOperationsMax
             ? new TransactionOperation(compares, writes, [])
             : Nest([.. compares.Chunk(Fanout).Select(Require), .. writes]);
         try
         {
-            var result = await store.TransactAsync(transaction, default, cancellationToken).ConfigureAwait(false);
+            var result = await store.TransactAsync(transaction, options, cancellationToken).ConfigureAwait(false);
             return result.Succeeded ? result.Revision : null;
         }
         catch (LutraException aborted) when (aborted.Error == LutraError.FutureRevision)

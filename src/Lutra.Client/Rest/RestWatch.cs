@@ -8,7 +8,7 @@ using Lutra.Protocol;
 
 namespace Lutra.Client.Rest;
 
-/// <summary>A watch at one server until the connection ends.</summary>
+/// <summary>A watch at one server until the connection ends or the server has lost its leader.</summary>
 internal sealed class RestWatch(HttpClient http, string baseAddress, string name)
 {
     private const int MessageBytesMax = 512 * 1024 * 1024;
@@ -25,6 +25,7 @@ internal sealed class RestWatch(HttpClient http, string baseAddress, string name
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         silence.CancelAfter(Silence);
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(baseAddress + TargetOf(watch), AsWritten));
+        request.Headers.Add(LutraHeaders.RequireLeader, "true");
         using var response = await answer.NextAsync(() => http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, silence.Token), cancellationToken).ConfigureAwait(false);
         if (response.StatusCode != HttpStatusCode.OK)
         {

@@ -34,4 +34,7 @@ public static class LutraHeaders
 
     /// <summary>Response header of REST and gRPC: the node is slow or has no leader, so clients should prefer another.</summary>
     internal const string Degraded = "lutra-degraded";
+
+    /// <summary>Request header of REST, the same as <c>require_leader</c>. Older nodes ignore it, but refuse the parameter.</summary>
+    internal const string RequireLeader = "Lutra-Require-Leader";
 }

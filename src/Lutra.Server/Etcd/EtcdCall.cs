@@ -93,7 +93,7 @@ internal sealed class EtcdCall(
         if (method.RequiresCluster && Standing is { Role: NodeRole.Learner } && !method.AllowedOnLearner)
             throw NotSupportedForLearner;
         return RequiresLeader(metadata) && Standing.LeaderMember == 0
-            ? LeaderWait.WaitAsync(() => node.TimeWithoutLeader, TimeSpan.FromMilliseconds(node.Options.ElectionTimeoutMillis), () => NoLeader, Cancellation)
+            ? LeaderWait.WaitAsync(node, () => NoLeader, Cancellation)
             : ValueTask.CompletedTask;
     }
 

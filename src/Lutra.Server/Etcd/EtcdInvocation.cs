@@ -21,8 +21,10 @@ internal sealed class EtcdInvocation(
     /// <param name="requests">Holds the message already if the method takes only one.</param>
     public async Task RunAsync(EtcdMethod method, MessageReader requests)
     {
-        if (method is StreamingMethod { RequiresCluster: true } && api.Node is { } starting)
-            await LeaderWait.WaitForStartAsync(starting, EtcdCall.RequiresLeader(metadata), aborted);
+        // The refusal is not "no leader", because etcd's Go client would end the watches that it is resuming instead of trying again.
+        if (method is StreamingMethod { RequiresCluster: true } && api.Node is { } starting
+            && !await LeaderWait.WaitForStartAsync(starting, EtcdCall.RequiresLeader(metadata), aborted))
+            throw new GrpcException(GrpcStatusCode.Unavailable, "This node has had no leader since it started.");
         using var leaderless = method.IsOpenEnded && EtcdCall.RequiresLeader(metadata) ? StartLeaderTimeout() : null;
         using var linked = leaderless is not null
             ? CancellationTokenSource.CreateLinkedTokenSource(aborted, deadline?.Token ?? default, leaderless.Token)
@@ -125,7 +127,5 @@ internal sealed class EtcdInvocation(
         return load.CountFailure(isLate ? AccessRecords.CodeOf(GrpcStatusCode.DeadlineExceeded) : CodeOf(failure));
     }
 
-    private LeaderTimeout? StartLeaderTimeout() => api.Node is { } node
-        ? new(() => node.TimeWithoutLeader, TimeSpan.FromMilliseconds(node.Options.ElectionTimeoutMillis), api.Options.Time)
-        : null;
+    private LeaderTimeout? StartLeaderTimeout() => api.Node is { } node ? LeaderTimeout.Start(node, api.Options.Time) : null;
 }

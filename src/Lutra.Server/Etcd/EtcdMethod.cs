@@ -26,7 +26,7 @@ internal abstract record EtcdMethod(string Path)
     /// <summary>Whether it may wait or run indefinitely.</summary>
     public bool IsLongRunning { get; init; }
 
-    /// <summary>Whether it streams responses until the client ends it. <see cref="LeaderTimeout"/> applies to these methods.</summary>
+    /// <summary>Whether it streams responses until the client ends it. <see cref="Calls.LeaderTimeout"/> applies to these.</summary>
     public bool IsOpenEnded { get; init; }
 
     /// <summary>

@@ -22,6 +22,9 @@ namespace Lutra.Server.Rest;
 /// <summary>The REST API over a store: authenticates the caller, runs the route, and turns every failure into an answer.</summary>
 internal sealed class RestApi
 {
+    // A cache may keep a response, but must ask the node before it uses it.
+    private const string NoCache = "no-cache";
+
     /// <param name="stopping">Cancelled when the host begins to stop.</param>
     /// <param name="localNode">Returns the node of this process, which knows the users, or null.</param>
     /// <param name="authenticator">Shared with etcd's API.</param>
@@ -93,7 +96,10 @@ internal sealed class RestApi
         Task answer;
         try
         {
-            answer = CallAsync(http, match);
+            http.Response.Headers.CacheControl = NoCache;
+            answer = match.Route is { IsLongRunning: true, Access: RequiredAccess.Keys } && LocalNode() is { Standing: null } starting
+                ? CallAfterStartAsync(http, match, starting)
+                : CallAsync(http, match);
         }
         catch (Exception failure)
         {
@@ -104,6 +110,13 @@ internal sealed class RestApi
             return FinishAsync(http, answer);
         HttpMetrics.Answered(http.Response.StatusCode);
         return answer;
+    }
+
+    // A browser reconnects as soon as the port is open, and gives up its watch for good if it is refused.
+    private async Task CallAfterStartAsync(HttpContext http, RouteMatch match, LutraNode starting)
+    {
+        await LeaderWait.WaitForStartAsync(starting, requiresLeader: false, http.RequestAborted);
+        await CallAsync(http, match);
     }
 
     private Task CallAsync(HttpContext http, in RouteMatch match)
@@ -242,6 +255,7 @@ internal sealed class RestApi
         var connection = http.Response.Headers.Connection;
         http.Response.Clear();
         http.Response.Headers.Connection = connection;
+        http.Response.Headers.CacheControl = NoCache;
         ProblemWriter.Write(http, problem);
     }
 }

@@ -52,6 +52,9 @@ internal sealed class RestCall(
         var began = Api.SlowRequests.Begin();
         try
         {
+            CheckRefusedHeaders();
+            if (route is { Access: not RequiredAccess.None, IsNodeStatus: false })
+                await LeaderRequirement.CheckAsync(this);
             await route.Handle(this);
         }
         catch (Exception failure) when (Count().CountFailure(failure))
@@ -98,7 +101,7 @@ internal sealed class RestCall(
     /// <summary>Reads and checks the idempotency key.</summary>
     public WriteOptions WriteOptions()
     {
-        var values = Http.Request.Headers[LutraHeaders.IdempotencyKey];
+        var values = HeadersFor(RouteHeaders.IdempotencyKey)[LutraHeaders.IdempotencyKey];
         if (values.Count == 0)
             return default;
         if (values.Count > 1 || string.IsNullOrEmpty(values[0]))
@@ -109,12 +112,14 @@ internal sealed class RestCall(
         return new WriteOptions(values[0]);
     }
 
-    /// <summary>For routes that take several steps, which the store cannot recognize as one request.</summary>
-    public void RequireNoIdempotencyKey()
-    {
-        if (WriteOptions().IdempotencyKey is not null)
-            throw new RefusedException(Problem.Malformed("This route does not support Idempotency-Key."));
-    }
+    /// <summary>Null without an idempotency key. The store gets only hashes of this key, so it may have any length.</summary>
+    /// <param name="subject">What the request is about. Requests with the same key and different subjects are unrelated.</param>
+    public RepeatedRequest? Repeatable(string subject) =>
+        HeadersFor(RouteHeaders.IdempotencyKey)[LutraHeaders.IdempotencyKey].ToString() is { Length: > 0 } key
+            ? new RepeatedRequest(Node, key, subject)
+            : null;
+
+    public Precondition Preconditions() => Precondition.Read(HeadersFor(RouteHeaders.Preconditions));
 
     /// <summary>Reads text with which keys begin from the path, and checks its size.</summary>
     /// <param name="what">The start of a sentence, such as "The prefix".</param>
@@ -200,5 +205,17 @@ internal sealed class RestCall(
         {
             Api.Buffers.Return(buffer);
         }
+    }
+
+    private IHeaderDictionary HeadersFor(RouteHeaders wanted) => route.Honors.HasFlag(wanted)
+        ? Http.Request.Headers
+        : throw new InvalidOperationException($"{route.Name} does not declare that it honors {wanted}.");
+
+    private void CheckRefusedHeaders()
+    {
+        if (route.Refuses.HasFlag(RouteHeaders.IdempotencyKey) && Http.Request.Headers.ContainsKey(LutraHeaders.IdempotencyKey))
+            throw new RefusedException(Problem.Malformed("This route does not support Idempotency-Key."));
+        if (route.Refuses.HasFlag(RouteHeaders.Preconditions) && !Precondition.Read(Http.Request.Headers).IsEmpty)
+            throw new RefusedException(Problem.Malformed("This route has no entity tag. For a conditional write, use /txn."));
     }
 }

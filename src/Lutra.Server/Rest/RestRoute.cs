@@ -17,6 +17,12 @@ internal sealed record RestRoute(string Method, string Template, RequiredAccess 
     /// <summary>Whether clients decide how long it takes, as for a watch or a lock. It then never counts as slow.</summary>
     public bool IsLongRunning { get; init; }
 
+    /// <summary>The headers that the handler acts on. <see cref="RestCall"/> gives it no others.</summary>
+    public RouteHeaders Honors { get; init; }
+
+    /// <summary>The headers that are an error. Those that a route neither honors nor refuses have no effect.</summary>
+    public RouteHeaders Refuses { get; init; }
+
     /// <summary>Whether HEAD is answered like GET, but without the body.</summary>
     public bool AllowsHead { get; init; }
 

@@ -1,16 +1,13 @@
 using System.Text.Json;
 using Lutra.Protocol;
 using Lutra.Server.Rest;
+using Lutra.Server.Rest.Keys;
 
 namespace Lutra.Server.WebConsole;
 
-/// <summary>
-/// One level of the keys as a tree: the folders below a prefix with their number of keys, and the keys that are in no folder. It skips from
-/// folder to folder, so a level of a large store costs as much as its entries.
-/// </summary>
+/// <summary>Sends a <see cref="KeyLevel"/> as the console shows it, from this node's own state.</summary>
 internal static class KeyTree
 {
-    private const int PageKeys = 128;
     private const int PreviewBytes = 160;
 
     private static readonly ReadOptions Local = new(Consistency.Local);
@@ -23,10 +20,8 @@ internal static class KeyTree
         var all = await call.Node.RangeAsync(new RangeOperation(whole, CountOnly: true), Local, call.Aborted);
         call.SetRevision(all.Revision);
 
-        var entries = new List<Entry>();
-        var next = from is null || from.AsSpan().SequenceCompareTo(whole.From.Span) < 0 ? whole.From.ToArray() : from;
-        while (next is not null && entries.Count < limit)
-            next = await ReadAsync(call, whole with { From = next }, prefixLength, delimiter, entries, limit);
+        var level = new KeyLevel(call.Node, whole, prefixLength, delimiter, Revision.None);
+        var (entries, next) = await level.ReadAsync(from ?? [], limit, call.Aborted);
 
         call.Http.Response.ContentType = MediaTypes.Json;
         await using var json = new Utf8JsonWriter(call.Http.Response.BodyWriter, LutraJson.WriterOptions);
@@ -62,32 +57,7 @@ internal static class KeyTree
         json.WriteEndObject();
     }
 
-    /// <summary>Adds entries up to the first folder or the limit.</summary>
-    /// <returns>The key to continue at; null at the end of the range.</returns>
-    private static async ValueTask<byte[]?> ReadAsync(RestCall call, KeyRange rest, int prefixLength, byte[] delimiter, List<Entry> entries, int limit)
-    {
-        var pager = new RangePager(call.Node, Local) { PageKeysMax = PageKeys, PinsRevision = false };
-        await foreach (var found in pager.KeysAsync(new RangeOperation(rest, KeysOnly: true), call.Aborted))
-        {
-            if (entries.Count == limit)
-                return found.Key.ToArray();
-            var at = delimiter.Length == 0 ? -1 : found.Key.Span[prefixLength..].IndexOf(delimiter);
-            if (at < 0)
-            {
-                entries.Add(new Entry(found.Key, null));
-                continue;
-            }
-
-            var folder = KeyRange.Prefix(found.Key[..(prefixLength + at + delimiter.Length)]);
-            var inside = await call.Node.RangeAsync(new RangeOperation(folder, CountOnly: true), Local, call.Aborted);
-            entries.Add(new Entry(folder.From, inside.Count));
-            return folder.End is { IsEmpty: false } end ? end.ToArray() : null;
-        }
-
-        return null;
-    }
-
-    private static async ValueTask WriteAsync(RestCall call, Utf8JsonWriter json, Entry entry)
+    private static async ValueTask WriteAsync(RestCall call, Utf8JsonWriter json, KeyLevel.Entry entry)
     {
         if (entry.Keys is not { } keys)
         {
@@ -100,8 +70,4 @@ internal static class KeyTree
         json.WriteNumber("keys", keys);
         json.WriteEndObject();
     }
-
-    /// <param name="Name">The key, or what all keys of the folder begin with.</param>
-    /// <param name="Keys">The number of keys in a folder; null for a key.</param>
-    private readonly record struct Entry(ReadOnlyMemory<byte> Name, long? Keys);
 }

@@ -104,7 +104,7 @@ internal sealed class Askable
         return schema.GetProperty("type").GetString() switch
         {
             "integer" => [.. never, "-1", "abc", "1.5", "1e3", "0x10", "99999999999999999999", "%00", "%FF", "1%00", "+1", "%201", "NaN", new string('9', 5000)],
-            "boolean" => [.. never, "maybe", "TRUE", "1", "0", "%00", "%FF", new string('x', 5000)],
+            "boolean" => [.. never, "maybe", "TRUE", "2", "%00", "%FF", new string('x', 5000)],
             _ when schema.TryGetProperty("contentEncoding", out _) => [.. never, "!", "a", "%FF", "a=b=c", "YQ%00", "YQ!!"],
             _ => never,
         };

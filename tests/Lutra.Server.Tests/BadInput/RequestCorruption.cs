@@ -49,6 +49,10 @@ internal static class RequestCorruption
         foreach (var parameter in operation.In("header"))
         {
             var name = Askable.NameOf(parameter);
+
+            // These routes only hash the key, and accept any.
+            if (name == "Idempotency-Key" && operation.Path.Split('/')[1] is "leases" or "locks")
+                continue;
             string[] wrong = name switch
             {
                 "If-Match" or "If-None-Match" => ["7", "\"x", "x\"", "\"1\" \"2\"", "w/\"7\"", "", ",", "**", "*, \"1\"", string.Join(',', Enumerable.Repeat("\"1\"", 101))],
@@ -160,7 +164,7 @@ internal static class RequestCorruption
     private static bool IsWrong(string wanted, string value) => wanted switch
     {
         "string" => value is not ("null" or "\"x\"" or "\"\"" or "\"\\u0000\""),
-        "integer" => value is not ("null" or "-1"),
+        "integer" or """["integer", "null"]""" => value is not ("null" or "-1"),
         "boolean" => value is not ("null" or "true"),
         "array" => value is not ("null" or "[]" or "[1]"),
         _ => false,

@@ -1,4 +1,4 @@
-using Lutra.Server.Etcd;
+using Lutra.Server.Calls;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Lutra.Server.Tests.Etcd;

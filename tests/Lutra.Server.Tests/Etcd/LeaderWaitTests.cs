@@ -1,5 +1,5 @@
 using Lutra.Protocol;
-using Lutra.Server.Etcd;
+using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
 
 namespace Lutra.Server.Tests.Etcd;

@@ -1,5 +1,6 @@
 using System.Text;
 using Lutra.Server.Auth;
+using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Etcd;
 using Lutra.Server.Etcd.Grpc;
@@ -138,7 +139,7 @@ public sealed class LockRetryTests(EtcdNode node) : IClassFixture<EtcdNode>, IAs
         return new LockQueue(call, name, leaseOfCall);
     }
 
-    private async Task AbandonAsync(LockQueue call, LockQueue.Entry entry)
+    private async Task AbandonAsync(LockQueue call, LockEntry entry)
     {
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call.WaitAsync(entry, "expired").AsTask());

@@ -50,6 +50,36 @@ public sealed class LostMajorityTests : IAsyncLifetime
     }
 
     [Fact]
+    [CheckTier]
+    public async Task Only_REST_requests_that_require_a_leader_end()
+    {
+        const string Header = "Lutra-Require-Leader: true";
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{remaining.Address}") };
+        using var patient = new StreamReader(await http.GetStreamAsync("/watch?key=a"));
+        using var requiring = new StreamReader(await http.GetStreamAsync("/watch?key=a&require_leader"));
+        await using var transport = new Lutra.Client.Rest.RestTransport();
+        var watching = transport.Open(http.BaseAddress).WatchAsync(new WatchOperation(KeyRange.All)).CountAsync().AsTask();
+        var holder = (await remaining.SendAsync("POST /locks/job?ttl=600")).Number("lease");
+        var waiting = remaining.SendAsync("POST /locks/job?ttl=600&require_leader", header: "Idempotency-Key: a");
+        await Poll.UntilAsync(async () => await remaining.Node.ListAsync("job/").CountAsync() == 2);
+        var place = remaining.Node.Revision.Value;
+        await lost.Node.StopAsync();
+
+        Assert.Matches("\n\nevent: error\ndata: .*\"unavailable\".*\n\n$", await requiring.ReadToEndAsync());
+        Assert.Contains("no leader", (await Assert.ThrowsAsync<LutraException>(() => watching)).Message, StringComparison.Ordinal);
+        Assert.Equal(503, (await waiting).Status);
+        Assert.Equal(503, (await remaining.SendAsync("GET /watch?require_leader")).Status);
+        Assert.Equal(503, (await remaining.SendAsync("GET /keys?consistency=local", header: Header)).Status);
+        Assert.Equal(200, (await remaining.SendAsync("GET /status", header: Header)).Status);
+
+        await lost.StartAsync(folder, "2", [$"1={remaining.Address}", $"2={lost.Address}"]);
+        await lost.Node.RevokeLeaseAsync(holder);
+        Assert.Equal(place, (await lost.SendAsync("POST /locks/job?wait=0", header: "Idempotency-Key: a")).Number("fencing_token"));
+        await lost.Node.PutAsync("a", "rejoined");
+        await Poll.UntilAsync(async () => (await patient.ReadLineAsync())!.Contains("rejoined", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_restarted_node_refuses_a_watch_with_an_error_that_the_Go_client_retries()
     {
         await lost.Node.StopAsync();

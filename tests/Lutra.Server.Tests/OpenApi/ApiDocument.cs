@@ -8,7 +8,7 @@ internal sealed class ApiDocument
 {
     public static readonly ApiDocument Own = new(RepositoryFiles.Read("src/Lutra.Server/Rest/OpenApi/openapi.json"));
 
-    public ApiDocument(string text) => Root = JsonDocument.Parse(text).RootElement;
+    public ApiDocument(string text) => Root = JsonDocument.Parse(text, new() { AllowDuplicateProperties = false }).RootElement;
 
     public JsonElement Root { get; }
 
@@ -103,7 +103,7 @@ internal sealed class ApiDocument
         {
             if (template[at] is "{key}" or "{prefix}" or "{name}")
                 return at < path.Length && (path.Length > at + 1 || path[at].Length > 0);
-            if (at >= path.Length || (template[at][0] == '{' ? path[at].Length == 0 : template[at] != path[at]))
+            if (at >= path.Length || (template[at].StartsWith('{') ? path[at].Length == 0 : template[at] != path[at]))
                 return false;
         }
 

@@ -48,6 +48,9 @@ public sealed class BodyTests : IDisposable
         """PUT /config/shop {"a":1,"b":2}""",
         """PUT /config/shop?prune {"a":3}""",
         "GET /config/shop",
+        """PUT /config/?prefix=shop {"a":4}""",
+        "GET /config/?prefix=shop",
+        "GET /keys?delimiter=/",
         "DELETE /keys?prefix=shop/",
         "GET /leases",
         "GET /leases/5?keys",
@@ -184,7 +187,8 @@ public sealed class BodyTests : IDisposable
                 continue;
             Assert.Empty(ApiDocument.Own.Misfits(body.GetProperty("content").GetProperty("application/json").GetProperty("schema"), example, $"{verb} {path}"));
             var target = path.Replace("{key}", "name", StringComparison.Ordinal).Replace("{member}", "4", StringComparison.Ordinal)
-                .Replace("{user}", "alice", StringComparison.Ordinal).Replace("{role}", "readers", StringComparison.Ordinal) + (path == "/key" ? "?key_base64=bmFtZQ" : "");
+                .Replace("{user}", "alice", StringComparison.Ordinal).Replace("{role}", "readers", StringComparison.Ordinal)
+                + path switch { "/key" => "?key_base64=bmFtZQ", "/config/" => "?prefix=shop", _ => "" };
 
             // Authentication is disabled here.
             Assert.Equal(path == "/auth/login" ? 409 : 200, (await SendAsync(http, $"{verb} {target} {example.GetRawText()}")).Status);

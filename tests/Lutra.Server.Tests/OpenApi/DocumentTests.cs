@@ -24,7 +24,11 @@ public sealed partial class DocumentTests
             from verb in endpoint.Metadata.GetRequiredMetadata<RestPath>().Methods
             where verb != "HEAD"
             select $"{verb} {path}";
-        Assert.Equal(mapped.Order(StringComparer.Ordinal), document.Operations.Select(one => $"{one.Verb} {one.Path}").Order(StringComparer.Ordinal));
+
+        // OpenAPI has no empty path parameters, so the document has a path of its own for that case.
+        Assert.Equal(
+            mapped.Concat(["GET /config/", "PUT /config/"]).Order(StringComparer.Ordinal),
+            document.Operations.Select(one => $"{one.Verb} {one.Path}").Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -76,7 +80,7 @@ public sealed partial class DocumentTests
         var references = References(document.Root).ToHashSet();
         foreach (var reference in references)
             document.Resolve(JsonDocument.Parse($$"""{"$ref":"{{reference}}"}""").RootElement);
-        foreach (var kind in document.Root.GetProperty("components").EnumerateObject())
+        foreach (var kind in document.Root.GetProperty("components").EnumerateObject().Where(one => one.Name != "securitySchemes"))
         {
             // A watch message is the text of a stream, to which OpenAPI cannot refer.
             foreach (var component in kind.Value.EnumerateObject().Where(one => one.Name is not ("WatchMessage" or "WatchEvent")))
@@ -112,7 +116,9 @@ public sealed partial class DocumentTests
         foreach (var (path, verb, operation) in document.Operations)
         {
             var parameters = operation.TryGetProperty("parameters", out var given) ? given.EnumerateArray().Select(document.Resolve).ToList() : [];
-            var keys = parameters.Select(one => $"{one.GetProperty("in")} {one.GetProperty("name")}").ToList();
+
+            // Generators confuse parameters of one name, even if they are in different places.
+            var keys = parameters.Select(one => one.GetProperty("name").GetString()).ToList();
             Assert.True(keys.Count == keys.Distinct().Count(), $"{verb} {path}: a parameter is there twice.");
             Assert.Equal(
                 PathParameter().Matches(path).Select(match => match.Groups[1].Value),
@@ -143,6 +149,9 @@ public sealed partial class DocumentTests
             var told = operation.TryGetProperty("parameters", out var given)
                 ? given.EnumerateArray().Select(document.Resolve).Where(one => one.GetProperty("in").GetString() == "query").Select(one => one.GetProperty("name").GetString()!)
                 : [];
+
+            if (path == "/config/{prefix}")
+                told = told.Append("prefix");
 
             // The key is in the path or in the query, which are two paths in the document.
             var key = path.StartsWith("/key", StringComparison.Ordinal) && path != "/keys" || path.StartsWith("/kv/", StringComparison.Ordinal);

@@ -62,11 +62,13 @@ public sealed class LockRouteTests(EtcdNode node) : IClassFixture<EtcdNode>
         }
     }
 
-    [Fact]
-    public async Task A_waiter_that_disconnects_leaves_the_queue()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_waiter_that_disconnects_leaves_the_queue(bool hasKey)
     {
         await SendAsync("POST", "ttl=600");
-        using var http = new HttpClient();
+        using var http = hasKey ? ClientWithKey() : new HttpClient();
         var waiting = http.PostAsync($"http://{node.Served.Address}/locks/{name}?ttl=600", null);
         await WaitersAsync(1);
         http.CancelPendingRequests();
@@ -94,10 +96,57 @@ public sealed class LockRouteTests(EtcdNode node) : IClassFixture<EtcdNode>
 
     [Theory]
     [InlineData("""{"wait":0}""", null, 400)]
-    [InlineData("", "Idempotency-Key: a", 400)]
     [InlineData("", "Origin: http://elsewhere.example", 403)]
-    public async Task A_body_an_idempotency_key_and_another_origin_are_refused(string body, string? header, int status) =>
+    public async Task A_body_and_another_origin_are_refused(string body, string? header, int status) =>
         Assert.Equal(status, (await node.Served.SendAsync($"POST /locks/{name}", body, header)).Status);
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task An_abandoned_attempt_leaves_its_place_to_the_other(int abandoned)
+    {
+        var holder = await SendAsync("POST", "ttl=600");
+        using var http = ClientWithKey();
+        using var abandon = new CancellationTokenSource();
+        var attempts = new List<Task<HttpResponseMessage>>();
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            var url = $"http://{node.Served.Address}/locks/{name}?ttl=600&value=attempt-{attempt}";
+            attempts.Add(http.PostAsync(url, null, attempt == abandoned ? abandon.Token : default));
+            await Poll.UntilAsync(async () => (await SendAsync("GET")).Text.Contains($"attempt-{attempt}", StringComparison.Ordinal));
+        }
+
+        var entry = Assert.Single((await SendAsync("GET")).Json.GetProperty("waiters").EnumerateArray());
+        await abandon.CancelAsync();
+
+        // The abandoned attempt is given many chances to remove the entry.
+        for (var writes = 0; writes < 20; writes++)
+            await node.Node.PutAsync(node.Name(), "");
+        await ReleaseAsync(holder);
+        (await attempts[1 - abandoned]).EnsureSuccessStatusCode();
+        Assert.Equal(entry.GetRawText(), (await SendAsync("GET")).Json.GetProperty("holder").GetRawText());
+    }
+
+    [Fact]
+    public async Task A_refusal_is_not_remembered_and_does_not_fail_an_attempt_that_still_waits()
+    {
+        var holder = await SendAsync("POST", "ttl=600");
+        var leases = await node.Node.LeasesAsync();
+        var patient = AttemptAsync("ttl=600");
+        await WaitersAsync(1);
+        Assert.Equal(409, (await AttemptAsync("wait=0")).Status);
+        await ReleaseAsync(holder);
+        Assert.Equal((await patient).Number("fencing_token"), (await AttemptAsync("wait=0")).Number("fencing_token"));
+        await ReleaseAsync(await patient);
+
+        holder = await SendAsync("POST", "ttl=600");
+        Assert.Equal(409, (await AttemptAsync("wait=1")).Status);
+        Assert.Equal([holder.Number("lease")], (await node.Node.LeasesAsync()).Except(leases));
+    }
+
+    private HttpClient ClientWithKey() => new() { DefaultRequestHeaders = { { "Idempotency-Key", name } } };
+
+    private Task<Answer> AttemptAsync(string query) => node.Served.SendAsync($"POST /locks/{name}?{query}", "", $"Idempotency-Key: {name}");
 
     private Task<Answer> SendAsync(string method, string query = "") => node.Served.SendAsync($"{method} /locks/{name}?{query}");
 

@@ -1,4 +1,5 @@
 using Lutra.Protocol;
+using Lutra.Server.Calls;
 using Lutra.Server.Calls.Results;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Kv;
@@ -11,7 +12,7 @@ internal sealed class ElectionObserver(EtcdCall call, ReadOnlyMemory<byte> name)
     private readonly KeyRange queue = LockQueue.RangeOf(name);
 
     /// <summary>Sends the current leader. Returns false if there is none.</summary>
-    public ValueTask<bool> SendLeaderAsync() => SendAsync(LockQueue.First(queue) with { KeysOnly = false }, at: null, call.Cancellation);
+    public ValueTask<bool> SendLeaderAsync() => SendAsync(LockEntry.First(queue) with { KeysOnly = false }, at: null, call.Cancellation);
 
     /// <summary>Streams the leader, its proclamations and its successors until the client disconnects.</summary>
     public async Task RunAsync()
@@ -38,7 +39,7 @@ internal sealed class ElectionObserver(EtcdCall call, ReadOnlyMemory<byte> name)
     /// <summary>Streams one leader's values until its key is deleted. Returns false if the client no longer reads.</summary>
     private async Task<bool> ObserveLeaderAsync(CancellationToken stop)
     {
-        var found = await call.Node.RangeAsync(LockQueue.First(queue), default, stop);
+        var found = await call.Node.RangeAsync(LockEntry.First(queue), default, stop);
         var (key, at) = found.KeyValues is [var first]
             ? (first.Key, found.Revision)
             : await LockQueue.NextChangeAsync(call, new WatchOperation(queue, found.Revision.Next, NoDeletes: true), stop);

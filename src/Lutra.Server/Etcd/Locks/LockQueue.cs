@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Lutra.Protocol;
+using Lutra.Server.Calls;
 using Lutra.Server.Etcd.Grpc;
 
 namespace Lutra.Server.Etcd.Locks;
@@ -10,9 +11,8 @@ namespace Lutra.Server.Etcd.Locks;
 /// first; every other waiter watches only its predecessor, so that a release wakes one waiter.
 /// </summary>
 /// <remarks>
-/// Calls with the same lease share a key, and one may stall on its node while its client repeats it on another. So every call writes the
-/// key when it joins, and an abandoned call removes the key only if it was the last to write it. The order of arrival does not show which
-/// call is the repetition, so a call that found the key also gives the others time to claim the lock first.
+/// Calls with the same lease share a <see cref="LockEntry"/>. The order of arrival does not show which call is the repetition, so an
+/// abandoned call that found the key gives the others time to claim the lock first.
 /// </remarks>
 internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long lease)
 {
@@ -43,15 +43,9 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
     }
 
     /// <summary>Joins the queue, or takes over the place of an earlier call with the same lease.</summary>
-    public async ValueTask<Entry> JoinAsync(ReadOnlyMemory<byte> value)
+    public async ValueTask<LockEntry> JoinAsync(ReadOnlyMemory<byte> value)
     {
-        // The outcome is awaited even if the call is cancelled, because a key that nobody waits for would block the queue.
-        call.Cancellation.ThrowIfCancellationRequested();
-        var join = new TransactionOperation([], [OwnKey, new PutOperation(Key, value, lease), First(RangeOf(name))], []);
-        var result = await call.Node.TransactAsync(join, cancellationToken: CancellationToken.None);
-        var existing = ((RangeResult)result.Results[0]).KeyValues.SingleOrDefault();
-        var isFirst = ((RangeResult)result.Results[2]).KeyValues[0].Key.Span.SequenceEqual(Key);
-        var entry = new Entry(existing?.CreateRevision ?? result.Revision, result.Revision, isFirst);
+        var entry = await LockEntry.JoinAsync(call.Node, RangeOf(name), new PutOperation(Key, value, lease), call.Cancellation);
         if (call.Cancellation.IsCancellationRequested)
             await LeaveAsync(entry);
         call.Cancellation.ThrowIfCancellationRequested();
@@ -76,7 +70,7 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
     /// </summary>
     /// <param name="expiredMessage">The error if the waiter's own lease expires meanwhile.</param>
     /// <returns>The revision at which it was first.</returns>
-    public async ValueTask<Revision> WaitAsync(Entry entry, string expiredMessage)
+    public async ValueTask<Revision> WaitAsync(LockEntry entry, string expiredMessage)
     {
         call.ReleaseRequest();
         if (entry.IsFirst)
@@ -93,9 +87,6 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
         }
     }
 
-    /// <summary>Reads the oldest key.</summary>
-    public static RangeOperation First(KeyRange queue) => new(queue, Limit: 1, Sort: SortTarget.CreateRevision, KeysOnly: true);
-
     private bool IsFailureOfNode(Exception failure) => call.Api.Stopping.IsCancellationRequested
         || failure is LutraException
         {
@@ -103,7 +94,7 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
         };
 
     /// <summary>Makes this call the last writer of its key, so that no other call can remove it. Returns null if the key is gone.</summary>
-    private async ValueTask<Revision?> ClaimAsync(Entry entry)
+    private async ValueTask<Revision?> ClaimAsync(LockEntry entry)
     {
         var found = await call.Node.RangeAsync(OwnKey, default, call.Cancellation);
         if (found.KeyValues is not [var own] || own.CreateRevision != entry.Revision)
@@ -117,18 +108,16 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
         return claimed.Succeeded ? claimed.Revision : null;
     }
 
-    private async ValueTask LeaveAsync(Entry entry)
+    private async ValueTask LeaveAsync(LockEntry entry)
     {
         // Another call may hold the lock already, and a client that still waits for this call's error must not wait for its turn.
         if (entry.IsShared && (entry.IsFirst || !call.Cancellation.IsCancellationRequested))
             return;
-        var wroteLast = new Compare(OwnKey.Range, CompareTarget.ModRevision, CompareResult.Equal, entry.WrittenAt.Value);
         try
         {
             if (entry.IsShared)
                 await WaitForOtherCallsAsync(entry);
-            var leave = new TransactionOperation([wroteLast], [new DeleteOperation(OwnKey.Range)], []);
-            await call.Node.TransactAsync(leave, cancellationToken: CancellationToken.None);
+            await call.Node.TransactAsync(entry.Removal, cancellationToken: CancellationToken.None);
         }
         catch (Exception failure) when (failure is LutraException or GrpcException)
         {
@@ -137,7 +126,7 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
     }
 
     /// <summary>Returns when the key changes, or has been first for <see cref="ClaimTimeout"/>.</summary>
-    private async Task WaitForOtherCallsAsync(Entry entry)
+    private async Task WaitForOtherCallsAsync(LockEntry entry)
     {
         call.ReleaseRequest();
         var found = await call.Node.RangeAsync(OwnKey, default, CancellationToken.None);
@@ -157,13 +146,14 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
         }
     }
 
-    private async Task WaitUntilFirstAsync(Entry entry, CancellationToken cancellationToken)
+    private async Task WaitUntilFirstAsync(LockEntry entry, CancellationToken cancellationToken)
     {
         while (await PreviousAsync(entry, cancellationToken) is var (key, seenAt))
             await WaitForChangeAsync(new WatchOperation(KeyRange.Single(key), seenAt.Next, NoPuts: true), cancellationToken);
     }
 
-    private async ValueTask<(ReadOnlyMemory<byte> Key, Revision SeenAt)?> PreviousAsync(Entry entry, CancellationToken cancellationToken)
+    private async ValueTask<(ReadOnlyMemory<byte> Key, Revision SeenAt)?> PreviousAsync(
+        LockEntry entry, CancellationToken cancellationToken)
     {
         var newest = new RangeOperation(
             RangeOf(name), Limit: 1, Sort: SortTarget.CreateRevision, Descending: true, KeysOnly: true, MaxCreateRevision: new Revision(entry.Revision.Value - 1));
@@ -186,13 +176,5 @@ internal sealed class LockQueue(EtcdCall call, ReadOnlyMemory<byte> name, long l
         {
             throw new GrpcException(EtcdErrors.Stopped);
         }
-    }
-
-    /// <param name="Revision">The revision at which it joined, which is the order of the queue.</param>
-    /// <param name="WrittenAt">The revision at which this call wrote the key; later if an earlier call created it.</param>
-    internal sealed record Entry(Revision Revision, Revision WrittenAt, bool IsFirst)
-    {
-        /// <summary>Another call created the key, and may still rely on it.</summary>
-        public bool IsShared => WrittenAt != Revision;
     }
 }

@@ -4,8 +4,10 @@ using Lutra.Documents;
 using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
+using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
 using Microsoft.AspNetCore.Http;
+using static Lutra.Server.Rest.RouteHeaders;
 
 namespace Lutra.Server.Rest.Config;
 
@@ -21,8 +23,8 @@ internal static class ConfigRoutes
 
     public static RestRoute[] All =>
     [
-        RestRoute.Get("/config/{**prefix}", RequiredAccess.Keys, GetAsync),
-        RestRoute.Put("/config/{**prefix}", RequiredAccess.Keys, PutAsync),
+        RestRoute.Get("/config/{**prefix}", RequiredAccess.Keys, GetAsync) with { Honors = Preconditions },
+        RestRoute.Put("/config/{**prefix}", RequiredAccess.Keys, PutAsync) with { Honors = IdempotencyKey | Preconditions },
     ];
 
     private static async Task GetAsync(RestCall call)
@@ -39,7 +41,7 @@ internal static class ConfigRoutes
 
     private static async Task<bool> TryEncodeAsync(RestCall call, QueryParameters query, DocumentCall documents)
     {
-        var precondition = Precondition.Read(call.Http.Request.Headers);
+        var precondition = call.Preconditions();
         var stored = await documents.ReadStoredAsync(query.Consistency(), await RevisionParameter.ReadAsync(call, query, "revision", "at"));
         if (Matches(precondition.Match, stored) == false)
             throw new RefusedException(Changed);
@@ -53,7 +55,6 @@ internal static class ConfigRoutes
     private static async Task PutAsync(RestCall call)
     {
         var query = call.ParseQuery(["prefix", "prune", "dry_run"]);
-        call.RequireNoIdempotencyKey();
         using var documents = new DocumentCall(call, query);
         await ApplyAsync(call, documents, query.Flag("prune"), query.Flag("dry_run"));
         await documents.SendAsync();
@@ -61,15 +62,23 @@ internal static class ConfigRoutes
 
     private static async Task ApplyAsync(RestCall call, DocumentCall documents, bool prunes, bool isDryRun)
     {
-        var precondition = Precondition.Read(call.Http.Request.Headers);
+        var precondition = call.Preconditions();
         var document = await documents.ReadBodyAsync();
-        for (var attempt = 0; attempt < AttemptsMax; attempt++)
+        var rounds = call.WriteOptions().IdempotencyKey is null || isDryRun ? null : new DocumentRounds(call, documents, prunes);
+        for (var attempts = 0; attempts < AttemptsMax;)
         {
-            var stored = await documents.ReadStoredAsync();
+            var stored = await (rounds?.ReadAsync() ?? documents.ReadStoredAsync());
+
+            // If replayed rounds counted, a request that has run out of attempts could never succeed.
+            if (rounds is not { IsReplay: true })
+                attempts++;
             if (Matches(precondition.Match, stored) == false || Matches(precondition.NoneMatch, stored) == true)
                 throw new RefusedException(Changed);
             var plan = new SettingsPlan(stored, document, prunes);
-            if ((isDryRun ? stored : await plan.WriteAsync(call.Node, call.Aborted)) is not { } after)
+            var after = isDryRun ? stored
+                : rounds is null ? await plan.WriteAsync(call.Node, call.Aborted)
+                : await plan.TryWriteAsync(call.Node, stored, rounds.Write, call.Aborted);
+            if (after is null)
                 continue;
             SetHeaders(call, after);
             WritePlan(documents.Output.Body, plan, after.Revision);
@@ -101,19 +110,13 @@ internal static class ConfigRoutes
         {
             json.WriteStartObject();
             json.WriteString("type"u8, change.Before is null ? "create" : change.After is null ? "delete" : "update");
-            WriteBytes(json, "key", change.Key);
-            WriteBytes(json, "before", change.Before?.Value);
-            WriteBytes(json, "after", change.After?.Value);
+            json.WriteBytes("key", change.Key);
+            json.WriteBytes("before", change.Before?.Value);
+            json.WriteBytes("after", change.After?.Value);
             json.WriteEndObject();
         }
 
         json.WriteEndArray();
         json.WriteEndObject();
-    }
-
-    private static void WriteBytes(Utf8JsonWriter json, string name, ReadOnlyMemory<byte>? bytes)
-    {
-        if (bytes is { } given)
-            BytesJson.Write(json, JsonEncodedText.Encode(name), JsonEncodedText.Encode($"{name}_base64"), given.Span);
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Security.Cryptography;
 using System.Text;
 using Lutra.Documents;
 using Lutra.Keyspace;
@@ -29,6 +30,11 @@ internal sealed class DocumentCall(RestCall call, QueryParameters query) : IDisp
     /// <summary>Write the response here, then call <see cref="SendAsync"/>.</summary>
     public RestOutput Output { get; } = new(call.Http.Response, MediaTypes.Json);
 
+    public string Prefix => prefix;
+
+    /// <summary>Set by <see cref="ReadBodyAsync"/>.</summary>
+    public byte[] BodyHash { get; private set; } = [];
+
     public async Task<SettingsDocument> ReadBodyAsync()
     {
         if (!RequestBody.MayBeJson(call.Http.Request.ContentType))
@@ -38,6 +44,7 @@ internal sealed class DocumentCall(RestCall call, QueryParameters query) : IDisp
 
         // Each key repeats the names above it, so a short body may expand a lot. Turns limit how many do that at once.
         using var turn = await call.Client.TurnAsync(call.Aborted);
+        BodyHash = SHA256.HashData(body);
         var document = JsonSettings.Read(body);
         bodyBytes = document.SizeBytes + ((long)document.Settings.Count * (Encoding.UTF8.GetByteCount(prefix) + NameBytes));
         return bodyBytes <= bytesMax

@@ -11,22 +11,25 @@ internal static class ConditionalWrite
         RestCall call, Precondition precondition, ReadOnlyMemory<byte> key, Operation write, WriteOptions options)
     {
         var look = new RangeOperation(KeyRange.Single(key), KeysOnly: true);
-        if (precondition.Match is { Revisions.Length: > 1 } several)
-        {
-            // A transaction's compares must all hold, so choose the one revision that can.
-            var current = await call.Node.RangeAsync(look, default, call.Aborted);
-            var revision = current.KeyValues.IsEmpty ? 0 : current.KeyValues[0].ModRevision.Value;
-            precondition = precondition with { Match = several with { Revisions = several.Has(revision) ? [revision] : [] } };
-        }
 
-        var transaction = new TransactionOperation([.. precondition.ToCompares(key)], [write], [look]);
+        // Compares must all hold, so "one of these revisions" is the other branch of "none of them".
+        var isNegated = precondition.Match is { Revisions.Length: > 1 };
+        var transaction = isNegated
+            ? new TransactionOperation([.. Negate(precondition).ToCompares(key)], [look], [write])
+            : new TransactionOperation([.. precondition.ToCompares(key)], [write], [look]);
         var result = await call.Node.TransactAsync(transaction, options, call.Aborted);
-        if (result.Succeeded)
+        if (result.Succeeded != isNegated)
             return result.Results[0];
 
         var seen = (RangeResult)result.Results[0];
         call.SetRevision(result.Revision);
         call.Refuse(Problem.CompareFailed(seen.KeyValues.IsEmpty ? 0 : seen.KeyValues[0].ModRevision.Value));
         return null;
+    }
+
+    private static Precondition Negate(Precondition several)
+    {
+        var allowed = several.Match!.Value.Revisions.RemoveAll(revision => several.NoneMatch?.Has(revision) == true);
+        return new Precondition(Match: null, NoneMatch: new EntityTags(IsAny: false, allowed));
     }
 }

@@ -3,6 +3,7 @@ using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
+using static Lutra.Server.Rest.RouteHeaders;
 
 namespace Lutra.Server.Rest.Keys;
 
@@ -12,13 +13,19 @@ internal static class KeyListRoutes
     public static RestRoute[] All =>
     [
         RestRoute.Get("/keys", RequiredAccess.Keys, ListAsync),
-        RestRoute.Delete("/keys", RequiredAccess.Keys, DeleteAsync),
+        RestRoute.Delete("/keys", RequiredAccess.Keys, DeleteAsync) with { Honors = IdempotencyKey, Refuses = Preconditions },
     ];
 
     private static async Task ListAsync(RestCall call)
     {
         var query = call.ParseQuery(PageQuery.Parameters);
         var page = PageQuery.Read(query, await RevisionParameter.ReadAsync(call, query, "revision", "at"), call.Api.Options.PageKeysDefault);
+        if (query.Text("delimiter") is { Length: > 0 })
+        {
+            await FolderPage.SendAsync(call, query, page);
+            return;
+        }
+
         using var sender = await call.RunAsync(page, new ResultJsonFormat(call.Http.Response, namesNext: page.Sort == SortTarget.Key), query.Consistency());
         await sender.MeasureAsync();
         await sender.SendAsync();
@@ -29,8 +36,6 @@ internal static class KeyListRoutes
         // An unset variable in a script must not delete everything.
         if (call.ParseQuery(["prefix", "prefix_base64"]).Bytes("prefix", "prefix_base64") is not { Length: > 0 } prefix)
             throw new RefusedException(Problem.Malformed("'prefix' is required and must not be empty. To delete all keys, use /txn."));
-        if (!Precondition.Read(call.Http.Request.Headers).IsEmpty)
-            throw new RefusedException(Problem.Malformed("This route has no entity tag. For a conditional deletion, use /txn."));
         RestCall.CheckKeySize(prefix.Length);
         call.Count(KeyRange.Prefix(prefix));
         var done = await call.Node.DeleteAsync(new DeleteOperation(KeyRange.Prefix(prefix)), call.WriteOptions(), call.Aborted);

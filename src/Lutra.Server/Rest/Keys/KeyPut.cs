@@ -21,7 +21,7 @@ internal static class KeyPut
     {
         var query = call.ParseQuery(Parameters);
         var key = call.Key(query);
-        var precondition = Precondition.Read(call.Http.Request.Headers);
+        var precondition = call.Preconditions();
         await Forwarding.CheckAsync(call, query);
         var body = await ValueBody.ReadAsync(call);
         var options = call.WriteOptions();

@@ -4,6 +4,7 @@ using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
 using Microsoft.AspNetCore.Http;
+using static Lutra.Server.Rest.RouteHeaders;
 
 namespace Lutra.Server.Rest.Keys;
 
@@ -15,19 +16,19 @@ internal static class KeyRoutes
 
     public static RestRoute[] All =>
     [
-        RestRoute.Get("/key", RequiredAccess.Keys, GetAsync),
-        RestRoute.Put("/key", RequiredAccess.Keys, KeyPut.HandleAsync),
-        RestRoute.Delete("/key", RequiredAccess.Keys, DeleteAsync),
-        RestRoute.Get("/key/{**key}", RequiredAccess.Keys, GetAsync),
-        RestRoute.Put("/key/{**key}", RequiredAccess.Keys, KeyPut.HandleAsync),
-        RestRoute.Delete("/key/{**key}", RequiredAccess.Keys, DeleteAsync),
+        RestRoute.Get("/key", RequiredAccess.Keys, GetAsync) with { Honors = Preconditions },
+        RestRoute.Put("/key", RequiredAccess.Keys, KeyPut.HandleAsync) with { Honors = IdempotencyKey | Preconditions },
+        RestRoute.Delete("/key", RequiredAccess.Keys, DeleteAsync) with { Honors = IdempotencyKey | Preconditions },
+        RestRoute.Get("/key/{**key}", RequiredAccess.Keys, GetAsync) with { Honors = Preconditions },
+        RestRoute.Put("/key/{**key}", RequiredAccess.Keys, KeyPut.HandleAsync) with { Honors = IdempotencyKey | Preconditions },
+        RestRoute.Delete("/key/{**key}", RequiredAccess.Keys, DeleteAsync) with { Honors = IdempotencyKey | Preconditions },
     ];
 
     /// <summary>Sends the key as JSON, or its value alone to clients that accept only bytes.</summary>
     public static async Task GetAsync(RestCall call)
     {
         var query = call.ParseQuery(GetParameters);
-        var precondition = Precondition.Read(call.Http.Request.Headers);
+        var precondition = call.Preconditions();
         var range = new RangeOperation(KeyRange.Single(call.Key(query)), Revision: await RevisionParameter.ReadAsync(call, query, "revision", "at"));
         var response = call.Http.Response;
         using var sender = await call.RunAsync(range, WantsBytes(call.Http.Request) ? new RawValueFormat(response) : new KeyJsonFormat(response), query.Consistency());
@@ -56,7 +57,7 @@ internal static class KeyRoutes
         var key = call.Key(query);
         await Forwarding.CheckAsync(call, query);
         var options = call.WriteOptions();
-        var precondition = Precondition.Read(call.Http.Request.Headers);
+        var precondition = call.Preconditions();
         var delete = new DeleteOperation(KeyRange.Single(key), query.Flag("return_previous"));
         var result = precondition.IsEmpty
             ? await call.Node.DeleteAsync(delete, options, call.Aborted)

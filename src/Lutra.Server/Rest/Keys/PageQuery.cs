@@ -10,6 +10,7 @@ internal static class PageQuery
     [
         "key", "key_base64", "prefix", "prefix_base64", "from", "from_base64", "to", "to_base64", "after", "after_base64", "limit", "revision", "at",
         "consistency", "sort", "descending", "keys_only", "count_only", "min_revision", "max_revision", "min_create_revision", "max_create_revision",
+        "delimiter",
     ];
 
     public static RangeOperation Read(QueryParameters query, Revision revision, int limitDefault)

@@ -4,6 +4,7 @@ using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Calls.Results;
 using Lutra.Server.Rest.Requests;
+using static Lutra.Server.Rest.RouteHeaders;
 
 namespace Lutra.Server.Rest.Leases;
 
@@ -12,10 +13,10 @@ internal static class LeaseRoutes
 {
     public static RestRoute[] All =>
     [
-        RestRoute.Post("/leases", RequiredAccess.User, GrantAsync),
+        RestRoute.Post("/leases", RequiredAccess.User, GrantAsync) with { Honors = IdempotencyKey },
         RestRoute.Get("/leases", RequiredAccess.User, ListAsync),
         RestRoute.Get("/leases/{lease}", RequiredAccess.User, GetAsync),
-        RestRoute.Delete("/leases/{lease}", RequiredAccess.Keys, RevokeAsync),
+        RestRoute.Delete("/leases/{lease}", RequiredAccess.Keys, RevokeAsync) with { Honors = IdempotencyKey },
         RestRoute.Post("/leases/{lease}/keepalive", RequiredAccess.Keys, KeepAliveAsync),
     ];
 
@@ -25,7 +26,9 @@ internal static class LeaseRoutes
         var (ttl, id) = await JsonBody.ReadAsync(call, static (body, _) => (body.Ttl, body.Id), LutraJson.Strict.GrantBody);
         if (id < 0)
             throw new RefusedException(Problem.Malformed($"'id' must be positive, or 0 to generate an ID, not {id}."));
-        var granted = await call.Node.GrantLeaseAsync(ttl, id, call.Aborted);
+        var granted = id == 0 && call.Repeatable($"grant {ttl:x}") is { } request
+            ? await LeaseRetries.GrantAsync(call, call.Node.GrantLeaseAsync, ttl, request.Lease, call.Aborted)
+            : await call.Node.GrantLeaseAsync(ttl, id, call.Aborted);
         call.Count().Leases.Add(granted.Lease);
         call.SetRevision(granted.Revision);
         call.Reply(new GrantReply(granted.Lease, granted.TtlSeconds, granted.Revision.Value), LutraJson.Lenient.GrantReply);
@@ -67,9 +70,7 @@ internal static class LeaseRoutes
     private static async Task RevokeAsync(RestCall call)
     {
         call.RequireNoQuery();
-        var revoked = await call.Node.RevokeLeaseAsync(LeaseOf(call), call.Aborted);
-        call.SetRevision(revoked.Revision);
-        call.Reply(new RevokeReply(revoked.Revision.Value), LutraJson.Lenient.RevokeReply);
+        await LeaseRetries.RevokeAsync(call, LeaseOf(call));
     }
 
     private static void Reply(RestCall call, LeaseStatus status, bool withKeys) => call.Reply(

@@ -5,14 +5,13 @@ using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Leases;
 using Lutra.Server.Rest.Replies;
+using Lutra.Server.Rest.Requests;
 using Microsoft.AspNetCore.Http;
+using static Lutra.Server.Rest.RouteHeaders;
 
 namespace Lutra.Server.Rest.Locks;
 
-/// <summary>
-/// The locks of <see cref="LutraLocks"/>. Each request for one gets a lease of its own, which the node renews while the request waits,
-/// and the client from then on.
-/// </summary>
+/// <summary>The locks of <see cref="LutraLocks"/>.</summary>
 internal static class LockRoutes
 {
     private const int ValueBytesMax = 4096;
@@ -20,54 +19,36 @@ internal static class LockRoutes
 
     public static RestRoute[] All =>
     [
-        RestRoute.Post("/locks/{**name}", RequiredAccess.Keys, AcquireAsync) with { IsLongRunning = true },
+        RestRoute.Post("/locks/{**name}", RequiredAccess.Keys, AcquireAsync) with { Honors = IdempotencyKey, IsLongRunning = true },
         RestRoute.Get("/locks/{**name}", RequiredAccess.Keys, InspectAsync),
         RestRoute.Put("/locks/{**name}", RequiredAccess.Keys, RenewAsync),
-        RestRoute.Delete("/locks/{**name}", RequiredAccess.Keys, ReleaseAsync),
+        RestRoute.Delete("/locks/{**name}", RequiredAccess.Keys, ReleaseAsync) with { Honors = IdempotencyKey },
     ];
 
     private static async Task AcquireAsync(RestCall call)
     {
-        var request = ReadRequest(call);
-        var queue = new LockQueue(call.Node, request.Name);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping);
+        var query = call.ParseQuery(["ttl", "wait", "value", "value_base64", LeaderRequirement.Parameter]);
+        var (attempt, wait) = ReadRequest(call, query);
+        using var leaderless = await LeaderRequirement.StartAsync(call, query);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping, leaderless?.Token ?? default);
         try
         {
-            // A read refuses a busy lock without a lease or a write.
-            if (request.Wait == TimeSpan.Zero && await queue.FirstAsync(keysOnly: false, ended.Token) is ({ } holder, _))
+            // A read refuses a busy lock without a lease or a write, unless an earlier attempt is in the queue.
+            if (wait == TimeSpan.Zero && await attempt.Queue.FirstAsync(keysOnly: false, ended.Token) is ({ } holder, _)
+                && !await attempt.HasEntryAsync(ended.Token))
                 throw Busy(holder);
-            if (!await TryAcquireAsync(call, request, ended.Token))
-                throw Busy((await queue.FirstAsync(keysOnly: false, ended.Token)).Holder);
+            var held = await attempt.TryAcquireAsync(wait, ended.Token)
+                ?? throw Busy((await attempt.Queue.FirstAsync(keysOnly: false, ended.Token)).Holder);
+            ReplyHeld(call, held.Key, held.FencingToken, held.Lease);
+        }
+        catch (OperationCanceledException) when (leaderless is { Token.IsCancellationRequested: true })
+        {
+            throw LeaderRequirement.NoLeader();
         }
         catch (OperationCanceledException) when (call.Api.Stopping.IsCancellationRequested)
         {
             throw new LutraException(LutraError.Stopped, "The node is stopping. Request the lock from another node.");
         }
-    }
-
-    private static async Task<bool> TryAcquireAsync(RestCall call, LockRequest request, CancellationToken ended)
-    {
-        using var timer = new CancellationTokenSource(request.Wait);
-        var entry = await QueueEntry.TakeAsync(call.Node, request.Name, request.Value, request.Hold, ended);
-        call.Count().Leases.Add(entry.Lease.Id);
-        LeaseStatus? lease = null;
-        try
-        {
-            if (!await entry.TryHoldAsync(timer.Token, ended))
-                return false;
-
-            // The client gets the whole time to live, however long it waited.
-            lease = await call.Node.KeepAliveAsync(entry.Lease.Id, ended);
-        }
-        finally
-        {
-            if (lease is null)
-                await entry.DisposeAsync();
-        }
-
-        entry.Lease.Lose();
-        ReplyHeld(call, entry.Key, entry.Revision, lease);
-        return true;
     }
 
     private static async Task InspectAsync(RestCall call)
@@ -86,30 +67,25 @@ internal static class LockRoutes
         ReplyHeld(call, entry.Key, entry.CreateRevision, await call.Node.KeepAliveAsync(entry.Lease, call.Aborted));
     }
 
-    private static async Task ReleaseAsync(RestCall call)
-    {
-        var revoked = await call.Node.RevokeLeaseAsync((await RequireHolderAsync(call)).Lease, call.Aborted);
-        call.SetRevision(revoked.Revision);
-        call.Reply(new RevokeReply(revoked.Revision.Value), LutraJson.Lenient.RevokeReply);
-    }
+    private static Task ReleaseAsync(RestCall call) => LeaseRetries.RevokeAsync(call, LeaseOf(call), () => RequireHolderAsync(call));
+
+    private static long LeaseOf(RestCall call) => call.ParseQuery(["lease"]).Number("lease") is not 0 and var lease
+        ? lease
+        : throw new RefusedException(Problem.Malformed("'lease' is required: the lease that was returned with the lock."));
 
     // A lease outlives a key that somebody deletes, so the lease alone does not show that the lock is still held.
     private static async Task<KeyValue> RequireHolderAsync(RestCall call)
     {
-        var lease = call.ParseQuery(["lease"]).Number("lease");
-        if (lease == 0)
-            throw new RefusedException(Problem.Malformed("'lease' is required: the lease that was returned with the lock."));
+        var lease = LeaseOf(call);
         var (holder, _) = await new LockQueue(call.Node, NameOf(call)).FirstAsync(keysOnly: true, call.Aborted);
         return holder?.Lease == lease
             ? holder
             : throw new LutraException(LutraError.LeaseNotFound, $"Lease {lease} does not hold this lock. It may have expired.");
     }
 
-    private static LockRequest ReadRequest(RestCall call)
+    private static (LockAttempt Attempt, TimeSpan Wait) ReadRequest(RestCall call, QueryParameters query)
     {
-        var query = call.ParseQuery(["ttl", "wait", "value", "value_base64"]);
         CrossSite.Refuse(call.Http.Request);
-        call.RequireNoIdempotencyKey();
         if (call.Http.Request.ContentLength > 0 || call.Http.Request.Headers.TransferEncoding.Count > 0)
             throw new RefusedException(Problem.Malformed("This route takes no body. Pass 'ttl', 'wait' and 'value' in the query."));
         var seconds = query.Number("wait");
@@ -118,8 +94,9 @@ internal static class LockRoutes
         var value = query.Bytes("value", "value_base64") ?? Encoding.UTF8.GetBytes(call.Client.Host);
         if (value.Length > ValueBytesMax)
             throw new RefusedException(Problem.TooLarge("The value of a lock", value.Length, ValueBytesMax, "bytes", null));
-        var hold = PutLease.TimeToLive(query) is { } life ? new HoldOptions { TimeToLive = life } : null;
-        return new LockRequest(NameOf(call), value, hold, query.Has("wait") ? TimeSpan.FromSeconds(seconds) : Timeout.InfiniteTimeSpan);
+        var hold = PutLease.TimeToLive(query) is { } life ? new HoldOptions { TimeToLive = life } : new HoldOptions();
+        var wait = query.Has("wait") ? TimeSpan.FromSeconds(seconds) : Timeout.InfiniteTimeSpan;
+        return (new LockAttempt(call, NameOf(call), value, hold), wait);
     }
 
     private static string NameOf(RestCall call) => call.PrefixInPath("The name of the lock");
@@ -145,6 +122,4 @@ internal static class LockRoutes
 
         output.EndResult();
     }
-
-    private sealed record LockRequest(string Name, byte[] Value, HoldOptions? Hold, TimeSpan Wait);
 }

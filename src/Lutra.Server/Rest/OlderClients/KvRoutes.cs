@@ -4,6 +4,7 @@ using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Keys;
 using Lutra.Server.Rest.Requests;
+using static Lutra.Server.Rest.RouteHeaders;
 
 namespace Lutra.Server.Rest.OlderClients;
 
@@ -15,12 +16,12 @@ internal static class KvRoutes
     public static RestRoute[] All =>
     [
         RestRoute.Get("/kv/all", RequiredAccess.Keys, GetAllAsync),
-        RestRoute.Get("/kv/get", RequiredAccess.Keys, KeyRoutes.GetAsync),
-        RestRoute.Get("/kv/get/{**key}", RequiredAccess.Keys, KeyRoutes.GetAsync),
-        RestRoute.Post("/kv/put", RequiredAccess.Keys, PutAsync),
-        RestRoute.Put("/kv/put", RequiredAccess.Keys, PutAsync),
-        RestRoute.Delete("/kv/delete", RequiredAccess.Keys, DeleteAsync),
-        RestRoute.Delete("/kv/delete/{**key}", RequiredAccess.Keys, DeleteAsync),
+        RestRoute.Get("/kv/get", RequiredAccess.Keys, KeyRoutes.GetAsync) with { Honors = Preconditions },
+        RestRoute.Get("/kv/get/{**key}", RequiredAccess.Keys, KeyRoutes.GetAsync) with { Honors = Preconditions },
+        RestRoute.Post("/kv/put", RequiredAccess.Keys, PutAsync) with { Honors = IdempotencyKey | Preconditions },
+        RestRoute.Put("/kv/put", RequiredAccess.Keys, PutAsync) with { Honors = IdempotencyKey | Preconditions },
+        RestRoute.Delete("/kv/delete", RequiredAccess.Keys, DeleteAsync) with { Honors = IdempotencyKey | Preconditions },
+        RestRoute.Delete("/kv/delete/{**key}", RequiredAccess.Keys, DeleteAsync) with { Honors = IdempotencyKey | Preconditions },
     ];
 
     private static async Task PutAsync(RestCall call)
@@ -32,15 +33,26 @@ internal static class KvRoutes
             throw new RefusedException(Problem.KeyRequired);
         RestCall.CheckKeySize(key.Length);
         var options = body.RequestKey is { } request ? new WriteOptions(request) : call.WriteOptions();
-        var done = await call.Node.PutAsync(new PutOperation(key, body.Value), options, call.Aborted);
+        var put = new PutOperation(key, body.Value);
+        var done = call.Preconditions() is { IsEmpty: false } precondition
+            ? await ConditionalWrite.RunAsync(call, precondition, key, put, options)
+            : await call.Node.PutAsync(put, options, call.Aborted);
+        if (done is null)
+            return;
+        call.SetEntityTag(done.Revision);
         call.SetRevision(done.Revision);
         call.Reply(new KvReply(Ok, done.Revision.Value), LutraJson.Lenient.KvReply);
     }
 
     private static async Task DeleteAsync(RestCall call)
     {
-        var query = call.ParseQuery(["key_base64"]);
-        var done = await call.Node.DeleteAsync(new DeleteOperation(KeyRange.Single(call.Key(query))), call.WriteOptions(), call.Aborted);
+        var key = call.Key(call.ParseQuery(["key_base64"]));
+        var delete = new DeleteOperation(KeyRange.Single(key));
+        var result = call.Preconditions() is { IsEmpty: false } precondition
+            ? await ConditionalWrite.RunAsync(call, precondition, key, delete, call.WriteOptions())
+            : await call.Node.DeleteAsync(delete, call.WriteOptions(), call.Aborted);
+        if (result is not DeleteResult done)
+            return;
         call.SetRevision(done.Revision);
         call.Reply(new KvReply(Ok, done.Revision.Value, done.Deleted), LutraJson.Lenient.KvReply);
     }

@@ -19,8 +19,11 @@ internal readonly record struct EntityTags(bool IsAny, ImmutableArray<long> Revi
     /// <param name="revision">The key's; 0 if it does not exist.</param>
     public bool Has(long revision) => revision > 0 && (IsAny || Revisions.Contains(revision));
 
-    /// <param name="weakMatches">Whether a weak tag (<c>W/"7"</c>) matches like a strong one.</param>
-    public static EntityTags? Parse(StringValues values, string header, bool weakMatches)
+    /// <summary>
+    /// A weak tag (<c>W/"7"</c>) counts as a strong one, although the RFC excludes that for <c>If-Match</c>. Proxies weaken the tag of a
+    /// response that they compress, and it still names exactly one revision.
+    /// </summary>
+    public static EntityTags? Parse(StringValues values, string header)
     {
         if (values.Count == 0)
             return null;
@@ -43,9 +46,8 @@ internal readonly record struct EntityTags(bool IsAny, ImmutableArray<long> Revi
             var end = tag.StartsWith("\"") ? tag[1..].IndexOf('"') : -1;
             if (end < 0 || ++tags > TagsMax)
                 throw Malformed(header);
-            if (weakMatches || !isWeak)
-                texts.Add(tag.Slice(1, end).ToString());
-            if ((weakMatches || !isWeak) && WholeNumber.TryParse(tag.Slice(1, end), out var revision) && revision > 0)
+            texts.Add(tag.Slice(1, end).ToString());
+            if (WholeNumber.TryParse(tag.Slice(1, end), out var revision) && revision > 0)
                 revisions.Add(revision);
             rest = tag[(end + 2)..].TrimStart(" \t");
             if (!rest.IsEmpty && rest[0] != ',')

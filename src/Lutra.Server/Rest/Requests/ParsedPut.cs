@@ -10,7 +10,8 @@ internal readonly record struct ParsedPut(byte[] Value, byte[]? Key, ulong? Clie
     /// <summary>The idempotency key made of the two ids; null without them.</summary>
     public string? RequestKey => (ClientId, RequestId) switch
     {
-        (null, null) => null,
+        // Generated clients send 0 for a number that was not set.
+        (null, null) or (0, 0) => null,
         ({ } client, { } request) => $"client {client} request {request}",
         _ => throw new RefusedException(Problem.Malformed("'client_id' and 'request_id' must be given together.")),
     };

@@ -10,7 +10,7 @@ internal readonly record struct Precondition(EntityTags? Match, EntityTags? None
     public bool IsEmpty => Match is null && NoneMatch is null;
 
     public static Precondition Read(IHeaderDictionary headers) =>
-        new(EntityTags.Parse(headers.IfMatch, "If-Match", weakMatches: false), EntityTags.Parse(headers.IfNoneMatch, "If-None-Match", weakMatches: true));
+        new(EntityTags.Parse(headers.IfMatch, "If-Match"), EntityTags.Parse(headers.IfNoneMatch, "If-None-Match"));
 
     /// <summary>The conditions as compares of a transaction. <see cref="Match"/> has at most one revision here.</summary>
     public IEnumerable<Compare> ToCompares(ReadOnlyMemory<byte> key)

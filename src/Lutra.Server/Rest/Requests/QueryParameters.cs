@@ -84,12 +84,14 @@ internal sealed class QueryParameters
             : throw new RefusedException(Problem.Malformed($"The query parameter '{name}' must be a non-negative integer, not {Quoted.Of(text)}."));
     }
 
-    /// <summary>Accepts <c>?name</c>, <c>?name=true</c> and <c>?name=false</c>.</summary>
-    public bool Flag(string name) => Text(name) switch
+    public bool Flag(string name) => ParseFlag(Text(name), "query parameter", name);
+
+    /// <summary>Accepts a name without a value, and booleans as common languages print them.</summary>
+    public static bool ParseFlag(string? text, string kind, string name) => text switch
     {
-        null or "false" => false,
-        "" or "true" => true,
-        var other => throw new RefusedException(Problem.Malformed($"The query parameter '{name}' must be true or false, not {Quoted.Of(other)}.")),
+        null or "false" or "False" or "0" => false,
+        "" or "true" or "True" or "1" => true,
+        _ => throw new RefusedException(Problem.Malformed($"The {kind} '{name}' must be true or false, not {Quoted.Of(text)}.")),
     };
 
     /// <summary>Parses <c>?consistency=</c>: linearizable (the default) or local.</summary>

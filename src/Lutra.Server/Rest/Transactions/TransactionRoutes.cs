@@ -3,6 +3,7 @@ using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Rest.Replies;
 using Lutra.Server.Rest.Requests;
+using static Lutra.Server.Rest.RouteHeaders;
 
 namespace Lutra.Server.Rest.Transactions;
 
@@ -11,7 +12,7 @@ internal static class TransactionRoutes
 {
     public static RestRoute[] All =>
     [
-        RestRoute.Post("/txn", RequiredAccess.Keys, TransactAsync),
+        RestRoute.Post("/txn", RequiredAccess.Keys, TransactAsync) with { Honors = IdempotencyKey },
         RestRoute.Post("/compact", RequiredAccess.Root, CompactAsync),
     ];
 

@@ -12,7 +12,10 @@ internal static class AccountRoutes
     public const string Path = "/auth/accounts";
 
     public static RestRoute[] All =>
-        [RestRoute.Get(Path, RequiredAccess.Root, GetAsync), RestRoute.Put(Path, RequiredAccess.Root, PutAsync)];
+    [
+        RestRoute.Get(Path, RequiredAccess.Root, GetAsync),
+        RestRoute.Put(Path, RequiredAccess.Root, PutAsync) with { Refuses = RouteHeaders.IdempotencyKey },
+    ];
 
     private static async Task GetAsync(RestCall call)
     {
@@ -25,7 +28,6 @@ internal static class AccountRoutes
     private static async Task PutAsync(RestCall call)
     {
         var (query, node) = (call.ParseQuery(["prune", "dry_run", "auth_revision"]), NodeOf(call));
-        call.RequireNoIdempotencyKey();
         var body = await JsonBody.ReadAsync(call, static (body, _) => body, AccountsJson.Strict.AccountsBody);
         var users = (CallerUsers)node.Users;
         var before = await users.AllAsync(revealsHashes: false, call.Aborted);

@@ -22,7 +22,7 @@ internal sealed class EventStreamWriter(RestCall call)
     public async Task BeginAsync(Revision revision)
     {
         var response = call.Http.Response;
-        response.ContentType = MediaTypes.Events;
+        response.ContentType = $"{MediaTypes.Events}; charset=utf-8";
         response.Headers.CacheControl = "no-store";
 
         // Stops proxies such as nginx from buffering the messages.

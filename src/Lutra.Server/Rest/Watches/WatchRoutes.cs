@@ -20,7 +20,7 @@ internal static class WatchRoutes
     private static readonly string[] Parameters =
     [
         "key", "key_base64", "prefix", "prefix_base64", "from", "from_base64", "to", "to_base64",
-        "revision", "initial", "previous", "filter", "progress_seconds",
+        "revision", "initial", "previous", "filter", "progress_seconds", LeaderRequirement.Parameter,
     ];
 
     public static RestRoute[] All => [RestRoute.Stream("/watch", RequiredAccess.Keys, WatchAsync)];
@@ -30,6 +30,7 @@ internal static class WatchRoutes
         var query = call.ParseQuery(Parameters, repeatable: "filter");
         var watch = Read(call, query) with { AllowPartialRevisions = true };
         var load = call.Count(watch.Range);
+        using var leaderless = await LeaderRequirement.StartAsync(call, query);
         var stream = new EventStreamWriter(call);
         if (query.Flag("initial"))
         {
@@ -39,14 +40,18 @@ internal static class WatchRoutes
         }
 
         using var either = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping);
+
+        // The loss of the leader ends only the wait for changes, so that its error does not land within a message.
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(either.Token, leaderless?.Token ?? default);
         var response = call.Http.Response;
         load.AddWatches(1);
         try
         {
             var batches = call.Node is CallerNode local
-                ? local.WatchAsync(watch, call.Http.Abort, load, either.Token)
-                : call.Node.WatchAsync(watch, either.Token).Select(static each => new StrongBox<SharedBatch?>(SharedBatch.Uncharged(each)));
-            await foreach (var batch in batches.WithCancellation(either.Token))
+                ? local.WatchAsync(watch, call.Http.Abort, load, waiting.Token)
+                : call.Node.WatchAsync(watch, waiting.Token)
+                    .Select(static each => new StrongBox<SharedBatch?>(SharedBatch.Uncharged(each)));
+            await foreach (var batch in batches.WithCancellation(waiting.Token))
             {
                 // The response starts with the first message, so that a refusal still gets its own status.
                 if (!response.HasStarted)
@@ -56,9 +61,13 @@ internal static class WatchRoutes
         }
         catch (LutraException ended) when (response.HasStarted)
         {
-            call.Record?.End(ended);
-            load.CountFailure(ended);
-            await stream.EndAsync(ErrorMap.ToProblem(ended), call.Aborted);
+            await EndAsync(call, stream, ended);
+        }
+        catch (OperationCanceledException) when (waiting.IsCancellationRequested && !either.IsCancellationRequested)
+        {
+            if (!response.HasStarted)
+                throw LeaderRequirement.NoLeader();
+            await EndAsync(call, stream, LeaderRequirement.NoLeader());
         }
         catch (OperationCanceledException) when (response.HasStarted && !call.Aborted.IsCancellationRequested)
         {
@@ -68,6 +77,13 @@ internal static class WatchRoutes
         {
             load.AddWatches(-1);
         }
+    }
+
+    private static Task EndAsync(RestCall call, EventStreamWriter stream, LutraException reason)
+    {
+        call.Record?.End(reason);
+        call.Count().CountFailure(reason);
+        return stream.EndAsync(ErrorMap.ToProblem(reason), call.Aborted);
     }
 
     private static async Task<Revision> SendStateAsync(RestCall call, EventStreamWriter stream, KeyRange range)

@@ -1,4 +1,4 @@
-namespace Lutra.Server.Etcd;
+namespace Lutra.Server.Calls;
 
 /// <summary>Cancels a stream that requires a leader after three election timeouts without one, whatever it waits for.</summary>
 internal sealed class LeaderTimeout : IDisposable
@@ -21,6 +21,9 @@ internal sealed class LeaderTimeout : IDisposable
     }
 
     public CancellationToken Token => expired.Token;
+
+    public static LeaderTimeout Start(LutraNode node, TimeProvider time) =>
+        new(() => node.TimeWithoutLeader, TimeSpan.FromMilliseconds(node.Options.ElectionTimeoutMillis), time);
 
     public void Dispose()
     {
