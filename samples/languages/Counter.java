@@ -77,8 +77,8 @@ public class Counter {
 
     /** Delivers the current keys and then each change once. An initial message replaces all that came before. */
     static void watch(String prefix, Consumer<Message> handler) throws InterruptedException {
-        // A message comes every second, so the timeout detects a frozen node.
-        var path = "/watch?progress_seconds=1&prefix=" + URLEncoder.encode(prefix, UTF_8);
+        // A message comes every second, so the timeout detects a frozen node. A node that is cut off ends the watch itself.
+        var path = "/watch?progress_seconds=1&require_leader&prefix=" + URLEncoder.encode(prefix, UTF_8);
         long revision = 0;
         for (int node = current; ; node = (node + 1) % ENDPOINTS.size()) {
             var url = ENDPOINTS.get(node) + path + (revision == 0 ? "&initial" : "&revision=" + (revision + 1));

@@ -137,8 +137,9 @@ func retry[T any](ctx context.Context, request func(context.Context) (T, error))
 	must(rand.Read(id))
 	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(ctx, "idempotency-key", hex.EncodeToString(id)), time.Minute)
 	defer cancel()
-	for ; ; time.Sleep(200 * time.Millisecond) {
-		attempt, cancel := context.WithTimeout(ctx, 3*time.Second)
+	for pause := 10 * time.Millisecond; ; {
+		// A node that is cut off then refuses at once, and does not use up the timeout.
+		attempt, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), 3*time.Second)
 		response, err := request(attempt)
 		cancel()
 		if err == nil || refused(err) {
@@ -146,6 +147,10 @@ func retry[T any](ctx context.Context, request func(context.Context) (T, error))
 		}
 		if ctx.Err() != nil {
 			return response, fmt.Errorf("the outcome is unknown: %w", err)
+		}
+		time.Sleep(pause)
+		if pause < 200*time.Millisecond {
+			pause *= 2
 		}
 	}
 }

@@ -72,8 +72,8 @@ async function* watch(prefix) {
   let revision = 0;
   for (let node = current; ; node = (node + 1) % endpoints.length) {
     const start = revision ? { revision: revision + 1 } : { initial: true };
-    // A message comes every second, so the timeout detects a frozen node.
-    const query = new URLSearchParams({ prefix, progress_seconds: 1, ...start });
+    // A message comes every second, so the timeout detects a frozen node. A node that is cut off ends the watch itself.
+    const query = new URLSearchParams({ prefix, progress_seconds: 1, require_leader: true, ...start });
     try {
       const response = await send('GET', `${endpoints[node]}/watch?${query}`);
       let unfinished = '';

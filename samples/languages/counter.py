@@ -71,8 +71,8 @@ def watch(prefix):
     revision = 0
     for endpoint in itertools.cycle(ENDPOINTS):
         start = {"revision": revision + 1} if revision else {"initial": "true"}
-        # A message comes every second, so the timeout detects a frozen node.
-        params = {"prefix": prefix, "progress_seconds": 1, **start}
+        # A message comes every second, so the timeout detects a frozen node. A node that is cut off ends the watch itself.
+        params = {"prefix": prefix, "progress_seconds": 1, "require_leader": "true", **start}
         try:
             with requests.get(f"{endpoint}/watch", params, stream=True, **OPTIONS) as response:
                 if response.status_code == 409 and response.json()["code"] == "compacted":

@@ -8,8 +8,8 @@ namespace Lutra.Acceptance.Clients;
 public sealed class LanguageExampleTests : IDisposable
 {
     private const string Gson = "/usr/share/java/gson.jar";
-    private const string Incremented = "incremented: ";
-    private const string Watched = "watch: put demo/counter ";
+    internal const string Incremented = "incremented: ";
+    internal const string Watched = "watch: put demo/counter ";
     private const string Reset = "watch: reset";
 
     private readonly List<LutraProcess> examples = [];
@@ -55,6 +55,20 @@ public sealed class LanguageExampleTests : IDisposable
         Assert.All(examples, AssertWatchedEachValueOnce);
     }
 
+    [Fact]
+    [FullTier]
+    public async Task The_examples_leave_a_node_that_is_cut_off()
+    {
+        var commands = Commands();
+        await using var cluster = await LinkedCluster.StartAsync(3);
+        examples.AddRange(commands.Select(command => LutraProcess.Run(["env", $"LUTRA_ENDPOINTS={cluster.Endpoints}", .. command])));
+        await AllProceedAsync();
+
+        cluster.Weather.Partition((listener, speaker) => listener != 0 && speaker != 0);
+        await AllProceedAsync(increments: 10);
+        await AssertEachValueHasOneWriterAsync();
+    }
+
     internal static void RequireTools()
     {
         Tools.Require("node");
@@ -90,7 +104,7 @@ public sealed class LanguageExampleTests : IDisposable
         return cluster.ReadyAsync(node);
     }
 
-    private static int[] Numbers(string output, string prefix) =>
+    internal static int[] Numbers(string output, string prefix) =>
     [
         .. from line in output.Split('\n')
            where line.StartsWith(prefix, StringComparison.Ordinal)

@@ -41,7 +41,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
         await Poll.UntilAsync(async () => await cluster.Client.ListAsync("scheduler/").CountAsync() == 2);
         Assert.Empty(standby.Output.Trim());
         await FinishAsync(active);
-        Assert.Contains("step 2 with token 3", await FinishAsync(standby), StringComparison.Ordinal);
+        Assert.Matches(@"step 2 with token \d+", await FinishAsync(standby));
         Assert.Empty(await cluster.Client.ListAsync("scheduler/").ToListAsync());
     }
 

@@ -15,7 +15,7 @@ public sealed class CiScriptTests : IDisposable
         string[] installed =
         [
             "strace", "curl", "zsh", "ip", "mkfs.ext4", "kill", "etcdctl", "etcd", "redis-server", "clang", "dpkg-deb", "systemd-analyze",
-            "psql", "patroni", "node", "npm", "go", "chromium", "python3", "jq", "nginx", "gunicorn", "javac", "shellcheck",
+            "psql", "patroni", "node", "npm", "go", "chromium", "python3", "jq", "nginx", "haproxy", "gunicorn", "javac", "shellcheck",
         ];
         foreach (var tool in installed)
             checkout.Fake($"bin/{tool}");
