@@ -122,7 +122,9 @@ public sealed class LutraServer : IAsyncDisposable
             };
             var reports = application.Services.GetRequiredService<ClusterReports>();
             var lab = options.LabDirectory is { } folder ? new LabFiles(folder) : null;
-            var console = options.Console ? new ConsoleRoutes(own, new ConsoleAccess(addresses, own), reports, lab) : null;
+            var console = options.Console
+                ? new ConsoleRoutes(own, new ConsoleAccess(addresses, own), reports, lab, options.FindYamlFault)
+                : null;
             var pipeline = (AspNetServer)application.Services.GetRequiredService<IServer>();
             var api = new RestApi(node, own, authenticator, options.Rest, logger, drain.EndingStreams, drain.Draining)
             {

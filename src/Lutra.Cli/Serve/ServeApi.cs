@@ -13,6 +13,7 @@ internal static class ServeApi
             Address = address,
             Tls = tls.Server,
             LabDirectory = Lab(values, errors),
+            FindYamlFault = YamlSyntax.FindFault,
             Auth = new() { CertificatesNameUsers = tls.Server is { ClientCertificateRequired: true }, Jwt = Jwt(values, errors) },
         };
 

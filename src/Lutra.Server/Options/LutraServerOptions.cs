@@ -103,6 +103,9 @@ public sealed record LutraServerOptions
     /// <summary>The node behind etcd's API and authentication. Null: the served store, if it is a node of this process.</summary>
     public Func<LutraNode?>? EtcdNode { get; init; }
 
+    /// <summary>Checks YAML for the console. The program supplies it, so that the libraries do not depend on a YAML parser.</summary>
+    internal Func<string, string?>? FindYamlFault { get; init; }
+
     /// <summary>The options that are rows of <see cref="OptionTable"/> and depend on no others.</summary>
     internal static LutraServerOptions Of(OptionValues values) => new()
     {

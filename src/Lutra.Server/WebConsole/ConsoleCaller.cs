@@ -30,7 +30,7 @@ internal static class ConsoleCaller
         }
     }
 
-    public static void Write(Utf8JsonWriter json, LutraNode? node, Caller? caller, string? refusal, bool hasLab)
+    public static void Write(Utf8JsonWriter json, LutraNode? node, Caller? caller, string? refusal, bool hasLab, int requestBytes)
     {
         var auth = node?.Auth;
         var roles = auth is { IsEnabled: true } && caller is { Name: not null } known ? auth.RolesOf(known) : [];
@@ -42,6 +42,8 @@ internal static class ConsoleCaller
         json.WriteString("user", caller?.Name);
         json.WriteBoolean("is_root", isRoot);
         json.WriteBoolean("has_lab", hasLab);
+        json.WriteBoolean("has_editor", ConsoleFiles.HasEditor);
+        json.WriteNumber("request_bytes", requestBytes);
         var permissions = isRoot ? [] : roles.SelectMany(role => auth!.Roles.GetValueOrDefault(role)?.Permissions ?? []).ToArray();
         json.WriteBoolean("may_write", isRoot || permissions.Any(permission => permission.Kind != PermissionKind.Read));
         if (!isRoot)

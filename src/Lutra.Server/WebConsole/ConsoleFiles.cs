@@ -17,6 +17,9 @@ internal static class ConsoleFiles
 
     private static readonly FrozenDictionary<string, ConsoleFile> Files = Load();
 
+    /// <summary>Whether ./pack has added CodeMirror.</summary>
+    public static bool HasEditor => Files.ContainsKey("codemirror.js");
+
     public static async Task SendAsync(RestCall call, string name)
     {
         call.RequireNoQuery();

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using Lutra.Protocol;
@@ -17,23 +18,36 @@ internal sealed class ConsoleRoutes
     private const int EntriesDefault = 200;
     private const int EntriesMax = 1000;
 
+    private static readonly string[] RangeParameters = ["prefix", "prefix_base64", "from", "from_base64", "to", "to_base64", "limit"];
+
     private readonly ConsoleAccess access;
     private readonly Func<LutraNode?> node;
-    private readonly ClusterReports reports;
     private readonly bool hasLab;
 
-    public ConsoleRoutes(Func<LutraNode?> node, ConsoleAccess access, ClusterReports reports, LabFiles? lab)
+    public ConsoleRoutes(
+        Func<LutraNode?> node, ConsoleAccess access, ClusterReports reports, LabFiles? lab, Func<string, string?>? findYamlFault)
     {
-        (this.node, this.access, this.reports, hasLab) = (node, access, reports, lab is not null);
+        this.node = node;
+        this.access = access;
+        hasLab = lab is not null;
         Routes =
         [
             RestRoute.Get("/", RequiredAccess.None, RedirectBrowserAsync),
             RestRoute.Get("/console", RequiredAccess.None, call => RedirectAsync(call, "console/")),
             RestRoute.Get("/console/me", RequiredAccess.None, SendCallerAsync),
-            RestRoute.Get("/console/cluster", RequiredAccess.User, SendClusterAsync) with { IsNodeStatus = true },
-            RestRoute.Get("/console/tree", RequiredAccess.Keys, SendTreeAsync),
-            RestRoute.Get("/console/search", RequiredAccess.Keys, SendMatchesAsync),
-            RestRoute.Get("/console/locks", RequiredAccess.Keys, SendLocksAsync),
+            RestRoute.Get("/console/cluster", RequiredAccess.User, IfOpen(reports.SendClusterAsync)) with { IsNodeStatus = true },
+            RestRoute.Get("/console/tree", RequiredAccess.Keys, IfOpen(SendTreeAsync)),
+            RestRoute.Get("/console/search", RequiredAccess.Keys, IfOpen(SendMatchesAsync)),
+            RestRoute.Get("/console/locks", RequiredAccess.Keys, IfOpen(SendLocksAsync)),
+            RestRoute.Get("/console/leased", RequiredAccess.Keys, IfOpen(SendLeasedAsync)),
+            RestRoute.Post("/console/entries", RequiredAccess.Keys, IfOpen(SendEntriesAsync)),
+            RestRoute.Post("/console/difference", RequiredAccess.User, IfOpen(ValueInspection.SendDifferenceAsync)),
+            RestRoute.Post("/console/yaml", RequiredAccess.User, IfOpen(call => ValueInspection.SendSyntaxAsync(call, findYamlFault))),
+            RestRoute.Get("/console/compare", RequiredAccess.Keys, IfOpen(KeyTransfer.CompareAsync)),
+            RestRoute.Get("/console/copy", RequiredAccess.Keys, IfOpen(KeyTransfer.PreviewCopyAsync)),
+            RestRoute.Post("/console/copy", RequiredAccess.Keys, IfOpen(KeyTransfer.CopyAsync)),
+            RestRoute.Post("/console/settings", RequiredAccess.User, IfOpen(KeyTransfer.SendSettingsAsync)),
+            RestRoute.Post("/console/import", RequiredAccess.Keys, IfOpen(KeyTransfer.ImportAsync)),
             RestRoute.Get("/console/{file}", RequiredAccess.None, SendFileAsync),
             .. lab is null ? [] : LabRoutes(lab),
         ];
@@ -76,44 +90,72 @@ internal sealed class ConsoleRoutes
         var (caller, refusal) = local is null ? default : await ConsoleCaller.OfAsync(call, local);
         call.Http.Response.ContentType = MediaTypes.Json;
         await using var json = new Utf8JsonWriter(call.Http.Response.BodyWriter, LutraJson.WriterOptions);
-        ConsoleCaller.Write(json, local, caller, refusal, hasLab);
+        ConsoleCaller.Write(json, local, caller, refusal, hasLab, call.Api.Options.RequestSizeBytesMax);
     }
 
-    private Task SendClusterAsync(RestCall call)
+    private Func<RestCall, Task> IfOpen(Func<RestCall, Task> handle) => call =>
     {
         access.Check(call);
-        return reports.SendClusterAsync(call);
-    }
+        if (call.Http.Request.Method == "POST")
+            CrossSite.Refuse(call.Http.Request);
+        return handle(call);
+    };
 
-    private Task SendTreeAsync(RestCall call)
+    private static Task SendTreeAsync(RestCall call)
     {
-        var query = call.ParseQuery(["prefix", "prefix_base64", "from", "from_base64", "to", "to_base64", "limit", "delimiter"]);
-        access.Check(call);
+        var query = call.ParseQuery([.. RangeParameters, "delimiter"]);
         var prefix = query.Bytes("prefix", "prefix_base64");
         var from = query.Bytes("from", "from_base64");
-        var whole = prefix is null ? new KeyRange(from ?? [], query.Bytes("to", "to_base64") ?? []) : KeyRange.Prefix(prefix);
-        return KeyTree.SendAsync(call, whole, prefix?.Length ?? 0, from, Encoding.UTF8.GetBytes(query.Text("delimiter") ?? "/"), Limit(query));
+        var delimiter = Encoding.UTF8.GetBytes(query.Text("delimiter") ?? "/");
+        return KeyTree.SendAsync(call, RangeOf(query), prefix?.Length ?? 0, from, delimiter, Limit(query));
     }
 
-    private Task SendMatchesAsync(RestCall call)
+    private static Task SendMatchesAsync(RestCall call)
     {
-        var query = call.ParseQuery(["prefix", "prefix_base64", "from", "from_base64", "limit", "contains"]);
-        access.Check(call);
+        var query = call.ParseQuery([.. RangeParameters, "contains"]);
         if (query.Text("contains") is not { Length: > 0 } wanted)
             throw new RefusedException(Problem.Malformed("The query parameter 'contains' is missing: the text to search for in keys."));
         return SearchAsync(call, query, KeySearch.Containing(wanted));
     }
 
-    private Task SendLocksAsync(RestCall call)
+    private static Task SendLocksAsync(RestCall call)
     {
-        var query = call.ParseQuery(["prefix", "prefix_base64", "from", "from_base64", "limit"]);
-        access.Check(call);
+        var query = call.ParseQuery(RangeParameters);
         return SearchAsync(call, query, static found =>
             found.Key.Span.LastIndexOf((byte)'/') is > 0 and var slash && LockQueue.IsEntry(found.Key.Span[(slash + 1)..], found.Lease));
     }
 
+    private static Task SendLeasedAsync(RestCall call) =>
+        SearchAsync(call, call.ParseQuery(RangeParameters), static found => found.Lease != 0);
+
+    /// <summary>Reads the results of a search again, without repeating it.</summary>
+    private static async Task SendEntriesAsync(RestCall call)
+    {
+        call.RequireNoQuery();
+        var keys = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.Keys);
+        if (keys.Length > EntriesMax || keys.Any(key => key is not [_, ..]))
+            throw new RefusedException(Problem.Malformed($"Specify at most {EntriesMax} keys, none of them empty."));
+
+        // The response must not begin before the last key has turned out to be permitted.
+        var body = new ArrayBufferWriter<byte>();
+        await using (var json = new Utf8JsonWriter(body, LutraJson.WriterOptions))
+        {
+            json.WriteStartArray();
+            foreach (var key in keys)
+                await KeyTree.WriteKeyAsync(call, json, key);
+            json.WriteEndArray();
+        }
+
+        call.Http.Response.ContentType = MediaTypes.Json;
+        call.Http.Response.BodyWriter.Write(body.WrittenSpan);
+    }
+
     private static Task SearchAsync(RestCall call, QueryParameters query, Predicate<KeyValue> isMatch) =>
-        KeySearch.SendAsync(call, query.Bytes("prefix", "prefix_base64") ?? [], query.Bytes("from", "from_base64"), isMatch, Limit(query));
+        KeySearch.SendAsync(call, RangeOf(query), query.Bytes("from", "from_base64"), isMatch, Limit(query));
+
+    private static KeyRange RangeOf(QueryParameters query) => query.Bytes("prefix", "prefix_base64") is { } prefix
+        ? KeyRange.Prefix(prefix)
+        : new KeyRange(query.Bytes("from", "from_base64") ?? [], query.Bytes("to", "to_base64") ?? []);
 
     private static int Limit(QueryParameters query) => (int)Math.Clamp(query.Number("limit", EntriesDefault), 1, EntriesMax);
 }

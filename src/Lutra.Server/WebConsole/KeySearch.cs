@@ -24,10 +24,9 @@ internal static class KeySearch
     }
 
     /// <param name="from">Where the previous answer ended; null: the beginning.</param>
-    public static async Task SendAsync(RestCall call, byte[] prefix, byte[]? from, Predicate<KeyValue> isMatch, int limit)
+    public static async Task SendAsync(RestCall call, KeyRange whole, byte[]? from, Predicate<KeyValue> isMatch, int limit)
     {
-        var whole = KeyRange.Prefix(prefix);
-        var next = from is null || from.AsSpan().SequenceCompareTo(prefix) < 0 ? prefix : from;
+        var next = from is null || from.AsSpan().SequenceCompareTo(whole.From.Span) < 0 ? whole.From.ToArray() : from;
         var matches = new List<ReadOnlyMemory<byte>>();
         var scanned = 0;
         var pager = new RangePager(call.Node, Local) { PageKeysMax = PageKeys, PinsRevision = false };

@@ -1,0 +1,29 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Lutra.Protocol;
+using Lutra.Server.Rest;
+using Lutra.Server.Rest.Replies;
+
+namespace Lutra.Server.WebConsole;
+
+/// <summary>Sends a response that may have megabytes within the node's memory limit.</summary>
+internal static class ConsoleReply
+{
+    public static async Task SendAsync<T>(RestCall call, T value, JsonTypeInfo<T> shape)
+    {
+        var output = new RestOutput(call.Http.Response, MediaTypes.Json);
+        try
+        {
+            await using (var json = new Utf8JsonWriter(output.Body, LutraJson.WriterOptions))
+                JsonSerializer.Serialize(json, value, shape);
+            using var sending = await call.Client.ReserveResponseAsync(output.Body.Length, call.Aborted);
+            output.EndResult();
+            if (sending is not null)
+                await output.FlushAsync(sending, call.Aborted);
+        }
+        finally
+        {
+            output.Body.Clear();
+        }
+    }
+}

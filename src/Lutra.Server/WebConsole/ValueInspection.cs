@@ -1,0 +1,50 @@
+using System.Buffers;
+using System.Text;
+using Lutra.Server.Calls.Errors;
+using Lutra.Server.Changes;
+using Lutra.Server.Rest;
+using Lutra.Server.Rest.Requests;
+
+namespace Lutra.Server.WebConsole;
+
+/// <summary>Compares and checks values that the page sends, such as drafts. It does not read the store.</summary>
+internal static class ValueInspection
+{
+    private static readonly DiffLimits Limits = new(Lines: 1000, LineLength: 2000);
+
+    // One inspection runs at a time, so that all consoles together take at most one core from the node.
+    private static readonly SemaphoreSlim Turn = new(1);
+
+    /// <summary>The body is the old value followed by the new one. As base64, two values would exceed the limit of a body.</summary>
+    public static async Task SendDifferenceAsync(RestCall call)
+    {
+        var beforeBytes = call.ParseQuery(["before_bytes"]).Number("before_bytes");
+        var diff = await InspectAsync(call, body => beforeBytes >= 0 && beforeBytes <= body.Length
+            ? ValueDiff.Of(body.AsSpan(0, (int)beforeBytes), body.AsSpan((int)beforeBytes), Limits)
+            : throw new RefusedException(Problem.Malformed("'before_bytes' exceeds the length of the body.")));
+        var view = new DifferenceView(diff.Hunks, diff.Notes, diff.Removed, diff.Added, diff.IsCut);
+        await ConsoleReply.SendAsync(call, view, ConsoleJson.Default.DifferenceView);
+    }
+
+    public static async Task SendSyntaxAsync(RestCall call, Func<string, string?>? findFault)
+    {
+        call.RequireNoQuery();
+        var fault = await InspectAsync(call, body => findFault?.Invoke(Encoding.UTF8.GetString(body).TrimStart('\ufeff')));
+        call.Reply(new SyntaxVerdict(fault), ConsoleJson.Default.SyntaxVerdict);
+    }
+
+    private static async Task<T> InspectAsync<T>(RestCall call, Func<byte[], T> inspect)
+    {
+        var body = await RequestBody.ReadAsync(call, RequestBody.JsonSizeBytesMax(call.Api.Options), static (bytes, _) => bytes.ToArray());
+        await Turn.WaitAsync(call.Aborted);
+        try
+        {
+            return await Task.Run(() => inspect(body), call.Aborted);
+        }
+        finally
+        {
+            Turn.Release();
+            call.Body?.Release();
+        }
+    }
+}
