@@ -37,8 +37,9 @@ internal sealed class ConsolePage : IAsyncDisposable
             ExecutablePath = Tools.Find("chromium"),
             Args = [.. Quiet, "--no-proxy-server", $"--host-resolver-rules=MAP {MappedName} 127.0.0.1"],
         });
-        var page = await browser.NewPageAsync();
-        page.SetDefaultTimeout(PatienceMillis);
+        var context = await browser.NewContextAsync();
+        context.SetDefaultTimeout(PatienceMillis);
+        var page = await context.NewPageAsync();
         var complaints = new List<string>();
         page.Console += (_, message) => complaints.Add(message.Text);
         page.PageError += (_, message) => complaints.Add(message);
@@ -54,6 +55,12 @@ internal sealed class ConsolePage : IAsyncDisposable
     public ILocator Link(string name) => Page.GetByRole(AriaRole.Link, new() { Name = name });
 
     public ILocator Field(string label) => Page.GetByLabel(label, new() { Exact = true });
+
+    public async Task ClickAsync(params string[] buttons)
+    {
+        foreach (var button in buttons)
+            await Button(button).ClickAsync();
+    }
 
     public void HasNoComplaints() => Assert.Empty(complaints);
 

@@ -25,7 +25,7 @@ public sealed class ConsoleTests
 
         // A folder that contains only a folder opens that one as well.
         await console.Page.GetByRole(Microsoft.Playwright.AriaRole.Link, new() { Name = "url" }).ClickAsync();
-        await Expect(console.Field("The value")).ToHaveValueAsync("old");
+        await console.Field("The value").UntilHoldsAsync("old");
         await console.Field("The value").FillAsync("mine");
         await console.Button("Save").ClickAsync();
         await Expect(console.Text("Saved.")).ToBeVisibleAsync();
@@ -67,9 +67,9 @@ public sealed class ConsoleTests
         await cluster.Client.CompactAsync(third.Revision);
 
         await route.ContinueAsync();
-        await Expect(console.Field("The value")).ToHaveValueAsync("third");
+        await console.Field("The value").UntilHoldsAsync("third");
         await cluster.Client.PutAsync("motd", "fourth");
-        await Expect(console.Field("The value")).ToHaveValueAsync("fourth");
+        await console.Field("The value").UntilHoldsAsync("fourth");
     }
 
     [Fact]
@@ -97,12 +97,12 @@ public sealed class ConsoleTests
         await cluster.Client.PutAsync(HostileKey, HostileValue);
         await using var console = await ConsolePage.OpenAsync(cluster.Urls[0], "data");
         await console.Page.GetByRole(Microsoft.Playwright.AriaRole.Link, new() { Name = HostileKey }).ClickAsync();
-        await Expect(console.Field("The value")).ToHaveValueAsync(HostileValue);
+        await console.Field("The value").UntilHoldsAsync(HostileValue);
         await console.Page.GetByRole(Microsoft.Playwright.AriaRole.Link, new() { Name = "Changes" }).ClickAsync();
         await Expect(console.Text(HostileValue)).ToBeVisibleAsync();
         await console.Page.GetByRole(Microsoft.Playwright.AriaRole.Link, new() { Name = "History" }).ClickAsync();
         await console.Button("Undo revision 2").ClickAsync();
-        await Expect(console.Text(HostileValue)).ToBeVisibleAsync();
+        await Expect(console.Text(HostileValue)).ToHaveCountAsync(2);
         await Expect(console.Page.Locator("dialog")).ToContainTextAsync(HostileKey);
         console.HasNoComplaints();
     }
@@ -270,6 +270,42 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    public async Task Every_permitted_prefix_and_lease_can_be_reached_and_no_other()
+    {
+        Tools.Require("chromium");
+        await using var cluster = await RealCluster.StartAsync(1, "--bcrypt-cost=4");
+        foreach (var key in (string[])["first/a", "second/b", "third/c"])
+            await cluster.Client.PutExpiringAsync(new PutOperation(Encoding.UTF8.GetBytes(key), default), TimeSpan.FromHours(1));
+        await using var console = await OpenAsAliceAsync(cluster, "first/", "second/");
+        foreach (var page in (string[])["History", "Changes"])
+        {
+            await console.Link(page).ClickAsync();
+            await Expect(console.Link("first/a")).ToBeVisibleAsync();
+            await console.Field("Permitted keys").SelectOptionAsync("keys that begin with second/");
+            await console.Page.ReloadAsync();
+            await Expect(console.Link("second/b")).ToBeVisibleAsync();
+        }
+
+        await console.Link("Leases").ClickAsync();
+        await Expect(console.Text("2 leases")).ToBeVisibleAsync();
+        Assert.Equal(["first/a", "second/b"], (await console.Page.Locator("tbody a").AllInnerTextsAsync()).Order(StringComparer.Ordinal));
+
+        var codes = await console.Page.EvaluateAsync<string[]>("""
+            async () => {
+                const { get, change } = await import('./api.js');
+                return (await Promise.allSettled([
+                    get('console/compare?from=first/a&to=third/c'),
+                    get('console/copy?from=third/c&to=first/c'),
+                    change('POST', 'console/copy?from=first/a&to=first/b'),
+                    change('POST', 'console/entries', ['first/a', 'third/c'].map(key => btoa(key))),
+                    change('POST', 'console/import', [{ key: btoa('first/b'), value: '', revision: 0 }]),
+                ])).map(result => result.reason?.code);
+            }
+            """);
+        Assert.Equal(Enumerable.Repeat("denied", 5), codes);
+    }
+
+    [Fact]
     public async Task It_is_closed_where_other_machines_can_connect_without_TLS()
     {
         using var folder = new ProcessFolder();
@@ -280,6 +316,23 @@ public sealed class ConsoleTests
         Assert.Contains("The console is not available at this address", await http.GetStringAsync("/console/"), StringComparison.Ordinal);
         foreach (var path in new[] { "/console/me", "/console/locks", "/console/cluster", "/console/tree", "/console/search?contains=a" })
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync(path)).StatusCode);
+        foreach (var name in (string[])["leased", "compare", "copy"])
+            Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync($"/console/{name}")).StatusCode);
+        foreach (var name in (string[])["entries", "difference", "yaml", "copy", "settings", "import"])
+            Assert.Equal(HttpStatusCode.Forbidden, (await http.PostAsync($"/console/{name}", null)).StatusCode);
+    }
+
+    [Fact]
+    public async Task YAML_may_have_tags_aliases_and_several_documents_but_no_name_twice()
+    {
+        await using var cluster = await RealCluster.StartAsync(1);
+        using var http = new HttpClient { BaseAddress = cluster.Urls[0] };
+        var aliases = string.Concat(Enumerable.Range(0, 60).Select(level => $"- &a{level + 1} [*a{level}, *a{level}]\n"));
+        Assert.Equal("{}", await CheckAsync($"a: !Ref b\n---\n- &a0 x\n{aliases}"));
+        Assert.Contains("Line 4", await CheckAsync("a: 1\n---\n- a: 1\n  a: 2"), StringComparison.Ordinal);
+
+        async Task<string> CheckAsync(string text) =>
+            await (await http.PostAsync("/console/yaml", new StringContent(text))).Content.ReadAsStringAsync();
     }
 
     [Fact]

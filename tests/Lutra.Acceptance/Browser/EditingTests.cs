@@ -60,16 +60,17 @@ public sealed class EditingTests : IAsyncLifetime
         await ClickAsync("New folder");
         await console.Field("Folder").FillAsync("new");
         await ClickAsync("Next");
-        await Expect(Document).ToHaveValueAsync("{}\n");
+        await Document.UntilHoldsAsync("{}\n");
         await console.Link("Open shop/").ClickAsync();
         await Expect(console.Text("Secrets are hidden")).ToBeVisibleAsync();
         var exported = await console.Page.RunAndWaitForDownloadAsync(() => ClickAsync("Export"));
-        Assert.DoesNotContain(Secret, await Document.InputValueAsync(), StringComparison.Ordinal);
+        Assert.DoesNotContain(Secret, await Document.ContentAsync(), StringComparison.Ordinal);
         await ClickAsync("Show secrets and edit");
+        await Expect(console.Text("Each value is a key")).ToBeVisibleAsync();
         await Document.FillAsync("{\n\"limits\": }");
         await ClickAsync("Review and save …");
         await Expect(console.Page.GetByText("Line 2")).ToBeVisibleAsync();
-        Assert.Equal("\"limits\": }", await Document.EvaluateAsync<string>("it => it.value.slice(it.selectionStart, it.selectionEnd)"));
+        Assert.Equal("\"limits\": }", await Document.SelectionAsync());
         await Document.FillAsync("""{"limits": "<b>", "Mail": {"Port": 25}}""");
         await console.Link("Locks").ClickAsync();
         await ClickAsync("Keep editing", "Review and save …", "Save anyway");
@@ -87,12 +88,13 @@ public sealed class EditingTests : IAsyncLifetime
         Assert.Equal(theirs.Revision.Next, (await cluster.Client.StatusAsync()).Revision);
 
         await ClickAsync("Delete the folder …", "Delete");
-        await Expect(Document).ToHaveValueAsync("{}\n");
+        await Document.UntilHoldsAsync("{}\n");
         await ClickAsync("Undo the last change …", "Undo");
-        await Expect(Document).Not.ToHaveValueAsync("{}\n");
+        await Poll.UntilAsync(async () => await Document.ContentAsync() != "{}\n");
         var text = $"\ufeff// Comment\r\n{await File.ReadAllTextAsync(await exported.PathAsync())}";
         var chooser = await console.Page.RunAndWaitForFileChooserAsync(() => ClickAsync("Import"));
         await chooser.SetFilesAsync(new FilePayload { Name = "a.json", MimeType = "text/plain", Buffer = Encoding.UTF8.GetBytes(text) });
+        await console.Field("Also delete the 1 key that the file lacks").CheckAsync();
         await ClickAsync("Save");
         await Poll.UntilAsync(async () => await StoredAsync() == original);
     }
@@ -122,10 +124,10 @@ public sealed class EditingTests : IAsyncLifetime
         await Value.FillAsync("typed while saving");
         await route.ContinueAsync();
         await Expect(console.Text("Saved.")).ToBeVisibleAsync();
-        await Expect(Value).ToHaveValueAsync("typed while saving");
+        await Value.UntilHoldsAsync("typed while saving");
         Assert.Contains("{broken", await StoredAsync(), StringComparison.Ordinal);
         await ClickAsync("Undo the save …", "Discard", "Undo");
-        await Expect(Value).ToHaveValueAsync("""{"max":1}""");
+        await Value.UntilHoldsAsync("""{"max":1}""");
         console.HasNoComplaints();
     }
 
@@ -145,7 +147,7 @@ public sealed class EditingTests : IAsyncLifetime
         await console.Field("Password").FillAsync("old");
         await ClickAsync("Sign in", "Save");
         await Expect(console.Text("Saved.")).ToBeVisibleAsync();
-        await Expect(Value).ToHaveValueAsync("[]");
+        await Value.UntilHoldsAsync("[]");
     }
 
     [Fact]
@@ -156,7 +158,7 @@ public sealed class EditingTests : IAsyncLifetime
         await Expect(Value).ToHaveCountAsync(0);
         Assert.DoesNotContain(Secret, await console.Page.ContentAsync(), StringComparison.Ordinal);
         await ClickAsync("Show the value");
-        await Expect(Value).ToHaveValueAsync(Secret);
+        await Value.UntilHoldsAsync(Secret);
         foreach (var page in (string[])["Changes", "History"])
         {
             await console.Link(page).ClickAsync();
@@ -181,11 +183,7 @@ public sealed class EditingTests : IAsyncLifetime
         console.HasNoComplaints();
     }
 
-    private async Task ClickAsync(params string[] buttons)
-    {
-        foreach (var button in buttons)
-            await console.Button(button).ClickAsync();
-    }
+    private Task ClickAsync(params string[] buttons) => console.ClickAsync(buttons);
 
     private async Task<string> StoredAsync() =>
         string.Join(' ', await cluster.Client.ListAsync("shop/").Select(found => $"{found.KeyText()}={found.Text()}").ToListAsync());

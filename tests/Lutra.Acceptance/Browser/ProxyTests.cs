@@ -32,7 +32,7 @@ public sealed class ProxyTests
         await console.Button("New folder").ClickAsync();
         await console.Field("Folder").FillAsync("/shop");
         await console.Button("Next").ClickAsync();
-        await Expect(console.Field("The folder as JSON")).ToHaveValueAsync("{}\n");
+        await console.Field("The folder as JSON").UntilHoldsAsync("{}\n");
         await console.Field("The folder as JSON").FillAsync("""{"name": "otter"}""");
         await console.Button("Review and save …").ClickAsync();
         await console.Button("Save").ClickAsync();

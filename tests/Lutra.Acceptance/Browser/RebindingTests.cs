@@ -37,7 +37,7 @@ public sealed class RebindingTests
 
         await browser.Page.GotoAsync($"{At(cluster, "localhost")}console/#data");
         await browser.Text("name").ClickAsync();
-        await Expect(browser.Field("The value")).ToHaveValueAsync("otter");
+        await browser.Field("The value").UntilHoldsAsync("otter");
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class RebindingTests
         await cluster.Client.PutAsync("name", "otter");
         await using var console = await ConsolePage.OpenAsync(At(cluster, ConsolePage.MappedName), "data");
         await console.Text("name").ClickAsync();
-        await Expect(console.Field("The value")).ToHaveValueAsync("otter");
+        await console.Field("The value").UntilHoldsAsync("otter");
         await console.Field("The value").FillAsync("beaver");
         await console.Button("Save").ClickAsync();
         await Expect(console.Text("Saved.")).ToBeVisibleAsync();

@@ -27,7 +27,7 @@ public sealed class UsagePageTests
         await console.Link("Space").ClickAsync();
         await console.Page.Locator(".tile", new() { HasText = Hostile }).ClickAsync();
         await console.Page.Locator(".tile", new() { HasText = "daily" }).ClickAsync();
-        await Expect(console.Field("The value")).ToHaveValueAsync("last");
+        await console.Field("The value").UntilHoldsAsync("last");
         console.HasNoComplaints();
     }
 }

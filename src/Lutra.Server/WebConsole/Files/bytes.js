@@ -1,5 +1,7 @@
 // Keys and values are bytes. Here they become text for people, and back.
 
+/** @typedef {Uint8Array<ArrayBuffer>} Bytes */
+
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
 
@@ -7,6 +9,23 @@ const encoder = new TextEncoder();
 const hidden = /[\u0000-\u001f\u007f-\u009f\u00ad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]/g;
 
 export const encode = text => encoder.encode(text);
+
+/** @type {(bytes: Bytes, prefix: Bytes) => boolean} */
+export const startsWith = (bytes, prefix) => prefix.every((byte, at) => byte === bytes[at]);
+
+/** @type {(left: Bytes, right: Bytes) => boolean} */
+export const areEqual = (left, right) => left.length === right.length && startsWith(left, right);
+
+/**
+ * The first bytes, without a part of a letter at their end.
+ * @type {(bytes: Bytes, length: number) => Bytes}
+ */
+export function headOf(bytes, length) {
+  let end = length;
+  while (end > length - 3 && (bytes[end] & 0xc0) === 0x80)
+    end--;
+  return bytes.subarray(0, end);
+}
 
 export function fromBase64(text) {
   return Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), letter => letter.charCodeAt(0));
@@ -65,45 +84,6 @@ export function isEditableText(bytes) {
   return !text.includes('\r') || !/[^\r]\n|^\n|\r(?!\n)/.test(text);
 }
 
-/** What kind of value this is, judged by its content. */
-export function kindOf(bytes) {
-  if (!isEditableText(bytes))
-    return 'binary';
-  return /^\s*[[{]/.test(decode(bytes)) && isJson(bytes) ? 'json' : 'text';
-}
-
-export function isJson(bytes) {
-  try {
-    JSON.parse(decode(bytes)?.trim());
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-/** Indents JSON without changing any number or string in it. */
-export function indentJson(text) {
-  JSON.parse(text);
-  const tokens = text.match(/"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g);
-  let depth = 0;
-  let result = '';
-  const line = () => `\n${'  '.repeat(depth)}`;
-  tokens.forEach((token, at) => {
-    if (token === '{' || token === '[') {
-      depth++;
-      result += /[}\]]/.test(tokens[at + 1]) && tokens[at + 1].length === 1 ? token : token + line();
-    } else if (token === '}' || token === ']') {
-      depth--;
-      result += tokens[at - 1] === '{' || tokens[at - 1] === '[' ? token : line() + token;
-    } else if (token === ',') {
-      result += token + line();
-    } else {
-      result += token === ':' ? ': ' : token;
-    }
-  });
-  return result;
-}
-
 /** Sixteen bytes a line, in hexadecimal. */
 export function toHex(bytes) {
   const lines = [];
@@ -127,30 +107,4 @@ export function fromHex(text) {
   if (digits.length % 2)
     throw new Error('Each byte needs two hexadecimal digits; one is missing.');
   return Uint8Array.from(digits.match(/../g) ?? [], pair => parseInt(pair, 16));
-}
-
-/** Lines that were removed or added between two texts; null where they are too long to compare. */
-export function diff(before, after) {
-  const [a, b] = [before.split('\n'), after.split('\n')];
-  if (a.length * b.length > 1_000_000)
-    return null;
-  const common = Array.from({ length: a.length + 1 }, () => new Uint16Array(b.length + 1));
-  for (let i = a.length - 1; i >= 0; i--) {
-    for (let j = b.length - 1; j >= 0; j--)
-      common[i][j] = a[i] === b[j] ? common[i + 1][j + 1] + 1 : Math.max(common[i + 1][j], common[i][j + 1]);
-  }
-  const lines = [];
-  let [i, j] = [0, 0];
-  while (i < a.length || j < b.length) {
-    if (i < a.length && j < b.length && a[i] === b[j]) {
-      lines.push({ kind: 'same', text: a[i] });
-      i++;
-      j++;
-    } else if (j >= b.length || (i < a.length && common[i + 1][j] >= common[i][j + 1])) {
-      lines.push({ kind: 'removed', text: a[i++] });
-    } else {
-      lines.push({ kind: 'added', text: b[j++] });
-    }
-  }
-  return lines;
 }

@@ -1,105 +1,110 @@
 // What happens in the store, as it happens.
 
-import { get, watch } from './api.js';
-import { encode, field, fromBase64, show, toUrl } from './bytes.js';
-import { h, update } from './dom.js';
+import { keepFilters } from './address.js';
+import { connection, get } from './api.js';
+import { field, show, toUrl } from './bytes.js';
+import { changeOf, renderChange } from './difference.js';
+import { h } from './dom.js';
 import { clock, count } from './format.js';
-import { preview } from './secrets.js';
+import { RangeChooser } from './ranges.js';
+
+/** @import { ChangeBody } from './api.js' */
 
 const rowsMax = 300;
 const pastRevisions = 50;
-const drawMillis = 250;
+
+// Bounds what one refresh reads during a flood of changes.
+const pagesMax = 8;
 
 export class ChangesPage {
+  /** Aborted while the page is paused. */
+  #following = new AbortController();
+  /** @type {number | undefined} The revision up to which the changes are shown. */
+  #shown;
+
+  /**
+   * @param {HTMLElement} place
+   * @param {import('./api.js').Caller} caller
+   */
   constructor(place, caller) {
-    this.caller = caller;
-    this.prefix = h('input', { type: 'search', 'aria-label': 'Only keys that begin with', placeholder: 'Only keys that begin with …', spellcheck: 'false', onchange: () => this.follow() });
-    this.pause = h('button', { onclick: () => this.hold(), 'aria-pressed': 'false' }, 'Pause');
+    this.chooser = new RangeChooser(caller, () => this.#restart());
+    this.pause = h('button', { onclick: () => this.#setPaused(!this.#following.signal.aborted) });
     this.state = h('span', { class: 'soft', role: 'status' });
-    this.rows = h('tbody');
+    this.rows = h('tbody', {});
     this.hint = h('p', { class: 'soft' }, 'No changes yet. New ones appear here at once.');
-    place.append(h('section', {}, h('div', { class: 'title' }, h('h1', {}, 'Changes'), this.state), h('div', { class: 'tools' }, this.prefix, this.pause),
-      h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Changes' }, h('table', { class: 'changes stacked' },
-        h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Seen at'), h('th', { scope: 'col' }, 'Revision'), h('th', { scope: 'col' }, 'Change'), h('th', { scope: 'col' }, 'Key'), h('th', { scope: 'col' }, 'Value'))),
-        this.rows)), this.hint));
-    this.follow();
+    const headings = ['Time', 'Revision', 'Change', 'Key', 'Value'].map(name => h('th', { scope: 'col' }, name));
+    place.append(h('section', {},
+      h('div', { class: 'title' }, h('h1', {}, 'Changes'), this.state),
+      h('div', { class: 'tools' }, this.chooser.element, this.pause),
+      h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Changes' },
+        h('table', { class: 'changes stacked' }, h('thead', {}, h('tr', {}, headings)), this.rows)),
+      this.hint));
+    this.#restart();
   }
 
   leave() {
-    this.following?.abort();
+    this.#following.abort();
   }
 
-  hold() {
-    const isPaused = this.pause.getAttribute('aria-pressed') !== 'true';
-    this.pause.setAttribute('aria-pressed', String(isPaused));
+  #restart() {
+    keepFilters(this.chooser.filters);
+    this.#shown = undefined;
+    this.rows.replaceChildren();
+    this.#setPaused(false);
+  }
+
+  /** @param {boolean} isPaused */
+  #setPaused(isPaused) {
+    this.#following.abort();
     this.pause.textContent = isPaused ? 'Resume' : 'Pause';
+    this.state.textContent = isPaused ? 'Paused: newer changes are not shown' : '';
     if (isPaused)
-      this.following.abort();
-    else
-      this.follow(this.last + 1);
-  }
-
-  async follow(from) {
-    this.following?.abort();
-    const { signal } = this.following = new AbortController();
-    if (!from)
-      this.rows.replaceChildren();
-    this.waiting = [];
-    this.missed = 0;
-    const drawing = setInterval(() => this.draw(), drawMillis);
-    signal.addEventListener('abort', () => clearInterval(drawing));
-    const allowed = this.caller.ranges?.[0];
-    const range = this.prefix.value ? { prefix_base64: toUrl(encode(this.prefix.value)) }
-      : allowed ? { from_base64: toUrl(fromBase64(allowed.from)), to_base64: allowed.to && toUrl(fromBase64(allowed.to)) } : {};
-    while (!signal.aborted) {
-      try {
-        const { revision, compact_revision: oldest } = await get('status', {}, signal);
-        from ??= Math.max(oldest + 1, revision - pastRevisions + 1, 1);
-        this.state.textContent = 'live';
-        for await (const message of watch({ ...range, revision: from, previous: 'true' }, signal)) {
-          if (message.error)
-            throw new Error(message.error.detail ?? message.error.title);
-          from = message.revision + 1;
-          this.last = message.revision;
-          this.take(message);
-        }
-      } catch (fault) {
-        if (!signal.aborted)
-          this.state.textContent = fault.message;
-      }
-      if (!signal.aborted)
-        await new Promise(resolve => setTimeout(resolve, 2000));
-    }
-  }
-
-  /** Keeps what the next drawing can show, so that a flood of changes does not slow the page down. */
-  take({ revision, events }) {
-    for (const event of events) {
-      this.waiting.push({ revision, event, seen: Date.now() });
-      if (this.waiting.length > rowsMax) {
-        this.waiting.shift();
-        this.missed++;
-      }
-    }
-  }
-
-  draw() {
-    if (this.waiting.length === 0)
       return;
-    this.hint.hidden = true;
-    const rows = this.waiting.reverse().map(({ revision, event, seen }) => {
-      const key = field(event.kv, 'key');
-      const value = event.type === 'delete' ? event.previous && field(event.previous, 'value') : field(event.kv, 'value');
-      const kind = event.type === 'delete' ? 'deleted' : event.kv.version === 1 ? 'created' : 'changed';
-      return h('tr', {}, h('td', { class: 'soft' }, clock(seen)), h('td', { class: 'number', 'data-label': 'Revision' }, count(revision)),
-        h('td', {}, h('span', { class: `kind ${kind}` }, kind)),
-        h('td', {}, h('a', { href: `#data/${toUrl(key)}` }, h('bdi', {}, show(key)))),
-        h('td', { class: 'preview' }, value && h('bdi', {}, event.type === 'delete' ? 'was: ' : '', preview(key, value))));
-    });
-    this.waiting = [];
-    this.rows.prepend(...rows);
-    while (this.rows.children.length > rowsMax)
-      this.rows.lastChild.remove();
-    update(this.state, this.missed > 0 ? `live; ${count(this.missed)} older changes are not shown` : 'live');
+    this.#following = new AbortController();
+    const { signal } = this.#following;
+    const { range } = this.chooser;
+    connection.follow({ signal, keys: range, read: () => this.#read(range, signal) });
   }
+
+  /**
+   * @param {import('./ranges.js').Range} range
+   * @param {AbortSignal} signal
+   */
+  async #read(range, signal) {
+    const { revision, compact_revision: compacted } = await get('status', {}, signal);
+    const shown = this.#shown ?? Math.max(compacted, revision - pastRevisions, 0);
+    const after = Math.max(shown, compacted);
+    const query = { ...range, from_revision: after + 1, to_revision: revision, descending: true, limit: rowsMax };
+    /** @type {ChangeBody[]} */
+    const changes = [];
+    let page;
+    let hasMore = after < revision;
+    for (let pages = 0; hasMore && pages < pagesMax && changes.length < rowsMax; pages++) {
+      const answer = await get('history', { ...query, page }, signal);
+      changes.push(...answer.changes);
+      page = answer.next;
+      hasMore = Boolean(page);
+    }
+    this.#shown = revision;
+    if (hasMore || after > shown) {
+      const gap = hasMore ? 'More changes happened here. They are on the History page.' : 'The changes here have been compacted.';
+      this.rows.prepend(h('tr', {}, h('td', { colspan: 5, class: 'soft' }, gap)));
+    }
+    this.rows.prepend(...changes.map(renderRow));
+    [...this.rows.children].slice(rowsMax + 1).forEach(row => row.remove());
+    this.hint.hidden = this.rows.children.length > 0;
+  }
+}
+
+/** @param {ChangeBody} change */
+function renderRow({ revision, time, type, kv, previous }) {
+  const key = field(kv, 'key');
+  const written = kv.version === 1 ? 'created' : 'changed';
+  const kind = type === 'put' ? written : 'deleted';
+  return h('tr', {},
+    h('td', { class: 'soft', title: time }, time ? clock(time) : '–'),
+    h('td', { 'data-label': 'Revision' }, count(revision)),
+    h('td', {}, h('span', { class: `kind ${kind}` }, kind)),
+    h('td', { class: 'name' }, h('a', { href: `#data/${toUrl(key)}` }, h('bdi', {}, show(key)))),
+    h('td', { class: 'change' }, type !== 'put' && previous && 'was: ', renderChange(changeOf(previous, type === 'put' ? kv : undefined))));
 }

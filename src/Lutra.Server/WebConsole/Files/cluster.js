@@ -1,6 +1,6 @@
 // The cluster at a glance: who leads, what is wrong, how much is going on, and the members.
 
-import { get, send } from './api.js';
+import { call, stream } from './api.js';
 import { chart } from './chart.js';
 import { attempt, download, h, tell, update } from './dom.js';
 import { count, counted, duration, milliseconds, nameOf, rate, size } from './format.js';
@@ -29,7 +29,7 @@ export class ClusterPage {
   async follow() {
     if (!document.hidden) {
       try {
-        this.cluster = await get('console/cluster', {}, AbortSignal.any([this.ended.signal, AbortSignal.timeout(patienceMillis)]));
+        this.cluster = await call('GET', 'console/cluster', { signal: this.ended.signal, deadlineMillis: patienceMillis });
         this.fault = null;
       } catch (fault) {
         this.fault = fault;
@@ -157,7 +157,7 @@ function join(reports, name, merge) {
 async function downloadSnapshot(button) {
   button.disabled = true;
   await attempt(async () => {
-    const answer = await send('GET', 'snapshot');
+    const answer = await stream('GET', 'snapshot');
     const name = /filename="([^"]+)"/.exec(answer.headers.get('Content-Disposition') ?? '')?.[1] ?? 'lutra.snapshot';
     download(name, await answer.blob());
     tell(`${name} was downloaded. "lutra snapshot inspect" checks it, "lutra snapshot restore" restores it.`);

@@ -2,7 +2,14 @@
 
 const svgNames = new Set(['svg', 'path', 'line', 'circle', 'rect', 'g', 'text']);
 
-/** Creates an element. Attributes that start with "on" are listeners; null, undefined and false leave an attribute out. */
+/**
+ * Creates an element. Attributes that start with "on" are listeners; null, undefined and false leave an attribute out.
+ * @template {string} Name
+ * @param {Name} name
+ * @param {Record<string, unknown>} [attributes]
+ * @param {unknown[]} children
+ * @returns {Name extends keyof HTMLElementTagNameMap ? HTMLElementTagNameMap[Name] : SVGElement}
+ */
 export function h(name, attributes, ...children) {
   const element = svgNames.has(name) ? document.createElementNS('http://www.w3.org/2000/svg', name) : document.createElement(name);
   for (const [key, value] of Object.entries(attributes ?? {})) {
@@ -68,10 +75,26 @@ function nodes(children) {
 }
 
 /** Says something for a few seconds, also to screen readers. */
-export function tell(text, kind = 'done') {
+export function tell(text, kind = 'done', millis = kind === 'failed' ? 12000 : 5000) {
   const message = h('p', { class: `message ${kind}` }, text);
   document.getElementById('messages').append(message);
-  setTimeout(() => message.remove(), kind === 'failed' ? 12000 : 5000);
+  setTimeout(() => message.remove(), millis);
+}
+
+/**
+ * Shows what long work reports, until it ends.
+ * @type {<Result>(work: (report: (text: string) => void) => Promise<Result>) => Promise<Result>}
+ */
+export async function withProgress(work) {
+  const message = h('p', { class: 'message' });
+  try {
+    return await work(text => {
+      message.textContent = text;
+      document.getElementById('messages').append(message);
+    });
+  } finally {
+    message.remove();
+  }
 }
 
 /** Runs an action of the user, and says what went wrong. Returns whether it succeeded. */
@@ -87,8 +110,35 @@ export async function attempt(action) {
 }
 
 /**
- * Asks in a dialog. `fields` are {name, label, type, value, hint, required, options}. `action` gets the values; the dialog stays open, with
- * the reason, until it succeeds. A dialog in which the user has typed has the class `edited`.
+ * A button that says what went wrong with its action, and ignores clicks while that runs.
+ * @type {(label: string, action: () => unknown, kind?: string) => HTMLButtonElement}
+ */
+export function actionButton(label, action, kind) {
+  return h('button', { type: 'button', class: kind, onclick: async ({ currentTarget: button }) => {
+    if (button.ariaBusy)
+      return;
+    button.ariaBusy = 'true';
+    await attempt(action);
+    button.ariaBusy = null;
+  } }, label);
+}
+
+/**
+ * @typedef {object} Question
+ * @property {unknown} title
+ * @property {unknown} [text] One paragraph, or an array of them.
+ * @property {unknown} [content]
+ * @property {object[]} [fields] Each has a name and a label, and may have a type, value, hint, options and `required`.
+ * @property {string} [button] Without it, the dialog only informs.
+ * @property {string} [cancel]
+ * @property {boolean} [isDangerous]
+ * @property {(values: Record<string, string>) => unknown} [action] The dialog stays open, with the reason, until it succeeds.
+ */
+
+/**
+ * Asks in a dialog. One in which the user has typed has the class `edited`.
+ * @param {Question} question
+ * @returns {Promise<boolean>}
  */
 export function ask({ title, text, content, fields = [], button, cancel = 'Cancel', isDangerous, action = () => {} }) {
   return new Promise(resolve => {
@@ -99,7 +149,7 @@ export function ask({ title, text, content, fields = [], button, cancel = 'Cance
       const input = field.options
         ? h('select', common, field.options.map(([value, label]) => h('option', { value, selected: value === field.value }, label)))
         : field.type === 'textarea'
-          ? h('textarea', { ...common, rows: 4, value: field.value ?? '' })
+          ? h('textarea', { ...common, rows: 10, spellcheck: 'false', value: field.value ?? '' })
           : h('input', { ...common, type: field.type ?? 'text', value: field.value ?? '', spellcheck: 'false', placeholder: field.placeholder });
       return h('p', {}, h('label', { for: id }, field.label), input, field.hint && h('small', { id: `${id}-hint` }, field.hint));
     });
@@ -114,15 +164,17 @@ export function ask({ title, text, content, fields = [], button, cancel = 'Cance
           dialog.close('done');
         } catch (problem) {
           fault.textContent = problem.message;
+          if (!dialog.open)
+            tell(problem.message, 'failed');
         }
         submit.disabled = false;
       },
     },
     h('h2', { id: 'dialog-title' }, title), [text].flat().map(line => h('p', {}, line)), content, inputs, fault,
-    h('div', { class: 'buttons' }, h('button', { type: 'button', onclick: () => dialog.close() }, cancel), submit));
+    h('div', { class: 'buttons' }, h('button', { type: 'button', onclick: () => dialog.close() }, cancel), button && submit));
     const dialog = h('dialog', {
       'aria-labelledby': 'dialog-title',
-      oninput: event => event.target.matches('select') || dialog.classList.add('edited'),
+      oninput: event => event.target.matches('select, [type=checkbox]') || dialog.classList.add('edited'),
       oncancel: event => {
         const warning = 'Press Escape again to discard what you entered.';
         if (dialog.matches('.edited') && fault.textContent !== warning) {
@@ -145,7 +197,11 @@ export const confirmDiscard = async isChanged => !isChanged || await ask({
   title: 'Discard your changes?', text: 'They have not been saved.', button: 'Discard', cancel: 'Keep editing', isDangerous: true,
 });
 
-/** A button that lets the user choose a file, also the same one again. */
+/**
+ * A button that lets the user choose a file, also the same one again.
+ * @param {string} label
+ * @param {(file: File) => unknown} load
+ */
 export function fileButton(label, load) {
   const input = h('input', { type: 'file', hidden: true, onchange: async () => {
     if (input.files.length > 0)

@@ -1,180 +1,233 @@
-// The keys of a folder as one JSON document: edit, import, export and delete them together.
+// The keys of a folder as one JSON document, and the actions that concern all of them.
 
-import { change, get, send } from './api.js';
+import { dataAddress } from './address.js';
+import { call, change, connection, get, isProblem, send } from './api.js';
 import { decode, field, show, toBase64, toUrl } from './bytes.js';
-import { ask, confirmDiscard, download, fileButton, fill, h, tell } from './dom.js';
-import { confirmJson } from './editor.js';
-import { counted } from './format.js';
+import { copyButtons } from './copy.js';
+import { describeChanges, renderChanges } from './difference.js';
+import { actionButton, ask, confirmDiscard, fileButton, fill, h, tell, update } from './dom.js';
+import { createField, selectLineOf, setText } from './field.js';
+import { counted, messageOf } from './format.js';
 import { undo } from './revert.js';
-import { maskDocument, preview } from './secrets.js';
+import { maskDocument } from './secrets.js';
+import { confirmSyntax } from './syntax.js';
+import { exportFolder, importFile } from './transfer.js';
 
-/** Whether the keys below this prefix can be a document. */
+/** @import { Bytes } from './bytes.js' */
+
+/** @param {Bytes} prefix */
 export const isDocumentPrefix = prefix => /[/:]$/.test(decode(prefix) ?? '');
 
 export class FolderPane {
+  #ended = new AbortController();
+  /** @type {{ text: string, tag: string } | undefined} What was put into the field; undefined if the folder cannot be a document. */
+  #base;
+  #isMasked = false;
+  #isRevealed = false;
+  #isReviewing = false;
+  /** The number of the latest read; the responses to earlier ones are dropped. */
+  #reads = 0;
+  /** The folder's number of keys at the revision of the last refresh. */
+  #seen = { revision: 0, count: -1 };
+  /** @type {number | undefined} The revision that Undo takes back. */
+  #written;
+
+  /**
+   * @param {HTMLElement} place
+   * @param {import('./api.js').Caller} caller
+   * @param {Bytes} prefix
+   */
   constructor(place, caller, prefix) {
-    Object.assign(this, { place, caller, prefix, name: decode(prefix), ended: new AbortController() });
+    this.caller = caller;
+    this.prefix = prefix;
+    this.name = decode(prefix) ?? '';
     // A proxy may merge the slashes of a path, and so name another folder.
     this.path = `config/?prefix=${encodeURIComponent(this.name)}`;
     this.range = { prefix_base64: toUrl(prefix) };
+    this.field = createField({ label: 'The folder as JSON', onInput: () => {} });
+    this.value = h('div', { class: 'value', hidden: true }, this.field.element);
+    this.state = h('span', { class: 'soft space' }, 'Reading …');
+    this.notice = h('p', { class: 'notice', role: 'status' });
     this.fault = h('p', { class: 'fault', role: 'alert' });
-    this.input = h('textarea', { 'aria-label': 'The folder as JSON', spellcheck: 'false', rows: 20 });
-    fill(place, h('p', { class: 'soft' }, 'Reading …'));
-    this.read();
+    this.buttons = h('div', { class: 'buttons' });
+    fill(place,
+      h('div', { class: 'title' },
+        h('a', { class: 'back', href: dataAddress(), 'aria-label': 'Back to the keys' }, '←'),
+        h('h2', { class: 'key' }, h('bdi', {}, show(prefix))),
+        h('span', { class: 'group' }, copyButtons(caller, prefix, true, this))),
+      this.notice,
+      h('div', { class: 'content' }, h('div', { class: 'editor' },
+        h('div', { class: 'tools' }, this.state,
+          actionButton('Export', () => exportFolder(prefix, 'document'), 'quiet'),
+          actionButton('Export as lines', () => exportFolder(prefix, 'lines'), 'quiet'),
+          caller.may_write && fileButton('Import', file => this.#import(file))),
+        this.value)),
+      this.fault, this.buttons);
+    connection.follow({ signal: this.#ended.signal, read: () => this.#refresh() });
   }
 
   close() {
-    this.ended.abort();
+    this.#ended.abort();
+    this.field.close?.();
   }
 
   get isChanged() {
-    return Boolean(this.stored) && !this.isMasked && this.input.value !== this.stored.text;
+    return this.#base !== undefined && this.field.text() !== this.#base.text;
   }
 
-  async read() {
-    this.input.readOnly = true;
+  /** Reads the document only if a key of the folder was written or deleted. */
+  async #refresh() {
+    const query = { ...this.range, min_revision: this.#seen.revision + 1, keys_only: true, limit: 1 };
+    const { keys, count, revision } = await get('keys', query, this.#ended.signal);
+    if (keys.length > 0 || count !== this.#seen.count || revision < this.#seen.revision)
+      await this.#read();
+    this.#seen = { revision, count };
+  }
+
+  async #read() {
+    const read = ++this.#reads;
     try {
-      const answer = await send('GET', this.path, { signal: this.ended.signal });
-      this.stored = { text: (await answer.text()).replaceAll('\r\n', '\n'), tag: tagOf(answer) };
-      const masked = this.isRevealed ? null : maskDocument(this.name, this.stored.text);
-      this.render(masked ?? this.stored.text, masked !== null);
+      const { text, headers } = await send('GET', this.path, { signal: this.#ended.signal });
+      if (read !== this.#reads)
+        return;
+      if (!this.isChanged)
+        this.#take(text.replaceAll('\r\n', '\n'), tagOf(headers));
+      update(this.notice, tagOf(headers) !== this.#base?.tag && 'This folder has changed since you began to edit it. Your draft is kept.');
     } catch (fault) {
-      // A folder that is too large or not text can still be deleted.
-      this.stored = null;
-      this.render('');
-      this.fault.textContent = fault.message;
+      if (!isProblem(fault, 'too_large', 'invalid_argument'))
+        throw fault;
+      if (!this.isChanged)
+        this.#base = undefined;
+      update(this.notice, `${messageOf(fault)} The folder can still be exported, imported and deleted.`);
     }
+    this.#render();
   }
 
-  render(text, isMasked = false) {
-    const { stored, input, caller: { may_write: mayWrite } } = this;
-    const button = (label, action, kind) => h('button', { class: kind, onclick: () => this.run(action) }, label);
-    this.isMasked = isMasked;
+  /**
+   * @param {string} text
+   * @param {string} tag
+   */
+  #take(text, tag) {
+    const masked = this.#isRevealed ? null : maskDocument(this.name, text);
+    this.#isMasked = masked !== null;
+    this.#base = { text: masked ?? text, tag };
     this.fault.textContent = '';
-    Object.assign(input, { value: text, readOnly: isMasked || !mayWrite });
-    fill(this.place,
-      h('div', { class: 'title' },
-        h('a', { class: 'back', href: '#data', 'aria-label': 'Back to the keys' }, '←'),
-        h('h2', { class: 'key' }, h('bdi', {}, show(this.prefix)))),
-      stored && h('div', { class: 'editor' },
-        h('div', { class: 'tools' },
-          h('span', { class: 'soft space' }, isMasked ? 'Secrets are hidden' : 'Each value is a key'),
-          button('Export', () => this.export(), 'quiet'),
-          mayWrite && fileButton('Import', file => this.import(file))),
-        h('div', { class: 'value' }, input)),
-      this.fault,
-      h('div', { class: 'buttons' },
-        isMasked && button(mayWrite ? 'Show secrets and edit' : 'Show secrets', () => this.reveal(), 'primary'),
-        stored && mayWrite && !isMasked && button('Review and save …', () => this.review(), 'primary'),
-        button('Reload', async () => await confirmDiscard(this.isChanged) && this.read()),
-        this.written && button('Undo the last change …', () => this.undo()),
-        h('span', { class: 'space' }),
-        mayWrite && button('Delete the folder …', () => this.delete(), 'danger')));
+    this.field.configure('json', this.#isMasked || !this.caller.may_write);
+    setText(this.field, this.#base.text);
+  }
+
+  #render() {
+    const { may_write: mayWrite } = this.caller;
+    const written = this.#written;
+    this.value.hidden = !this.#base;
+    update(this.state, this.#base && (this.#isMasked ? 'Secrets are hidden' : 'Each value is a key'));
+    update(this.buttons,
+      this.#base && this.#isMasked && actionButton(mayWrite ? 'Show secrets and edit' : 'Show secrets', () => {
+        this.#isRevealed = true;
+        return this.#read();
+      }, 'primary'),
+      this.#base && !this.#isMasked && mayWrite
+        && [actionButton('Review and save …', () => this.save(), 'primary'), actionButton('Discard changes', () => this.#discard())],
+      written && actionButton('Undo the last change …', async () => {
+        if (await this.#discard() && await undo(written, this.range))
+          await this.#showWritten(undefined);
+      }),
+      h('span', { class: 'space' }),
+      mayWrite && actionButton('Delete the folder …', () => this.#delete(), 'danger'));
+  }
+
+  async #discard() {
+    if (!await confirmDiscard(this.isChanged))
+      return false;
+    setText(this.field, this.#base?.text ?? '');
+    await this.#read();
+    return true;
+  }
+
+  /**
+   * Shows the folder after a write of the user.
+   * @param {number | undefined} revision
+   */
+  #showWritten(revision) {
+    this.#written = revision;
+    connection.check();
+    return this.#read();
+  }
+
+  /** Lets the next read replace what is in the field now, because it was saved or its folder was deleted. */
+  #releaseDraft() {
+    if (this.#base)
+      this.#base.text = this.field.text();
+  }
+
+  /** @param {File} file */
+  async #import(file) {
+    if (await this.#discard())
+      await this.#showWritten(await importFile(this.caller, this.prefix, file));
   }
 
   /** An error stays below the editor, because it may name a line. */
-  async run(action) {
-    this.fault.textContent = '';
-    try {
-      await action();
-    } catch (fault) {
-      this.fault.textContent = fault.message;
-      const line = /^Line (\d+):/.exec(fault.message);
-      if (line)
-        this.selectLine(Number(line[1]));
-    }
-  }
-
-  selectLine(number) {
-    const lines = this.input.value.split('\n', number);
-    const end = lines.join('\n').length;
-    // Browsers scroll to the cursor when a field gets the focus, but not to a new selection.
-    this.input.setSelectionRange(end, end);
-    this.input.focus();
-    this.input.setSelectionRange(end - lines.at(-1).length, end);
-  }
-
-  reveal() {
-    this.isRevealed = true;
-    this.render(this.stored.text);
-  }
-
-  export() {
-    const name = this.name.split('/').filter(Boolean).join('-') || 'keys';
-    download(`${name}.json`, new Blob([this.isMasked ? this.stored.text : this.input.value]));
-  }
-
-  async import(file) {
-    const text = decode(new Uint8Array(await file.arrayBuffer()));
-    if (text === null || /\.(ya?ml|env)$/i.test(file.name))
-      throw new Error(`${file.name} is not JSON in UTF-8. For YAML and .env files, use lutra apply.`);
-    if (!await confirmDiscard(this.isChanged))
+  async save() {
+    if (!this.#base || this.#isMasked || this.#isReviewing)
       return;
-    this.render(text.replace(/^\ufeff/, ''));
-    await this.run(() => this.review());
+    this.fault.textContent = '';
+    this.#isReviewing = true;
+    try {
+      await this.#review();
+    } catch (fault) {
+      this.fault.textContent = messageOf(fault);
+      selectLineOf(this.field, messageOf(fault));
+    }
+    this.#isReviewing = false;
   }
 
-  /** Shows what a save would change, and saves only if the folder is then still as it was shown. */
-  async review() {
-    const body = this.input.value;
-    const planned = await send('PUT', this.path, { body, query: { prune: true, dry_run: true }, signal: this.ended.signal });
-    const tag = tagOf(planned);
-    const { changes, kept } = await planned.json();
-    const leased = kept > 0 ? ` The folder keeps ${counted(kept, 'other key')} with a lease.` : '';
-    if (this.input.value !== body)
-      return this.review();
+  /**
+   * Shows what a save would change, and saves only if the folder is then still as it was shown.
+   * @returns {Promise<void>}
+   */
+  async #review() {
+    const body = this.field.text();
+    const planned = await send('PUT', this.path, { body, query: { prune: true, dry_run: true }, signal: this.#ended.signal });
+    const tag = tagOf(planned.headers);
+    /** @type {{ changes: { type: string }[], kept: number }} */
+    const plan = JSON.parse(planned.text);
+    const changes = plan.changes.map(each => ({
+      key: field(each, 'key'),
+      before: each.type === 'create' ? undefined : field(each, 'before'),
+      after: each.type === 'delete' ? undefined : field(each, 'after'),
+    }));
+    if (!await confirmSyntax(changes))
+      return;
+    if (this.field.text() !== body)
+      return this.#review();
+    const leased = plan.kept > 0 ? ` The folder keeps ${counted(plan.kept, 'other key')} with a lease.` : '';
     if (changes.length === 0) {
       tell(`There is no difference to save.${leased}`);
-      return this.read();
+      this.#releaseDraft();
+      return this.#read();
     }
-    const updates = changes.filter(one => one.type === 'update');
-    if (!await confirmJson(updates.map(one => ['key', 'before', 'after'].map(name => field(one, name)))))
-      return;
-    const isConflict = tag !== this.stored.tag;
-    const isSaved = await ask({
-      title: `Change ${counted(changes.length, 'key')} in ${show(this.prefix)}`,
+    const isConflict = tag !== this.#base?.tag;
+    await ask({
+      title: `${describeChanges(changes)} in ${show(this.prefix)}`,
       text: isConflict
         ? h('strong', { class: 'fault' }, 'Someone changed this folder while you were editing. Saving replaces their changes, as shown.')
         : `All of them change in one revision.${leased}`,
-      content: this.renderChanges(changes),
+      content: renderChanges(changes, this.prefix.length),
       button: isConflict ? 'Overwrite theirs' : 'Save',
       isDangerous: isConflict,
       action: async () => {
-        const saved = await send('PUT', this.path, { body, query: { prune: true }, headers: { 'If-Match': tag } }).catch(fault => {
+        const saved = await call('PUT', this.path, { body, query: { prune: true }, headers: { 'If-Match': tag } }).catch(fault => {
           throw fault.status === 412 ? new Error('The folder has just changed, so nothing was saved. Cancel and review it again.') : fault;
         });
-        this.written = (await saved.json()).revision;
+        if (this.field.text() === body)
+          this.#releaseDraft();
+        await this.#showWritten(saved.revision);
+        tell('Saved.');
       },
     });
-    if (isSaved) {
-      await this.read();
-      tell('Saved.');
-    }
   }
 
-  renderChanges(changes) {
-    const rows = changes.map(one => {
-      const key = field(one, 'key');
-      const kind = { create: 'created', update: 'changed', delete: 'deleted' }[one.type];
-      return h('tr', {},
-        h('td', {}, h('span', { class: `kind ${kind}` }, kind)),
-        h('td', {}, h('bdi', {}, show(key.subarray(this.prefix.length)))),
-        ['before', 'after'].map(side => h('td', { class: 'whole', 'data-label': `${side}:` },
-          h('bdi', {}, preview(key, field(one, side), Infinity)))));
-    });
-    return h('div', { class: 'wide', tabindex: 0, role: 'region', 'aria-label': 'Differences' }, h('table', { class: 'stacked' },
-      h('thead', {}, h('tr', {}, ['Change', 'Key', 'Before', 'After'].map(name => h('th', { scope: 'col' }, name)))),
-      h('tbody', {}, rows)));
-  }
-
-  async undo() {
-    if (await confirmDiscard(this.isChanged) && await undo(this.written, this.range)) {
-      this.written = null;
-      await this.read();
-    }
-  }
-
-  async delete() {
+  async #delete() {
     const { count, revision } = await get('keys', { ...this.range, count_only: true });
     if (count === 0)
       return tell('The folder has no keys.');
@@ -189,15 +242,18 @@ export class FolderPane {
         if (!done.succeeded)
           throw new Error('Someone wrote to the folder in the meantime, so nothing was deleted. Cancel and look at it again.');
         const { deleted } = done.results[0].delete;
-        this.written = deleted > 0 && done.revision;
-        await this.read();
+        this.#releaseDraft();
+        await this.#showWritten(deleted > 0 ? done.revision : undefined);
         tell(`Deleted ${counted(deleted, 'key')}.`);
       },
     });
   }
 }
 
-/** A proxy that compresses a response marks its tag as weak, which If-Match would refuse. */
-function tagOf(answer) {
-  return answer.headers.get('ETag').replace(/^W\//, '');
+/**
+ * A proxy that compresses a response marks its tag as weak, which If-Match would refuse.
+ * @param {Headers} headers
+ */
+function tagOf(headers) {
+  return headers.get('ETag')?.replace(/^W\//, '') ?? '';
 }

@@ -5,6 +5,9 @@ const short = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
 
 export const nameOf = member => member.name || member.peer_address;
 
+/** @param {unknown} fault */
+export const messageOf = fault => fault instanceof Error ? fault.message : String(fault);
+
 export const count = number => whole.format(number);
 
 /** A number with its noun: "1 key", "2 keys". */
@@ -42,7 +45,11 @@ export function duration(seconds) {
 
 export const clock = milliseconds => new Date(milliseconds).toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' });
 
-export const dateAndTime = time => new Date(time).toLocaleString([], { dateStyle: 'medium', timeStyle: 'medium' });
+/** Local time, in a form that the command line accepts. */
+export function dateAndTime(time) {
+  const moment = new Date(time);
+  return new Date(moment - moment.getTimezoneOffset() * 60_000).toISOString().slice(0, 19).replace('T', ' ');
+}
 
 /** RFC 3339 for the end of the second in a date-and-time field; null if it is empty. Throws for a time that a change of the clocks skips or repeats. */
 export function parseLocalTime(text) {

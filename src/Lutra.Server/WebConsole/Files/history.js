@@ -1,9 +1,13 @@
 // The past: who changed what, how two times differ, and the keys as they were.
 
-import { get } from './api.js';
+import { filterOf, keepFilters } from './address.js';
+import { connection, get } from './api.js';
 import { encode, field, fromBase64, show, toUrl } from './bytes.js';
+import { changeOf, renderChange } from './difference.js';
 import { attempt, h, update } from './dom.js';
 import { count, counted, dateAndTime, parseLocalTime } from './format.js';
+import { isLockEntry } from './locks.js';
+import { RangeChooser } from './ranges.js';
 import { revert, revertFrom, undo } from './revert.js';
 import { preview } from './secrets.js';
 
@@ -16,7 +20,10 @@ const pagesAtOnce = 100;
 
 const views = {
   changes: { label: 'Who changed what', from: 'After', to: 'Until', columns: ['Revision', 'Time', 'User', 'Change', 'Key', 'Value', ''], read: readChanges, empty: 'No changes.' },
-  diff: { label: 'Differences', from: 'Between', to: 'and', columns: ['Difference', 'Key', 'Before', 'After'], read: readDifferences, empty: 'No key differs.' },
+  diff: {
+    label: 'Differences', from: 'Between', to: 'and', columns: ['Difference', 'Key', 'Value'],
+    read: readDifferences, empty: 'No key differs.',
+  },
   keys: { label: 'Keys at a time', to: 'At', columns: ['Key', 'Value', 'Revision'], read: readKeys, empty: 'There were no keys.' },
 };
 
@@ -26,14 +33,16 @@ export class HistoryPage {
     const time = id => h('input', { id, type: 'datetime-local', step: 1, onchange: reload });
     this.caller = caller;
     this.view = h('select', { 'aria-label': 'Show', onchange: reload }, Object.entries(views).map(([value, { label }]) => h('option', { value }, label)));
-    this.prefix = h('input', { type: 'search', 'aria-label': 'Only keys that begin with', placeholder: 'Only keys that begin with …', spellcheck: 'false', onchange: reload });
+    this.chooser = new RangeChooser(caller, reload);
+    this.news = h('span', { class: 'unsaved', role: 'status' });
     this.only = h('span', { class: 'chip' });
     [this.from, this.to] = [time('history-from'), time('history-to')];
     [this.fromLabel, this.toLabel] = [h('label', { for: 'history-from' }), h('label', { for: 'history-to' })];
     this.locks = h('input', { type: 'checkbox', onchange: reload });
     this.result = h('div');
-    place.append(h('section', {}, h('div', { class: 'title' }, h('h1', {}, 'History'), h('button', { onclick: reload }, 'Refresh')),
-      h('div', { class: 'tools' }, this.view, this.prefix, this.only, h('label', {}, this.locks, ' Show locks'),
+    place.append(h('section', {},
+      h('div', { class: 'title' }, h('h1', {}, 'History'), this.news, h('button', { onclick: reload }, 'Refresh')),
+      h('div', { class: 'tools' }, this.view, this.chooser.element, this.only, h('label', {}, this.locks, ' Show locks'),
         h('span', { class: 'time' }, this.fromLabel, this.from), h('span', { class: 'time' }, this.toLabel, this.to)),
       this.result));
     this.show(path);
@@ -43,7 +52,12 @@ export class HistoryPage {
   show([key]) {
     attempt(async () => {
       this.key = key ? fromBase64(key) : null;
-      this.prefix.hidden = Boolean(this.key);
+      this.view.value = Object.hasOwn(views, filterOf('view')) ? filterOf('view') : 'changes';
+      this.from.value = localTimeOf(filterOf('from'));
+      this.to.value = localTimeOf(filterOf('to'));
+      this.locks.checked = Boolean(filterOf('locks'));
+      this.chooser.readAddress();
+      this.chooser.element.hidden = Boolean(this.key);
       this.only.hidden = !this.key;
       update(this.only, this.key && h('bdi', {}, show(this.key)), h('button', { 'aria-label': 'Show all keys', onclick: () => location.hash = 'history' }, '×'));
       await this.load();
@@ -55,15 +69,31 @@ export class HistoryPage {
   }
 
   range() {
-    const allowed = this.caller.ranges?.[0];
-    return this.key ? { key_base64: toUrl(this.key) }
-      : this.prefix.value ? { prefix_base64: toUrl(encode(this.prefix.value)) }
-        : allowed ? { from_base64: toUrl(fromBase64(allowed.from)), to_base64: allowed.to && toUrl(fromBase64(allowed.to)) } : {};
+    return this.key ? { key_base64: toUrl(this.key) } : this.chooser.range;
+  }
+
+  /** Times are kept in UTC, so that a link means the same in another time zone. */
+  keepPlace() {
+    const [from, to] = [this.from, this.to].map(input => new Date(input.value).toJSON());
+    const view = this.view.value === 'changes' ? '' : this.view.value;
+    keepFilters({ view, ...this.chooser.filters, from, to, locks: this.locks.checked ? 'shown' : '' });
+  }
+
+  /** Says when the store has moved on. The rows stay, because they must not move while the user aims at Undo. */
+  followNews(signal) {
+    let first;
+    connection.follow({ signal, read: async () => {
+      const { revision } = await get('status', {}, signal);
+      first ??= revision;
+      update(this.news, revision !== first && 'The store has changed since this was read.');
+    } });
   }
 
   async load() {
     this.reading?.abort();
     const { signal } = this.reading = new AbortController();
+    this.keepPlace();
+    this.followNews(signal);
     const view = views[this.view.value];
     this.locks.parentElement.hidden = view !== views.changes || Boolean(this.key);
     this.from.parentElement.hidden = !view.from;
@@ -101,24 +131,23 @@ export class HistoryPage {
   }
 }
 
+const localTimeOf = time => Date.parse(time) ? dateAndTime(time).replace(' ', 'T') : '';
+
 const keyCell = body => {
   const key = field(body, 'key');
-  return h('td', {}, h('a', { href: `#history/${toUrl(key)}` }, h('bdi', {}, show(key))));
+  return h('td', { class: 'name' }, h('a', { href: `#history/${toUrl(key)}` }, h('bdi', {}, show(key))));
 };
 
-const valueCell = (body, label, lead) => h('td', { class: 'preview', 'data-label': label },
-  body && h('bdi', {}, lead, preview(field(body, 'key'), field(body, 'value'))),
-  Number(body?.lease) ? h('div', {}, `lease ${body.lease}`) : null);
+const leaseOf = body => Number(body?.lease) ? h('div', {}, `lease ${body.lease}`) : null;
+
+const valueCell = body => h('td', { class: 'preview' }, h('bdi', {}, preview(field(body, 'key'), field(body, 'value'))), leaseOf(body));
+
+const changeCell = (before, after) => h('td', { class: 'change' },
+  before && !after && 'was: ', renderChange(changeOf(before, after)), leaseOf(Number(after?.lease) ? after : before));
 
 const revisionCell = revision => h('td', { 'data-label': 'Revision' }, count(revision));
 
 const kindCell = (kind, text = kind) => h('td', {}, h('span', { class: `kind ${kind}` }, text));
-
-/** The key of a lock's holder or waiter ends with its own lease, in hexadecimal. */
-function isLockEntry({ type, kv, previous }) {
-  const lease = BigInt((type === 'put' ? kv : previous)?.lease ?? 0);
-  return lease !== 0n && show(field(kv, 'key')).endsWith(`/${BigInt.asUintN(64, lease).toString(16)}`);
-}
 
 /** Newest first. Each reader yields batches of rows, and returns the last one. */
 async function* readChanges({ range, from, to, signal, button, showsLocks }) {
@@ -126,7 +155,7 @@ async function* readChanges({ range, from, to, signal, button, showsLocks }) {
   const groups = [];
   for (let pages = 1; ; pages++) {
     const { changes, next, compact_revision: oldest } = await get('history', query, signal);
-    for (const change of changes.filter(each => showsLocks || !isLockEntry(each))) {
+    for (const change of changes.filter(each => showsLocks || !isLockEntry(each.type === 'put' ? each.kv : each.previous))) {
       if (groups.at(-1)?.[0].revision !== change.revision)
         groups.push([]);
       groups.at(-1).push(change);
@@ -155,7 +184,7 @@ function revisionRows(changes, button) {
     at > 0 ? blank() : [revisionCell(revision), h('td', { title: time }, time ? dateAndTime(time) : '–'),
       h('td', { 'data-label': 'User' }, h('bdi', {}, user ? show(encode(user)) : '–'))],
     type === 'put' ? kindCell(kv.version === 1 ? 'created' : 'changed') : kindCell('deleted', type === 'delete' ? 'deleted' : type.replace('_', ' ')),
-    keyCell(kv), type === 'put' ? valueCell(kv) : valueCell(previous, null, 'was: '),
+    keyCell(kv), changeCell(previous, type === 'put' ? kv : undefined),
     h('td', { class: 'actions' }, at === 0 && [
       button('Undo …', `Undo revision ${revision}`, range => undo(revision, range)),
       button('Revert …', `Revert revision ${revision} and later ones`, range => revertFrom(revision, user, range))])));
@@ -171,8 +200,7 @@ async function* readDifferences({ range, from, to, signal, button }) {
   for (let query = { ...range, from_time: from, to_time: to, limit: rowsAtOnce }; ;) {
     const { differences, next, from_revision: first, revision } = await get('diff', query, signal);
     const rows = differences.map(({ before, after }) =>
-      h('tr', {}, kindCell(!before ? 'created' : !after ? 'deleted' : 'changed'), keyCell(after ?? before),
-        valueCell(before, 'Before:'), valueCell(after, 'After:')));
+      h('tr', {}, kindCell(!before ? 'created' : !after ? 'deleted' : 'changed'), keyCell(after ?? before), changeCell(before, after)));
     action ||= rows.length > 0 && button('Revert these differences …', null, keys => revert({ to: first, until: revision }, keys));
     if (!next)
       return { rows, action, note: `Revision ${count(first)} was compared with ${count(revision)}.` };

@@ -1,281 +1,344 @@
-// One key: its value to read and change, its lease, and its earlier versions.
+// One key: its value to read and change, who wrote it, and its lease.
 
-import { change, get, watch } from './api.js';
-import { decode, diff, encode, field, show, toBase64, toUrl } from './bytes.js';
-import { ask, attempt, confirmDiscard, copyButton, fill, h, tell, update } from './dom.js';
-import { confirmJson, renderValue, ValueEditor } from './editor.js';
-import { count, duration, size } from './format.js';
+import { dataAddress } from './address.js';
+import { change, connection, get, isProblem } from './api.js';
+import { decode, encode, field, show, toBase64, toUrl } from './bytes.js';
+import { copyButtons } from './copy.js';
+import { renderDifference } from './difference.js';
+import { actionButton, ask, confirmDiscard, copyButton, fill, h, tell, update } from './dom.js';
+import { renderValue, ValueEditor } from './editor.js';
+import { count, duration, messageOf } from './format.js';
 import { undo } from './revert.js';
 import { isSecret, mask } from './secrets.js';
+import { confirmSyntax } from './syntax.js';
+import { authorOf, renderVersions } from './versions.js';
 
-const versionsAtOnce = 10;
-const resumeMillis = 2000;
+/**
+ * @import { Caller, KeyBody } from './api.js'
+ * @import { Bytes } from './bytes.js'
+ */
 
-/** Creates a key that must not exist yet. Returns its bytes. */
-export async function createKey(name, value, ttl) {
-  const key = encode(name);
+/**
+ * Creates a key that must not exist yet.
+ * @param {Bytes} key
+ * @param {string} text
+ * @param {string} ttl
+ */
+export async function createKey(key, text, ttl) {
+  if (!await confirmSyntax([{ key, after: text ? encode(text) : undefined }]))
+    throw new Error('The key has not been created yet.');
   const lease = ttl ? await grantLease(Number(ttl)) : undefined;
-  const done = await write(key, encode(value), 0, { lease });
+  const done = await writeIfAt(key, 0, 'put', { value: text, lease });
   if (done.succeeded)
-    return key;
+    return;
   if (lease)
     await change('DELETE', `leases/${lease}`);
   throw new Error('This key already exists. Open it to change it.');
 }
 
-/** Chooses the id itself, since those that a node chooses may be too large for a number of JavaScript. */
+/**
+ * Chooses the id itself, since those that a node chooses may be too large for a number of JavaScript.
+ * @param {number} ttl
+ */
 async function grantLease(ttl) {
   const id = 1 + Math.floor(Math.random() * (Number.MAX_SAFE_INTEGER - 1));
   await change('POST', 'leases', { ttl, id });
   return id;
 }
 
-/** Writes only where the key still has the revision that the user saw. */
-async function write(key, value, revision, { lease, keepsLease } = {}) {
+/**
+ * Writes only if the key still has the revision that the user saw. Either way, it returns the key as it is afterwards.
+ * @param {Bytes} key
+ * @param {number} revision
+ * @param {'put' | 'delete'} operation
+ * @returns {Promise<{ succeeded: boolean, revision: number, body?: KeyBody }>}
+ */
+async function writeIfAt(key, revision, operation, fields = {}) {
   const name = { key_base64: toBase64(key) };
-  const put = { ...name, value_base64: toBase64(value), lease, ignore_lease: keepsLease };
-  return change('POST', 'txn', { compare: [{ ...name, revision }], then: [{ put }], else: [{ get: name }] });
+  const then = [{ [operation]: { ...name, ...fields } }, { get: name }];
+  const done = await change('POST', 'txn', { compare: [{ ...name, revision }], then, else: [{ get: name }] });
+  connection.check();
+  return { ...done, body: done.results.at(-1).get.keys[0] };
 }
 
+/** @param {KeyBody | undefined} body */
+const valueOf = body => field(body ?? {}, 'value');
+
 export class KeyPane {
+  #ended = new AbortController();
+  /** @type {KeyBody | undefined} The version on which the draft is based. It differs from the latest only during a save or conflict. */
+  #base;
+  /** @type {KeyBody | undefined} The key at revision #known of the store. */
+  #latest;
+  #known = 0;
+  /** @type {{ revision: number, verb: string } | undefined} The user's last write, until somebody else writes. */
+  #written;
+  #author = { revision: 0, text: '' };
+  #expiry = '';
+  /** @type {'draft' | 'versions' | null} What is shown below the editor. */
+  #detail = null;
+  #isRevealed = false;
+  #isSaving = false;
+
+  /**
+   * @param {HTMLElement} place
+   * @param {Caller} caller
+   * @param {Bytes} key
+   */
   constructor(place, caller, key) {
-    Object.assign(this, { place, caller, key, known: 0, ended: new AbortController() });
+    this.caller = caller;
+    this.key = key;
+    this.range = { key_base64: toUrl(key) };
+    this.editor = new ValueEditor(show(key), caller.may_write, () => this.#showDraft());
+    this.about = h('p', { class: 'about' }, 'Reading …');
     this.notice = h('div', { class: 'notices', role: 'status' });
-    this.versions = h('div', { class: 'versions' });
-    update(place, h('p', { class: 'soft' }, 'Reading …'));
-    attempt(async () => {
-      await this.read();
-      this.follow();
-    });
+    this.content = h('div', { class: 'content' });
+    this.buttons = h('div', { class: 'buttons' });
+    this.drawer = h('div', { class: 'drawer' });
+    const text = decode(key);
+    fill(place,
+      h('div', { class: 'title' },
+        h('a', { class: 'back', href: dataAddress(), 'aria-label': 'Back to the keys' }, '←'),
+        h('h2', { class: 'key' }, h('bdi', {}, show(key))),
+        h('span', { class: 'group' }, text !== null && copyButton(text, 'Copy the name'), copyButtons(caller, key, false, this))),
+      this.about, this.notice, this.content, this.buttons, this.drawer);
+    const { signal } = this.#ended;
+    connection.follow({ signal, keys: this.range, read: () => this.#read() });
+    connection.follow({ signal, isTimed: true, read: () => this.#readLease() });
   }
 
   close() {
-    this.ended.abort();
-    clearInterval(this.countdown);
+    this.#ended.abort();
+    this.editor.close();
   }
 
   get isChanged() {
-    return this.editor && this.editor.isChanged();
+    return this.editor.isChanged;
   }
 
-  /** As after the user's own write, whose event may arrive before its response. */
-  get editorHasLatest() {
-    return this.latest && this.editor?.has(field(this.latest, 'value'));
-  }
-
-  async read() {
-    const { keys, revision } = await get('keys', { key_base64: toUrl(this.key) }, this.ended.signal);
-    this.learn(keys[0], revision);
-    this.showLatest();
-  }
-
-  /** Notes the key as it was at a revision of the store. Responses and events arrive in any order: returns false if this is no news. */
-  learn(body, revision) {
-    if (revision <= this.known)
-      return false;
-    [this.latest, this.known] = [body, revision];
-    return true;
-  }
-
-  take(body, editor) {
-    clearInterval(this.countdown);
-    this.entry = body && { ...body, bytes: field(body, 'value') };
-    this.notice.replaceChildren();
-    this.versions.replaceChildren();
-    this.render(editor);
-  }
-
-  /** Watches the key. A watch ends when the node restarts or its first revision was compacted; the key is then read again. */
-  async follow() {
-    const { signal } = this.ended;
-    const name = { key_base64: toUrl(this.key) };
-    for (let isResumed = false; !signal.aborted; isResumed = true) {
-      try {
-        if (isResumed) {
-          const { keys, revision } = await get('keys', name, signal);
-          this.showNews(keys[0], revision);
-        }
-        for await (const { events = [] } of watch({ ...name, revision: this.known + 1 }, signal)) {
-          const last = events.at(-1);
-          if (last)
-            this.showNews(last.type === 'delete' ? undefined : last.kv, last.kv.revision);
-        }
-      } catch {
-        // The page stays as it is; a write still compares revisions.
-      }
-      await new Promise(resolve => setTimeout(resolve, resumeMillis));
+  async #read() {
+    const { signal } = this.#ended;
+    // Most revisions concern other keys, and a value may be large.
+    const probe = this.#known > 0 && await get('keys', { ...this.range, keys_only: true }, signal);
+    if (!probe || probe.keys[0]?.revision !== this.#latest?.revision) {
+      const known = this.#known;
+      const { keys, revision } = await get('keys', this.range, signal);
+      if (revision < known)
+        this.#known = 0; // The store was restored from a snapshot.
+      this.#learn(keys[0], revision);
+      this.#reconcile();
     }
+    await this.#readAuthor();
   }
 
-  /** Shows a change of others at once, unless the user is editing: then it says so. */
-  showNews(body, revision) {
-    const isSame = body?.revision === this.latest?.revision;
-    if (this.learn(body, revision) && !isSame)
-      this.showLatest();
-  }
-
-  showLatest() {
-    if (!this.isChanged || this.editorHasLatest)
-      this.take(this.latest);
-    else if (this.latest && this.latest.revision === this.written)
-      this.take(this.latest, this.editor); // The user typed on while saving.
-    else
-      this.warn();
-  }
-
-  warn() {
-    const { latest } = this;
-    update(this.notice, h('div', { class: 'notice warning' },
-      h('p', {}, latest ? 'Someone changed this key while you were editing. Nothing was overwritten.' : 'Someone deleted this key while you were editing.'),
-      latest && h('details', {}, h('summary', {}, 'Their value'), renderValue(field(latest, 'value'))),
-      h('div', { class: 'buttons' },
-        h('button', { onclick: () => this.take(latest) }, 'Discard mine'),
-        h('button', { onclick: () => this.save(latest?.revision ?? 0) }, 'Overwrite theirs'))));
-  }
-
-  render(editor) {
-    const { entry, key, caller } = this;
-    const head = h('div', { class: 'title' },
-      h('a', { class: 'back', href: '#data', 'aria-label': 'Back to the keys' }, '←'),
-      h('h2', { class: 'key' }, h('bdi', {}, show(key))),
-      decode(key) !== null && copyButton(decode(key), 'Copy the key'),
-      h('a', { href: `#history/${toUrl(key)}` }, 'Who changed it'));
-    if (!entry) {
-      this.editor = null;
-      this.place.replaceChildren(head, this.notice, h('p', { class: 'soft' }, 'This key does not exist. It was deleted, or its lease expired.'));
+  async #readAuthor() {
+    const revision = this.#latest?.revision;
+    if (!revision || revision === this.#author.revision)
       return;
+    const { changes: [last] } = await get('history', { ...this.range, descending: true, limit: 1 }, this.#ended.signal);
+    this.#author = { revision, text: last?.revision === revision ? `Written ${authorOf(last)}` : 'Written before the history begins' };
+    this.#renderAbout();
+  }
+
+  async #readLease() {
+    const lease = this.#latest?.lease ?? '0';
+    if (lease === '0')
+      return;
+    try {
+      const { ttl } = await get(`leases/${lease}`, {}, this.#ended.signal);
+      this.#expiry = `, which expires in ${duration(ttl)} unless it is renewed`;
+    } catch (fault) {
+      if (!isProblem(fault, 'lease_not_found', 'denied'))
+        throw fault;
+      this.#expiry = '';
     }
-    const isHidden = !this.isRevealed && !editor && isSecret(key, entry.bytes);
-    this.editor = editor ?? new ValueEditor(entry.bytes, caller.may_write);
-    const lease = entry.lease !== '0' && h('dd', {}, `lease ${entry.lease}`);
-    const fact = (name, value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
-    fill(this.place, head,
-      h('dl', { class: 'facts' },
-        fact('Revision', count(entry.revision)),
-        fact('Version', `${count(entry.version)}${entry.version === 1 ? '' : `, created at revision ${count(entry.create_revision)}`}`),
-        fact('Size', size(entry.bytes.length)),
-        lease && h('div', {}, h('dt', {}, 'Deleted'), lease)),
-      this.notice,
-      isHidden
-        ? h('p', { class: 'read' }, `${mask} `, h('button', { onclick: () => this.reveal() }, 'Show the value'))
-        : this.editor.element,
-      caller.may_write && h('div', { class: 'buttons' },
-        !isHidden && h('button', { class: 'primary', onclick: () => this.save(this.entry.revision) }, 'Save'),
-        !isHidden && h('button', { onclick: () => this.take(this.latest) }, 'Discard changes'),
-        entry.revision === this.written && h('button', { onclick: () => attempt(() => this.undo()) }, 'Undo the save …'),
-        h('span', { class: 'space' }),
-        h('button', { class: 'danger', onclick: () => this.delete() }, 'Delete …')),
-      !isHidden && h('section', { class: 'history' }, h('div', { class: 'title' }, h('h3', {}, 'Earlier versions'),
-        entry.version > 1 && h('button', { onclick: event => {
-          event.target.remove();
-          attempt(() => this.readVersions());
-        } }, 'Show them')),
-      entry.version === 1 && h('p', { class: 'soft' }, 'This is the first version.'), this.versions));
-    if (lease)
-      attempt(() => this.countDown(lease));
+    this.#renderAbout();
   }
 
-  reveal() {
-    this.isRevealed = true;
-    this.take(this.latest);
+  /**
+   * Notes the key as it was at a revision of the store. Responses arrive in any order.
+   * @param {KeyBody | undefined} body
+   * @param {number} revision
+   */
+  #learn(body, revision) {
+    if (revision <= this.#known)
+      return;
+    this.#latest = body;
+    this.#known = revision;
+    if (this.#written && body && body.revision > this.#written.revision)
+      this.#written = undefined;
   }
 
-  async undo() {
+  /** Shows the latest version, unless that would replace a draft. During a save it waits, because the news may be the save itself. */
+  #reconcile() {
+    if (this.#isSaving || this.#ended.signal.aborted)
+      return;
+    if (!this.isChanged || (this.#latest && this.editor.has(valueOf(this.#latest))))
+      this.#takeLatest();
+    else
+      this.#render();
+  }
+
+  #takeLatest() {
+    this.#base = this.#latest;
+    this.editor.original = valueOf(this.#base);
+    this.editor.set(this.editor.original);
+    this.#render();
+  }
+
+  get #isEditable() {
+    return Boolean(this.#base) && (this.#isRevealed || !isSecret(this.key, this.editor.original));
+  }
+
+  #render() {
+    if (!this.#base) {
+      fill(this.content, h('p', { class: 'soft' }, 'This key does not exist. It was deleted, or its lease expired.'));
+    } else if (!this.#isEditable) {
+      fill(this.content, h('p', { class: 'read' }, `${mask} `, actionButton('Show the value', () => {
+        this.#isRevealed = true;
+        this.#render();
+      })));
+    } else if (!this.editor.element.isConnected) {
+      fill(this.content, this.editor.element);
+    }
+    this.#renderAbout();
+    this.#renderConflict();
+    this.#showDetail(this.#isEditable ? this.#detail : null);
+  }
+
+  #renderAbout() {
+    const body = this.#latest;
+    update(this.about, h('a', { href: `#history/${toUrl(this.key)}` }, 'Who changed it'), body && [
+      h('span', { title: `Created at revision ${count(body.create_revision)}` },
+        `Version ${count(body.version)}, revision ${count(body.revision)}`),
+      this.#author.revision === body.revision && h('bdi', {}, this.#author.text),
+      body.lease !== '0' && h('span', {}, `Deleted with lease ${body.lease}${this.#expiry}`)]);
+  }
+
+  #renderButtons() {
+    const mayEdit = this.caller.may_write && this.#isEditable;
+    const written = this.#written;
+    /** @type {(label: string, detail: 'draft' | 'versions') => HTMLElement} */
+    const toggle = (label, detail) => h('button', {
+      'aria-pressed': String(this.#detail === detail),
+      onclick: () => this.#showDetail(this.#detail === detail ? null : detail),
+    }, label);
+    const save = actionButton(this.#isSaving ? 'Saving …' : 'Save', () => this.save(), 'primary');
+    save.disabled = this.#isSaving;
+    save.title = 'Ctrl+S or ⌘S';
+    update(this.buttons,
+      mayEdit && [save, toggle('Show changes', 'draft'), actionButton('Discard changes', () => this.#discard())],
+      this.#isEditable && toggle('Versions', 'versions'),
+      written && actionButton(`Undo the ${written.verb} …`, async () => await this.#discard() && undo(written.revision, this.range)),
+      h('span', { class: 'space' }),
+      this.caller.may_write && this.#base && actionButton('Delete …', () => this.#delete(), 'danger'));
+  }
+
+  #renderConflict() {
+    const latest = this.#latest;
+    const theirs = valueOf(latest);
+    fill(this.notice, latest?.revision !== this.#base?.revision && h('div', { class: 'notice warning' },
+      h('p', {}, `Someone ${latest ? 'changed' : 'deleted'} this key while you were editing. Nothing was overwritten.`),
+      latest && renderDifference({ key: this.key, before: this.editor.original, after: theirs }, this.#isRevealed),
+      latest && h('details', {}, h('summary', {}, 'Their value'), renderValue(theirs)),
+      h('div', { class: 'buttons' },
+        actionButton('Discard mine', () => this.#takeLatest()),
+        actionButton('Overwrite theirs', () => this.#saveOver(latest)))));
+  }
+
+  /** @param {'draft' | 'versions' | null} detail */
+  #showDetail(detail) {
+    this.#detail = detail;
+    this.#renderButtons();
+    const restore = this.caller.may_write ? this.#restore.bind(this) : undefined;
+    fill(this.drawer, detail === 'versions' && renderVersions(this.key, this.#isRevealed, restore));
+    this.#showDraft();
+  }
+
+  #showDraft() {
+    if (this.#detail !== 'draft')
+      return;
+    try {
+      const draft = { key: this.key, before: valueOf(this.#latest), after: this.editor.value() };
+      fill(this.drawer, h('h3', {}, 'What a save would change'),
+        renderDifference(draft, this.#isRevealed || !isSecret(this.key, draft.before)));
+    } catch (fault) {
+      fill(this.drawer, h('p', { class: 'fault' }, messageOf(fault)));
+    }
+  }
+
+  /** @param {Bytes} value */
+  async #restore(value) {
     if (!await confirmDiscard(this.isChanged))
       return;
-    this.take(this.latest);
-    await undo(this.written, { key_base64: toUrl(this.key) });
+    this.editor.set(value);
+    this.#showDetail('draft');
+    tell('The editor now holds this version. Save it to restore it.');
   }
 
-  async countDown(place) {
-    const { ttl } = await get(`leases/${this.entry.lease}`, {}, this.ended.signal);
-    const end = performance.now() + ttl * 1000;
-    const tick = () => place.textContent = `in ${duration((end - performance.now()) / 1000)}, unless lease ${this.entry.lease} is renewed`;
-    tick();
-    this.countdown = setInterval(tick, 1000);
+  async #discard() {
+    const isConfirmed = await confirmDiscard(this.isChanged);
+    if (isConfirmed)
+      this.#takeLatest();
+    return isConfirmed;
   }
 
-  save(revision) {
-    return attempt(async () => {
-      const { editor } = this;
-      const value = editor.value();
-      if (this.latest && !await confirmJson([[this.key, field(this.latest, 'value'), value]]))
+  async save() {
+    if (this.isChanged)
+      await this.#saveOver(this.#base);
+    else
+      tell('There is no change to save.');
+  }
+
+  /** @param {KeyBody | undefined} seen The version to replace. */
+  async #saveOver(seen) {
+    if (this.#isSaving)
+      return;
+    const value = this.editor.value();
+    this.#isSaving = true;
+    this.#renderButtons();
+    try {
+      if (!await confirmSyntax([{ key: this.key, before: valueOf(seen), after: value }]))
         return;
-      const { succeeded, results, revision: now } = await write(this.key, value, revision, { keepsLease: this.entry?.lease !== '0' && revision !== 0 });
+      const put = { value_base64: toBase64(value), ignore_lease: seen && seen.lease !== '0' };
+      const { succeeded, revision, body } = await writeIfAt(this.key, seen?.revision ?? 0, 'put', put);
+      this.#learn(body, revision);
       if (succeeded) {
-        [editor.original, this.written, this.isRevealed] = [value, now, true];
-      } else {
-        this.learn(results[0].get.keys[0], now);
-        if (!this.editorHasLatest) {
-          this.warn();
-          return;
-        }
+        this.#base = body;
+        this.editor.original = value;
+        this.#written = { revision, verb: 'save' };
+        this.#isRevealed ||= isSecret(this.key, value);
+      } else if (!body || !this.editor.has(valueOf(body))) {
+        throw new Error('Not saved, because the key is no longer the version that you edited.');
       }
-      await this.read();
       tell('Saved.');
-    });
+    } finally {
+      this.#isSaving = false;
+      this.#reconcile();
+    }
   }
 
-  delete() {
-    const name = { key_base64: toBase64(this.key) };
-    return ask({
+  async #delete() {
+    // The pane follows the key while the dialog is open.
+    const asked = this.#base;
+    if (!asked)
+      return;
+    await ask({
       title: 'Delete this key',
-      text: show(this.key),
+      text: [h('bdi', {}, show(this.key)), `Version ${count(asked.version)}${this.isChanged ? ', and your unsaved changes' : ''}`],
       button: 'Delete',
       isDangerous: true,
       action: async () => {
-        const { succeeded, results, revision } = await change('POST', 'txn', { compare: [{ ...name, revision: this.entry.revision }], then: [{ delete: name }], else: [{ get: name }] });
+        const { succeeded, revision, body } = await writeIfAt(this.key, asked.revision, 'delete');
+        this.#learn(body, revision);
         if (!succeeded) {
-          this.learn(results[0].get.keys[0], revision);
-          this.warn();
+          this.#reconcile();
           throw new Error('Someone changed it in the meantime, so it was not deleted. Close this and look at the new value.');
         }
+        this.#written = { revision, verb: 'deletion' };
+        this.#takeLatest();
         tell('Deleted.');
       },
     });
-  }
-
-  /** Goes back from version to version, as far as the history is kept. */
-  async readVersions(before = this.entry, newer = this.entry.bytes) {
-    const { compact_revision: oldest } = await get('status');
-    const list = this.versions;
-    for (let shown = 0; shown < versionsAtOnce; shown++) {
-      if (before.version === 1) {
-        list.append(h('p', { class: 'soft' }, 'Before this version the key did not exist.'));
-        return;
-      }
-      if (before.revision - 1 < Math.max(oldest, 1)) {
-        list.append(h('p', { class: 'soft' }, `Older versions were compacted: the history begins at revision ${count(oldest)}.`));
-        return;
-      }
-      const { keys: [body] } = await get('keys', { key_base64: toUrl(this.key), revision: before.revision - 1 }, this.ended.signal);
-      if (!body)
-        return;
-      list.append(this.renderVersion(body, newer));
-      [before, newer] = [body, field(body, 'value')];
-    }
-    list.append(h('button', { class: 'more', onclick: event => {
-      event.target.remove();
-      attempt(() => this.readVersions(before, newer));
-    } }, 'Show older versions'));
-  }
-
-  renderVersion(body, newer) {
-    const bytes = field(body, 'value');
-    const [from, to] = [decode(bytes), decode(newer)];
-    const lines = from !== null && to !== null && from.length < 200_000 ? diff(from, to) : null;
-    return h('details', {},
-      h('summary', {}, h('strong', {}, `Version ${count(body.version)}`), ` revision ${count(body.revision)}, ${size(bytes.length)} `,
-        h('bdi', { class: 'preview' }, isSecret(this.key, bytes) ? mask : show(bytes.subarray(0, 120)))),
-      renderValue(bytes),
-      lines?.some(line => line.kind !== 'same') && h('div', {}, h('h4', {}, 'Changed by the next version'),
-        h('pre', { class: 'diff', tabindex: 0 }, lines.map(line => h('span', { class: line.kind }, `${{ same: ' ', removed: '−', added: '+' }[line.kind]} ${line.text}\n`)))),
-      this.caller.may_write && h('button', { onclick: async () => {
-        if (!await confirmDiscard(this.isChanged))
-          return;
-        this.editor.set(bytes);
-        this.editor.element.scrollIntoView({ block: 'nearest' });
-        tell('The editor now holds this version. Save it to restore it.');
-      } }, 'Restore …'));
   }
 }

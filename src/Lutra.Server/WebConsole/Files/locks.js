@@ -1,52 +1,41 @@
 // Locks and elections, each with its holder and its waiters in order.
 
-import { get } from './api.js';
-import { fromBase64, show, urlOf } from './bytes.js';
+import { connection } from './api.js';
+import { field, fromBase64, show, urlOf } from './bytes.js';
 import { h, update } from './dom.js';
 import { count, counted } from './format.js';
+import { searchPermitted } from './ranges.js';
 import { isSecret, mask } from './secrets.js';
 
 const entriesMax = 10_000;
 const waitersShown = 20;
-const refreshMillis = 2000;
 
-// Finding locks reads the names of all keys, so a large store is read less often.
-const pauseMillisPerKey = 0.1;
+/** The key of a lock's holder or waiter ends with its own lease, in hexadecimal. */
+export function isLockEntry(body) {
+  const lease = BigInt(body?.lease ?? 0);
+  return lease !== 0n && show(field(body, 'key')).endsWith(`/${BigInt.asUintN(64, lease).toString(16)}`);
+}
 
 export class LocksPage {
   constructor(place, caller) {
     Object.assign(this, { place, caller, ended: new AbortController() });
     this.render([], 'Reading …');
-    this.follow();
+    connection.follow({ signal: this.ended.signal, restMillis: 2000, read: () => this.read() });
   }
 
   leave() {
     this.ended.abort();
   }
 
-  async follow() {
-    while (!this.ended.signal.aborted) {
-      this.scanned = 0;
-      if (!document.hidden)
-        await this.read().catch(fault => this.render([], fault.message));
-      await new Promise(resolve => setTimeout(resolve, refreshMillis + this.scanned * pauseMillisPerKey));
-    }
-  }
-
   async read() {
     // By key, because permissions may overlap.
     const entries = new Map();
-    for (const prefix of this.caller.ranges?.filter(one => one.is_prefix).map(one => urlOf(one.from)) ?? [undefined]) {
-      let next;
-      do {
-        const query = { prefix_base64: prefix, from_base64: next && urlOf(next), limit: 1000 };
-        const page = await get('console/locks', query, this.ended.signal);
-        page.entries.forEach(entry => entries.set(entry.key, entry));
-        this.scanned += page.scanned;
-        next = page.next;
-        if (entries.size > entriesMax)
-          throw new Error(`There are more than ${count(entriesMax)} holders and waiters. Inspect a lock with: lutra lock NAME --show`);
-      } while (next);
+    for await (const page of searchPermitted('console/locks', this.caller, { limit: 1000 }, this.ended.signal)) {
+      page.entries.forEach(entry => entries.set(entry.key, entry));
+      if (entries.size > entriesMax) {
+        this.render([], `There are more than ${count(entriesMax)} holders and waiters. Inspect a lock with: lutra lock NAME --show`);
+        return;
+      }
     }
     const locks = Map.groupBy(entries.values(), entry => show(fromBase64(entry.key)).replace(/\/[^/]*$/, ''));
     this.render([...locks], locks.size === 0 && 'No lock is held. Take one with: lutra lock NAME -- COMMAND');

@@ -1,7 +1,9 @@
 // The frame around the pages: navigation, sign-in, and the light or dark theme.
 
-import { change, get, onSignedOut, token } from './api.js';
+import { parseAddress } from './address.js';
+import { change, connection, get, onSignedOut, token } from './api.js';
 import { ask, attempt, confirmDiscard, h, tell, update } from './dom.js';
+import { loadCodeMirror } from './field.js';
 import { ClusterPage } from './cluster.js';
 import { ClientsPage } from './clients.js';
 import { DataPage } from './data.js';
@@ -27,15 +29,18 @@ const top = document.getElementById('top');
 const main = document.getElementById('main');
 const themeName = 'lutra-theme';
 
+// Where the user left each page, so that its tab leads back there.
+const places = new Map();
+
 let caller;
 let open;
-let shownUrl;
 
 const hasEdits = () => Boolean(open?.page.isChanged || document.querySelector('dialog.edited[open]'));
 
 async function start() {
   applyTheme(localStorage.getItem(themeName));
   onSignedOut(renewSession);
+  connection.start(showFreshness);
   addEventListener('hashchange', followLink);
   addEventListener('beforeunload', event => hasEdits() && event.preventDefault());
   document.querySelector('.skip').onclick = event => {
@@ -45,12 +50,20 @@ async function start() {
   await enter();
 }
 
+function showFreshness() {
+  const { fault } = connection;
+  update(document.getElementById('stale'), fault && [h('strong', {}, 'This page may be out of date.'), ` ${fault} Trying again …`]);
+}
+
 /** The address has changed already, so it is put back if the user keeps editing. */
-async function followLink() {
-  if (await confirmDiscard(open?.page.isChanged))
+async function followLink({ oldURL }) {
+  if (await confirmDiscard(open?.page.isChanged)) {
+    const { hash } = new URL(oldURL);
+    places.set(parseAddress(hash).page, hash);
     navigate();
-  else
-    history.pushState(null, '', shownUrl);
+  } else {
+    history.pushState(null, '', oldURL);
+  }
 }
 
 /** With unsaved changes, the user signs in again above the page. */
@@ -75,7 +88,10 @@ async function renewSession() {
 /** Asks who the caller is, and shows the page or the form to sign in. */
 async function enter() {
   try {
-    caller = await get('console/me');
+    const found = await get('console/me');
+    if (found.has_editor)
+      await loadCodeMirror();
+    caller = found;
   } catch (fault) {
     showTop();
     update(main, h('p', { class: 'notice' }, `${fault.message} `, h('button', { onclick: enter }, 'Try again')));
@@ -101,8 +117,7 @@ function leave() {
 function navigate() {
   if (!caller || caller.must_sign_in)
     return;
-  shownUrl = location.href;
-  const [name, ...rest] = location.hash.slice(1).split('/');
+  const { page: name, parts: rest } = parseAddress();
   const [id, title, Page] = pages.find(([one]) => one === name) ?? pages[0];
   document.title = `${title} – Lutra`;
   if (open?.id === id && open.page.show) {
@@ -121,7 +136,7 @@ function showTop() {
   update(top,
     h('a', { class: 'brand', href: '#cluster' }, h('img', { src: 'icon.svg', alt: '', width: 22, height: 22 }), 'Lutra'),
     isIn && h('nav', { 'aria-label': 'Pages' }, pages.map(([id, title]) =>
-      h('a', { href: `#${id}`, 'aria-current': open?.id === id ? 'page' : null }, title)),
+      h('a', { href: (open?.id !== id && places.get(id)) || `#${id}`, 'aria-current': open?.id === id ? 'page' : null }, title)),
       caller.has_lab && h('a', { href: '../lab/', title: 'See how consensus works' }, 'Lab')),
     h('div', { class: 'session' },
       caller?.node && h('span', { class: 'soft', title: 'The connected node' }, `Node ${caller.node}`),
@@ -175,6 +190,7 @@ async function signOut() {
   if (!await confirmDiscard(hasEdits()))
     return;
   token.set(null);
+  places.clear();
   attempt(enter);
 }
 

@@ -1,11 +1,14 @@
 // Undoes a revision, or reverts keys to one: shows what would happen, asks, and writes page by page.
 
-import { change } from './api.js';
+import { change, connection } from './api.js';
 import { encode, field, shellWord, show } from './bytes.js';
+import { changeOf, renderChanges } from './difference.js';
 import { ask, h, tell } from './dom.js';
 import { count, counted } from './format.js';
+import { describeRange } from './ranges.js';
 
 const namesShown = 3;
+const changesShown = 1000;
 const plannedPagesMax = 20;
 
 const sentences = {
@@ -54,7 +57,8 @@ async function reverse({ verb, title, range, query, note }) {
       [h('strong', {}, sentences[action](counted(keys, 'key'))), ': ', h('bdi', {}, names.join(', ')), keys > names.length && ', …']),
     machineAdvice(plan),
     note,
-    Object.keys(range).length > 0 && 'Only keys within the current filter are reverted.',
+    Object.keys(range).length > 0 && h('bdi', {}, `This is limited to ${describeRange(range)}.`),
+    plan.changes.length === changesShown && `The first ${count(changesShown)} changes are listed.`,
     plan.pages > 1
       && `This is too large for one transaction, so it is written in batches. If it is interrupted, ${route} again to resume.`,
   ];
@@ -67,6 +71,7 @@ async function reverse({ verb, title, range, query, note }) {
   await ask({
     title,
     text: [...lines.filter(Boolean), progress],
+    content: plan.changes.length > 0 && renderChanges(plan.changes),
     fields: ended || !plan.isWhole ? [{ name: 'leases', label: 'Keys whose lease has ended', options: [['false', 'Skip them'], ['true', 'Restore them without a lease']] }] : [],
     button: verb,
     action: async ({ leases }) => {
@@ -82,12 +87,13 @@ async function reverse({ verb, title, range, query, note }) {
     },
   });
   isOpen = false;
+  connection.check();
   return hasBegun;
 }
 
 /** Requests pages while `goesOn` agrees, and counts their actions. */
 async function run(route, query, goesOn) {
-  const tally = { actions: {}, keys: 0, pages: 0, to: query.to_revision ?? query.revision - 1 };
+  const tally = { actions: {}, changes: [], keys: 0, pages: 0, to: query.to_revision ?? query.revision - 1 };
   let page;
   do {
     const { changes, differences, revision, next } = await change('POST', route, undefined, { ...query, page });
@@ -96,6 +102,8 @@ async function run(route, query, goesOn) {
       const action = step.state_machine ? 'state_machine' : step.undo ?? step.action;
       const kv = step.kv ?? step.after ?? step.before;
       tally.machine ??= step.state_machine;
+      if (['restore', 'delete'].includes(action) && tally.changes.length < changesShown)
+        tally.changes.push(reversalOf(step));
       const counts = tally.actions[action] ??= { keys: 0, names: [] };
       if (counts.keys++ < namesShown)
         counts.names.push(show(field(kv, 'key').subarray(0, 80)));
@@ -107,6 +115,10 @@ async function run(route, query, goesOn) {
   } while (page && goesOn(tally));
   return { ...tally, isWhole: !page };
 }
+
+/** A step describes the change that it takes back. */
+const reversalOf = ({ type, kv, previous, before, after }) =>
+  kv ? changeOf(type === 'put' ? kv : undefined, previous) : changeOf(after, before);
 
 const machineAdvice = ({ machine, to }) => machine
   && `To take a state machine back, dropping all later commands, run: lutra revert --prefix ${shellWord(machine)} --to ${to}`;

@@ -1,6 +1,6 @@
 // Keeps passwords off the screen until the user asks for them. This is no access control: the page has the values.
 
-import { show } from './bytes.js';
+import { headOf, show } from './bytes.js';
 import { h } from './dom.js';
 
 const words = 'passw(or)?d|passphrase|pwd|secret|token|credential|connection[-_.]?string'
@@ -17,13 +17,16 @@ export const mask = '••••••••';
 /** Takes text or bytes. */
 export const isSecret = (key, value) => value.length > 0 && (secretName.test(textOf(key)) || secretContent.test(textOf(value)));
 
-/** The beginning of a value for a table. A secret is a button that reveals it. */
-export function preview(key, value, bytesMax = 200) {
-  const text = show(value.subarray(0, bytesMax));
-  if (!isSecret(key, value.subarray(0, bytesMax)))
-    return text;
+/** The beginning of a value for a table. */
+export function preview(key, value) {
+  const text = show(headOf(value, 200));
+  return isSecret(key, value) ? concealed(key, () => text) : text;
+}
+
+/** A button that reveals what `render` returns. */
+export function concealed(key, render) {
   const label = `Show the value of ${show(key)}`;
-  const onclick = event => event.target.replaceWith(text);
+  const onclick = event => event.target.replaceWith(render());
   return h('button', { type: 'button', class: 'quiet secret', 'aria-label': label, title: label, onclick }, mask);
 }
 

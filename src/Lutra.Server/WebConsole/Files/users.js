@@ -1,6 +1,6 @@
 // Users, roles and what they may do.
 
-import { change, get } from './api.js';
+import { change, connection, get } from './api.js';
 import { field, show, toUrl } from './bytes.js';
 import { ask, attempt, h, tell, update } from './dom.js';
 
@@ -10,8 +10,20 @@ const part = encodeURIComponent;
 
 export class UsersPage {
   constructor(place, caller) {
-    Object.assign(this, { place, caller });
-    attempt(() => this.read());
+    Object.assign(this, { place, caller, ended: new AbortController() });
+    connection.follow({ signal: this.ended.signal, isTimed: true, read: () => this.refresh() });
+  }
+
+  leave() {
+    this.ended.abort();
+  }
+
+  /** Reading all users takes a request for each, so it is done only after a change. */
+  async refresh() {
+    const state = this.caller.is_root && JSON.stringify(await get('auth'));
+    if (!state || state !== this.state)
+      await this.read();
+    this.state = state;
   }
 
   async read() {

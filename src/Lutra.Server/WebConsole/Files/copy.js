@@ -1,0 +1,169 @@
+// Copies, renames and compares keys and folders.
+
+import { dataAddress } from './address.js';
+import { call, change, get, isProblem } from './api.js';
+import { decode, encode, fromBase64, show, toUrl } from './bytes.js';
+import { renderChanges, renderDifference } from './difference.js';
+import { actionButton, ask, h, tell } from './dom.js';
+import { count, counted } from './format.js';
+import { undo } from './revert.js';
+import { concealed, isSecret } from './secrets.js';
+
+/**
+ * @import { Bytes } from './bytes.js'
+ * @typedef {{ from: Bytes, to: Bytes, isFolder: boolean }} Pair
+ * @typedef {{ listed: { key: string, before?: string, after?: string }[], created: number, changed: number, deleted: number }} ChangeList
+ * @typedef {{ revision: number, source_keys: number, unchanged: number, notes: string[], writes: ChangeList }} Plan
+ */
+
+const compareDeadlineMillis = 120_000;
+const undoOfferMillis = 15_000;
+
+/**
+ * @param {import('./api.js').Caller} caller
+ * @param {Bytes} from
+ * @param {boolean} isFolder
+ * @param {{ isChanged: boolean }} pane
+ */
+export function copyButtons(caller, from, isFolder, pane) {
+  /** @param {'Copy' | 'Rename'} verb */
+  const begin = verb => {
+    if (pane.isChanged)
+      throw new Error('Save or discard your changes first.');
+    return askForOther(verb, 'To', from, isFolder, pair => previewCopy(verb, pair));
+  };
+  return [
+    caller.may_write && actionButton('Copy to …', () => begin('Copy'), 'quiet'),
+    caller.may_write && actionButton('Rename …', () => begin('Rename'), 'quiet'),
+    actionButton('Compare …', () => askForOther('Compare', 'With', from, isFolder, compare), 'quiet'),
+  ];
+}
+
+/**
+ * Asks for the second name until `prepare` accepts it, and then shows the dialog that it returns.
+ * @param {string} verb
+ * @param {string} label
+ * @param {Bytes} from
+ * @param {boolean} isFolder
+ * @param {(pair: Pair) => Promise<import('./dom.js').Question>} prepare
+ */
+async function askForOther(verb, label, from, isFolder, prepare) {
+  const name = decode(from) ?? '';
+  let next;
+  const isNamed = await ask({
+    title: `${verb} ${show(from)}`,
+    text: 'The next step shows the differences.',
+    fields: [{ name: 'other', label, required: true, value: name }],
+    button: 'Next',
+    action: async ({ other }) => {
+      next = await prepare({ from, to: encode(completeName(name, other, isFolder)), isFolder });
+    },
+  });
+  if (isNamed && next)
+    await ask(next);
+}
+
+/**
+ * A folder's name ends with a separator, and a key that goes into a folder keeps its last name.
+ * @param {string} from
+ * @param {string} to
+ * @param {boolean} isFolder
+ */
+export function completeName(from, to, isFolder) {
+  if (isFolder)
+    return /[/:]$/.test(to) ? to : to + from.slice(-1);
+  return to.endsWith('/') ? to + from.slice(from.lastIndexOf('/') + 1) : to;
+}
+
+/** @param {Pair} pair */
+const queryOf = ({ from, to, isFolder }) => ({ from_base64: toUrl(from), to_base64: toUrl(to), is_prefix: isFolder });
+
+/**
+ * @param {'Copy' | 'Rename'} verb
+ * @param {Pair} pair
+ */
+async function previewCopy(verb, pair) {
+  const moves = verb === 'Rename';
+  const query = { ...queryOf(pair), moves };
+  /** @type {Plan} */
+  const { revision, source_keys: sourceKeys, unchanged, notes, writes } = await get('console/copy', query);
+  const keys = moves ? sourceKeys : writes.created + writes.changed;
+  const remarks = unchanged > 0 ? [`Already equal in the destination: ${counted(unchanged, 'key')}.`, ...notes] : notes;
+  if (keys === 0)
+    throw new Error(sourceKeys === 0 ? `${show(pair.from)} does not exist.` : ['There is nothing to copy.', ...remarks].join(' '));
+  const overwrites = h('input', { type: 'checkbox', required: true });
+  return {
+    title: `${verb} ${counted(keys, 'key')} from ${show(pair.from)} to ${show(pair.to)}`,
+    text: [`This is one revision, which can be undone.${moves ? ' The old names are deleted.' : ''}`, ...remarks],
+    content: [
+      renderList(writes, pair, { created: 'created', changed: 'overwritten', deleted: 'deleted' }),
+      writes.changed > 0 && h('label', {}, overwrites, ` Overwrite ${counted(writes.changed, 'key')}`),
+    ],
+    button: verb,
+    action: async () => {
+      const done = await change('POST', 'console/copy', undefined, { ...query, revision, overwrites: overwrites.checked }).catch(fault => {
+        throw isProblem(fault, 'compare_failed') ? new Error(`${fault.message} Nothing was written. Cancel and try again.`) : fault;
+      });
+      location.hash = pair.isFolder ? dataAddress(toUrl(pair.to), 'folder') : dataAddress(toUrl(pair.to));
+      const offer = actionButton('Undo …', () => undoCopy(done.revision, moves ? [pair.from, pair.to] : [pair.to], pair.isFolder));
+      const result = `${moves ? 'Renamed' : 'Copied'} ${counted(keys, 'key')} in revision ${count(done.revision)}.`;
+      tell([result, offer], 'done', undoOfferMillis);
+    },
+  };
+}
+
+/**
+ * An undo needs permission for one range around all its keys. A user who lacks that undoes the source and then the destination.
+ * @param {number} revision
+ * @param {Bytes[]} names
+ * @param {boolean} isFolder
+ */
+async function undoCopy(revision, names, isFolder) {
+  const end = names[0].findIndex((byte, at) => names.some(name => name[at] !== byte));
+  try {
+    await undo(revision, end === 0 ? {} : { prefix_base64: toUrl(end < 0 ? names[0] : names[0].subarray(0, end)) });
+  } catch (fault) {
+    if (!isProblem(fault, 'denied'))
+      throw fault;
+    for (const name of names) {
+      if (!await undo(revision, { [isFolder ? 'prefix_base64' : 'key_base64']: toUrl(name) }))
+        return;
+    }
+  }
+}
+
+/** @param {Pair} pair */
+async function compare(pair) {
+  /** @type {ChangeList} */
+  const list = await call('GET', 'console/compare', { query: queryOf(pair), deadlineMillis: compareDeadlineMillis });
+  const [from, to] = [pair.from, pair.to].map(show);
+  const summary = `${count(list.changed)} different, ${count(list.deleted)} only in ${from}, ${count(list.created)} only in ${to}`;
+  return {
+    title: ['Differences between ', h('del', {}, from), ' and ', h('ins', {}, to)],
+    text: list.listed.length === 0 ? 'There is no difference.' : summary,
+    content: renderList(list, pair, { created: 'only in the second', changed: 'different', deleted: 'only in the first' }),
+    cancel: 'Close',
+  };
+}
+
+/**
+ * @param {ChangeList} list
+ * @param {Pair} pair
+ * @param {{ created: string, changed: string, deleted: string }} labels
+ */
+function renderList({ listed, created, changed, deleted }, { from, to, isFolder }, labels) {
+  const changes = listed.map(each => {
+    const key = fromBase64(each.key);
+    const [before, after] = [each.before, each.after].map(value => value === undefined ? undefined : fromBase64(value));
+    return { key, before, after, name: show(key.subarray((after ? to : from).length)) };
+  });
+  if (changes.length === 0)
+    return null;
+  const render = () => isFolder ? renderChanges(changes, 0, labels) : renderDifference(changes[0]);
+  const unlisted = created + changed + deleted - listed.length;
+  return [
+    // The changes have the second name, which may not look like that of a secret.
+    isSecret(from, from) && !isSecret(to, to) ? concealed(from, render) : render(),
+    unlisted > 0 && h('p', { class: 'soft' }, `The list leaves out ${counted(unlisted, 'more key')}. lutra diff shows all.`),
+  ];
+}

@@ -1,0 +1,83 @@
+// Changes the white space of JSON without touching any number or string, which parsing and printing would round or respell.
+
+const tokenPattern = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
+
+// Deeper levels are not indented further, because the size of the result would be quadratic.
+const depthMax = 32;
+
+/** @type {(text: string) => string[]} */
+const tokensOf = text => text.match(tokenPattern) ?? [];
+
+/**
+ * Says why a text is not JSON; null if it is. A byte order mark is allowed.
+ * @param {string} text
+ */
+export function jsonFault(text) {
+  try {
+    JSON.parse(text.replace(/^\ufeff/, ''));
+    return null;
+  } catch (fault) {
+    const { message } = /** @type {SyntaxError} */ (fault);
+    const line = /line (\d+) column/.exec(message);
+    // Some browsers quote the text, which may be a secret.
+    const reason = message.replace(/(, (\.\.\.)?"| in JSON at | at line | at position ).*/s, '');
+    return line ? `Line ${line[1]}: ${reason}` : reason;
+  }
+}
+
+/** @param {string} text Valid JSON. */
+export function indentJson(text) {
+  let depth = 0;
+  const line = () => `\n${'  '.repeat(Math.min(depth, depthMax))}`;
+  return tokensOf(text).map((token, at, tokens) => {
+    if (token === '{' || token === '[') {
+      depth++;
+      return '}]'.includes(tokens[at + 1]) ? token : token + line();
+    }
+    if (token === '}' || token === ']') {
+      depth--;
+      return '{['.includes(tokens[at - 1]) ? token : line() + token;
+    }
+    if (token === ',')
+      return token + line();
+    return token === ':' ? ': ' : token;
+  }).join('');
+}
+
+/**
+ * Gives edited JSON the white space of the original: exactly around the tokens that it begins and ends with, and in the same style
+ * between the others. Invalid JSON is returned as it is.
+ * @param {string} edited
+ * @param {string} original Valid JSON.
+ */
+export function layOutLike(edited, original) {
+  if (jsonFault(edited))
+    return edited;
+  const tokens = tokensOf(edited);
+  const kinds = gapKinds(tokens);
+  const oldKinds = gapKinds(tokensOf(original));
+  const oldGaps = original.split(tokenPattern);
+  const styles = new Map(oldKinds.map((kind, at) => [kind, oldGaps[at]]));
+  const growth = kinds.length - oldKinds.length;
+  const first = kinds.findIndex((kind, at) => kind !== oldKinds[at]);
+  const last = kinds.findLastIndex((kind, at) => kind !== oldKinds[at - growth]);
+  const gaps = kinds.map((kind, at) => {
+    if (at < first)
+      return oldGaps[at];
+    return at > last ? oldGaps[at - growth] : styles.get(kind) ?? '';
+  });
+  return gaps.map((gap, at) => gap + (tokens[at] ?? '')).join('');
+}
+
+/**
+ * Classifies the gap before each token, and that after the last one, by its depth and the punctuation around it.
+ * @param {string[]} tokens
+ */
+function gapKinds(tokens) {
+  let depth = 0;
+  return ['^', ...tokens].map((before, at) => {
+    depth += Number('{['.includes(before)) - Number('}]'.includes(before));
+    const after = tokens[at] ?? '$';
+    return before === ':' ? ':' : `${'^{[,'.includes(before) ? before : ''}${depth}${'$}],:'.includes(after) ? after : ''}`;
+  });
+}

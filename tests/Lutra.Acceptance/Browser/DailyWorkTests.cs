@@ -1,0 +1,202 @@
+using System.Buffers.Text;
+using System.Text;
+using Microsoft.Playwright;
+using static Microsoft.Playwright.Assertions;
+
+namespace Lutra.Acceptance.Browser;
+
+/// <summary>Editing, comparing and moving realistic values in the console, while others change them.</summary>
+[Collection(Links.NamespaceNetwork.Collection)]
+public sealed class DailyWorkTests : IAsyncLifetime
+{
+    private static readonly string Yaml =
+        $"\ufeff{string.Concat(Enumerable.Range(0, 80).Select(line => $"limit{line}: 12345678901234567890\r\n"))}host: blue";
+
+    private RealCluster cluster = null!;
+    private ConsolePage console = null!;
+
+    private IPage Page => console.Page;
+
+    private ILocator Value => console.Field("The value");
+
+    public async ValueTask InitializeAsync()
+    {
+        Tools.Require("chromium");
+        cluster = await RealCluster.StartAsync(1);
+        await cluster.Client.PutAsync("staging/gateway", Yaml);
+        await cluster.Client.PutAsync("staging/host", "blue");
+        console = await ConsolePage.OpenAsync(cluster.Urls[0], "data");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (console is not null)
+            await console.DisposeAsync();
+        if (cluster is not null)
+            await cluster.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_editor_keeps_its_place_and_all_other_bytes_and_shows_each_change(bool hasCodeMirror)
+    {
+        var caller = await Page.EvaluateAsync<string>("async () => (await fetch('me')).text()");
+        var plainCaller = caller.Replace("\"has_editor\":true", "\"has_editor\":false", StringComparison.Ordinal);
+        var isPacked = Environment.GetEnvironmentVariable("LUTRA_PROGRAM")?.EndsWith("-linux-x64", StringComparison.Ordinal) == true;
+        Assert.SkipWhen(hasCodeMirror && caller == plainCaller && !isPacked, "Only ./pack adds CodeMirror.");
+        await Page.RouteAsync("**/console/me", route => route.FulfillAsync(new() { Body = hasCodeMirror ? caller : plainCaller }));
+        await Page.ReloadAsync();
+        await console.Link("gateway").ClickAsync();
+        await Expect(Page.GetByText("Written on 2")).ToBeVisibleAsync();
+        await Expect(Page.Locator(".cm-lineNumbers")).ToHaveCountAsync(hasCodeMirror ? 1 : 0);
+        Assert.InRange((await Page.Locator(".field").BoundingBoxAsync())!.Height, 400, 720);
+
+        await console.ClickAsync("Show changes");
+        await Value.PressAsync("Control+End");
+        await Page.Keyboard.InsertTextAsync("bird");
+        await Expect(Page.Locator(".drawer ins")).ToContainTextAsync("bird");
+        await Page.Keyboard.PressAsync("Control+s");
+        await Expect(console.Text("Saved.")).ToBeVisibleAsync();
+        await Page.Keyboard.InsertTextAsync(": [");
+        await Expect(Page.Locator(".invalid")).ToContainTextAsync("Not valid YAML. Line 81");
+
+        await cluster.Client.PutAsync("staging/gateway", Yaml.Replace("limit40", "theirs", StringComparison.Ordinal) + "bird");
+        await Expect(Page.Locator(".notice ins")).ToHaveTextAsync("theirs");
+        await console.ClickAsync("Overwrite theirs", "Save anyway", "Undo the save …");
+        await Expect(Page.Locator("dialog ins").First).ToHaveTextAsync("theirs");
+        Assert.Equal(Encoding.UTF8.GetBytes($"{Yaml}bird: ["), (await cluster.Client.GetAsync("staging/gateway"))!.Value.ToArray());
+        await console.ClickAsync("Cancel");
+        await console.Link("Who changed it").ClickAsync();
+        await Expect(Page.Locator("tbody del").First).ToHaveTextAsync("theirs");
+        console.HasNoComplaints();
+    }
+
+    [Fact]
+    public async Task A_search_keeps_its_place_and_is_current_or_says_that_it_is_not()
+    {
+        await console.Field("Search in keys").FillAsync("host");
+        await console.Link("staging/host").ClickAsync();
+        await console.Link("Who changed it").ClickAsync();
+        await Page.GoBackAsync();
+        await Page.ReloadAsync();
+        await Expect(console.Field("Search in keys")).ToHaveValueAsync("host");
+
+        await console.ClickAsync("Delete …");
+        await cluster.Client.PutAsync("staging/host", "pink");
+        await Expect(Page.Locator(".results")).ToContainTextAsync("pink");
+        await Value.UntilHoldsAsync("pink");
+        await console.ClickAsync("Delete");
+        await Expect(Page.GetByText("so it was not deleted")).ToBeVisibleAsync();
+        await console.ClickAsync("Cancel");
+
+        await Value.FillAsync("draft");
+        cluster.Process(0).Pause();
+        await Expect(console.Text("This page may be out of date.")).ToBeVisibleAsync();
+        cluster.Process(0).Continue();
+        await Expect(console.Text("This page may be out of date.")).ToBeHiddenAsync();
+        Assert.Equal("draft", await Value.ContentAsync());
+    }
+
+    [Fact]
+    public async Task Ten_visible_tabs_save_and_follow_a_key()
+    {
+        await console.Link("host").ClickAsync();
+        for (var tab = 1; tab < 10; tab++)
+        {
+            var other = await Page.Context.NewPageAsync();
+            await other.GotoAsync(Page.Url);
+            await other.GetByLabel("The value").UntilHoldsAsync("blue");
+        }
+
+        await Value.FillAsync("pink");
+        await console.ClickAsync("Save");
+        foreach (var tab in Page.Context.Pages)
+            await tab.GetByLabel("The value").UntilHoldsAsync("pink");
+    }
+
+    [Fact]
+    public async Task A_folder_is_compared_and_renamed_only_as_previewed_and_that_is_undone()
+    {
+        await cluster.Client.PutAsync("prod/host", "pink");
+        await OpenFolderAsync("staging/");
+        await NameAsync("Compare …", "With", "prod");
+        await Expect(console.Text("1 different, 1 only in staging/, 0 only in prod/")).ToBeVisibleAsync();
+        await console.ClickAsync("Close");
+        await NameAsync("Copy to …", "To", "staging/old");
+        await Expect(Page.Locator("dialog .fault")).ToContainTextAsync("overlap");
+        await console.ClickAsync("Cancel");
+
+        await NameAsync("Copy to …", "To", "prod");
+        await console.ClickAsync("Copy");
+        await console.Field("Overwrite 1 key").CheckAsync();
+        var theirs = await cluster.Client.PutAsync("prod/host", "theirs");
+        await console.ClickAsync("Copy");
+        await Expect(Page.Locator("dialog .fault")).ToContainTextAsync("Nothing was written");
+        await console.ClickAsync("Cancel");
+
+        await NameAsync("Rename …", "To", "prod");
+        await console.Field("Overwrite 1 key").CheckAsync();
+        await console.ClickAsync("Rename", "Undo …");
+        await Expect(console.Text($"Undo revision {theirs.Revision.Next}")).ToBeVisibleAsync();
+        Assert.Equal((0, 2), (await CountAsync("staging/"), await CountAsync("prod/")));
+        await console.ClickAsync("Undo");
+        await Expect(console.Text("Reverted 4 keys.")).ToBeVisibleAsync();
+        Assert.Equal("theirs", (await cluster.Client.GetAsync("prod/host"))!.Text());
+    }
+
+    [Fact]
+    public async Task A_large_export_is_imported_in_batches_that_delete_last_and_only_if_chosen()
+    {
+        byte[] binary = [0, 255];
+        var puts = Enumerable.Range(0, 5000).Select(key => new PutOperation(Encoding.UTF8.GetBytes($"staging/plans/{key}"), binary));
+        foreach (var batch in puts.Chunk(125))
+            await cluster.Client.TransactAsync(new TransactionOperation([], [.. batch], []));
+        await cluster.Client.PutAsync("prod/extra", "1");
+        await OpenFolderAsync("staging/");
+        var file = await (await Page.RunAndWaitForDownloadAsync(() => console.ClickAsync("Export"))).PathAsync();
+        await OpenFolderAsync("prod/");
+
+        await ImportAsync();
+        await console.Field("Also delete the 1 key that the file lacks").CheckAsync();
+        await Expect(console.Text("Create 5,002 keys and delete 1 key in prod/")).ToBeVisibleAsync();
+        await Expect(Page.GetByText("This takes 2 revisions")).ToBeVisibleAsync();
+        await cluster.Client.PutAsync("prod/plans/999", "theirs");
+        await console.ClickAsync("Save");
+        await Expect(Page.GetByText("4,096 of 5,003 changes were made")).ToBeVisibleAsync();
+        await console.ClickAsync("Cancel");
+
+        await ImportAsync();
+        await console.ClickAsync("Save");
+        await Expect(console.Text("The import made 906 changes.")).ToBeVisibleAsync();
+        Assert.Equal(5003, await CountAsync("prod/"));
+        Assert.Equal(binary, (await cluster.Client.GetAsync("prod/plans/999"))!.Value.ToArray());
+
+        // The store is now too large to repeat a search after each change.
+        await console.Field("Search in keys").FillAsync("extra");
+        await Expect(console.Button("Search again")).ToBeVisibleAsync();
+        await cluster.Client.PutAsync("prod/extra", "pink");
+        await Expect(Page.Locator(".results")).ToContainTextAsync("pink");
+
+        async Task ImportAsync()
+        {
+            await Page.Locator("input[type=file]").SetInputFilesAsync(file);
+            await console.ClickAsync("Next");
+        }
+    }
+
+    private ValueTask<int> CountAsync(string prefix) => cluster.Client.ListAsync(prefix).CountAsync();
+
+    private async Task OpenFolderAsync(string prefix)
+    {
+        await Page.EvaluateAsync($"location.hash = 'data/{Base64Url.EncodeToString(Encoding.UTF8.GetBytes(prefix))}/folder'");
+        await Expect(Page.Locator("h2.key")).ToHaveTextAsync(prefix);
+    }
+
+    private async Task NameAsync(string button, string field, string name)
+    {
+        await console.ClickAsync(button);
+        await console.Field(field).FillAsync(name);
+        await console.ClickAsync("Next");
+    }
+}

@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as settle } from 'node:timers/promises';
+import { send } from '../../src/Lutra.Server/WebConsole/Files/api.js';
+import { Connection } from '../../src/Lutra.Server/WebConsole/Files/connection.js';
+
+/** A connection with one view. `poll` lets all pauses end, and then checks the node. */
+async function follow(context) {
+  const pauses = [];
+  context.mock.method(globalThis, 'setTimeout', resume => pauses.push(resume));
+  const node = { revision: 1, leader_id: 1, reads: 0, watches: [] };
+  const connection = new Connection({
+    status: async () => node.isDown ? assert.fail('down') : node,
+    watch(keys, signal) {
+      node.watches.push(signal);
+      return new Promise(resolve => signal.addEventListener('abort', resolve));
+    },
+  });
+  const ended = new AbortController();
+  connection.follow({ signal: ended.signal, keys: {}, read: async () => node.refuses ? assert.fail('refused') : node.reads++ });
+  async function poll(changes) {
+    Object.assign(node, changes);
+    await settle();
+    pauses.splice(0).forEach(resume => resume());
+    await connection.check();
+    await settle();
+    return [node.reads, connection.fault];
+  }
+  await poll();
+  node.reads = 0;
+  return { node, connection, ended, poll };
+}
+
+test('a view reads after a change or a reconnection, and every failure is reported until then', async context => {
+  const { poll, ended } = await follow(context);
+  assert.deepEqual(await poll(), [0, undefined]);
+  assert.deepEqual(await poll({ revision: 2 }), [1, undefined]);
+  assert.deepEqual(await poll({ isDown: true }), [1, 'down']);
+  assert.deepEqual(await poll({ isDown: false, leader_id: null }), [1, 'This node has no leader.']);
+  assert.deepEqual(await poll({ leader_id: 2 }), [2, undefined]);
+  assert.deepEqual(await poll({ revision: 3, refuses: true }), [2, 'refused']);
+  assert.deepEqual(await poll({ refuses: false }), [3, undefined]);
+  ended.abort();
+  assert.deepEqual(await poll({ revision: 4 }), [3, undefined]);
+});
+
+test('a tab without the watch stays current, and a hidden one catches up when it is shown', async context => {
+  const { node, connection, poll } = await follow(context);
+  connection.releaseWatch();
+  assert.deepEqual(await poll({ revision: 2 }), [1, undefined]);
+  assert.deepEqual(node.watches.map(signal => signal.aborted), [true]);
+  connection.setHidden(true);
+  assert.deepEqual(await poll({ revision: 3 }), [1, undefined]);
+  connection.setHidden(false);
+  assert.deepEqual(await poll(), [2, undefined]);
+  assert.deepEqual(node.watches.map(signal => signal.aborted), [true, false]);
+});
+
+test('after its deadline, only a write may have been applied', async context => {
+  globalThis.sessionStorage = { getItem: () => null };
+  context.mock.method(AbortSignal, 'timeout', () => AbortSignal.abort());
+  await assert.rejects(send('POST', 'txn'), /in time\. The change may have been applied\.$/);
+  await assert.rejects(send('POST', 'undo', { query: { dry_run: true } }), /in time\.$/);
+});
