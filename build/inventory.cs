@@ -1,22 +1,23 @@
 #:property PublishAot=false
 #:property RunAnalyzers=false
-// Describes the third-party code in the program, for ./pack. The input is the project.assets.json of a self-contained restore.
+// Describes the third-party code in the program, for ./pack. ASSETS is the project.assets.json of a self-contained restore. NPM is the
+// folder in which the console's packages are installed, or "none".
 //
-//   inventory notices ASSETS                     prints the copyright and licence notices
-//   inventory sbom ASSETS VERSION [PURL...]      prints a CycloneDX document; each PURL names a system package that is also shipped
+//   inventory notices ASSETS NPM                  prints the copyright and licence notices
+//   inventory sbom ASSETS NPM VERSION [PURL...]   prints a CycloneDX document; each PURL names a system package that is also shipped
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
 
 switch (args)
 {
-    case ["notices", var assets]:
-        WriteNotices(Package.AllIn(assets));
+    case ["notices", var assets, var npm]:
+        WriteNotices([.. Package.AllIn(assets), .. Package.BundledFrom(npm)]);
         return 0;
-    case ["sbom", var assets, var version, .. var systemPackages]:
-        WriteSbom(Package.AllIn(assets), version, systemPackages);
+    case ["sbom", var assets, var npm, var version, .. var systemPackages]:
+        WriteSbom([.. Package.AllIn(assets), .. Package.BundledFrom(npm)], version, systemPackages);
         return 0;
     default:
-        Console.Error.WriteLine("usage: inventory notices ASSETS | inventory sbom ASSETS VERSION [PURL...]");
+        Console.Error.WriteLine("usage: inventory notices ASSETS NPM | inventory sbom ASSETS NPM VERSION [PURL...]");
         return 2;
 }
 
@@ -39,9 +40,9 @@ static void WriteNotices(Package[] packages)
 
 static void WriteSbom(Package[] packages, string version, string[] systemPackages)
 {
-    var fromNuGet = packages.Select(package =>
+    var fromRegistries = packages.Select(package =>
     {
-        var component = Component("library", package.Id, package.Version, $"pkg:nuget/{package.Id}@{package.Version}");
+        var component = Component("library", package.Id, package.Version, package.Purl);
         component["copyright"] = package.Copyright;
         component["licenses"] = new JsonArray(new JsonObject { ["expression"] = package.License });
         return component;
@@ -55,7 +56,7 @@ static void WriteSbom(Package[] packages, string version, string[] systemPackage
         ["specVersion"] = "1.6",
         ["version"] = 1,
         ["metadata"] = new JsonObject { ["component"] = Component("application", "lutra", version, $"pkg:generic/lutra@{version}") },
-        ["components"] = new JsonArray([.. fromNuGet, .. fromSystem]),
+        ["components"] = new JsonArray([.. fromRegistries, .. fromSystem]),
     });
 
     static JsonObject Component(string type, string name, string version, string purl) =>
@@ -66,6 +67,22 @@ internal sealed record Package(string Id, string Version, string Copyright, stri
 {
     /// <summary>The licences of packages that give only a link or a file.</summary>
     private static readonly Dictionary<string, string> UndeclaredLicenses = new() { ["K4os.Compression.LZ4"] = "MIT" };
+
+    public string Purl { get; private init; } = $"pkg:nuget/{Id}@{Version}";
+
+    /// <summary>The npm packages of a lock file, without the tools that build the bundle.</summary>
+    public static IEnumerable<Package> BundledFrom(string folder) => folder == "none"
+        ? []
+        : from locked in JsonNode.Parse(File.ReadAllText($"{folder}/package-lock.json"))!["packages"]!.AsObject()
+          where locked.Key.Length > 0 && locked.Value!["dev"] is null
+          let id = locked.Key.Split("node_modules/")[^1]
+          let version = (string)locked.Value!["version"]!
+          let notice = $"{folder}/{locked.Key}/LICENSE"
+          let copyright = File.ReadLines(notice).First(line => line.StartsWith("Copyright", StringComparison.Ordinal))
+          select new Package(id, version, copyright, (string)locked.Value!["license"]!, [notice])
+          {
+              Purl = $"pkg:npm/{id.Replace("@", "%40", StringComparison.Ordinal)}@{version}",
+          };
 
     /// <summary>The packages that have code for run time, and the runtimes. Analyzers and compilers are not shipped.</summary>
     public static Package[] AllIn(string assetsFile)

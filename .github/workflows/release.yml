@@ -17,7 +17,7 @@ jobs:
     steps:
       - name: Install the tools
         run: >
-          apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git libicu72
+          apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git libicu72 nodejs npm
           gcc libc6-dev zlib1g-dev make cmake libssl-dev busybox-static gcc-aarch64-linux-gnu libc6-dev-arm64-cross
       - uses: actions/checkout@v5
         with:

@@ -23,6 +23,7 @@ public sealed class NoticeTests
         var notices = await LutraProcess.SucceedAsync("sh", "-c", extract, PackageFolder.File(download));
         foreach (var text in (string[])["Google Inc.", "Redistribution and use", "Permission is hereby granted", "Apache License"])
             Assert.Contains(text, notices, StringComparison.Ordinal);
+        Assert.Contains("@codemirror/view", notices, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -41,9 +42,10 @@ public sealed class NoticeTests
         string[] expected =
         [
             "AWSSDK.Core", "Google.Protobuf", "YamlDotNet", "Microsoft.NETCore.App.Runtime.NativeAOT.linux-x64",
-            "libc6-dev", "libssl-dev", "busybox-static",
+            "libc6-dev", "libssl-dev", "busybox-static", "@codemirror/view",
         ];
         Assert.Empty(expected.Except(names));
+        Assert.DoesNotContain("esbuild", names);
         Assert.DoesNotContain("Grpc.Tools", names);
         Assert.DoesNotContain("Microsoft.Extensions.Logging.Abstractions", names); // The runtime has a newer one.
     }

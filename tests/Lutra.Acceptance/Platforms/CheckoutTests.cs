@@ -24,6 +24,9 @@ public sealed class CheckoutTests
         checkout.Write("src/Lutra.Cli/obj/project.assets.json", "");
         checkout.Fake("bin/dotnet", """[[ $1 != msbuild ]] || echo 1.0.0""");
         checkout.Fake("bin/clang");
+        checkout.Fake("bin/npm");
+        checkout.Fake("bin/node", ": >$2");
+        checkout.Fake("bin/cmp", "exit 1");
         checkout.Fake("bin/getconf", "exit 64");
         checkout.Fake("bin/ls");
         checkout.Fake("bin/find", "echo ./lutra.1.0.0.nupkg");
@@ -33,6 +36,7 @@ public sealed class CheckoutTests
         Assert.Equal((0, ""), await checkout.RunAsync("./pack", "--strict", "artifacts", "tool"));
         var pack = Assert.Single(checkout.Calls, call => call.StartsWith("dotnet pack ", StringComparison.Ordinal));
         Assert.DoesNotMatch("--runtime|Native", pack);
+        Assert.Contains("-p:CodeMirror=true", pack, StringComparison.Ordinal);
         Assert.Contains("shasum -a 256 lutra.1.0.0.nupkg", checkout.Calls);
     }
 
