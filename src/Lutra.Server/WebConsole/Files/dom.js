@@ -203,10 +203,11 @@ export const confirmDiscard = async isChanged => !isChanged || await ask({
  * @param {(file: File) => unknown} load
  */
 export function fileButton(label, load) {
-  const input = h('input', { type: 'file', hidden: true, onchange: async () => {
-    if (input.files.length > 0)
-      await attempt(() => load(input.files[0]));
+  const input = h('input', { type: 'file', hidden: true, onchange: () => {
+    const [file] = input.files;
     input.value = '';
+    if (file)
+      attempt(() => load(file));
   } });
   return [h('button', { class: 'quiet', onclick: () => input.click() }, label), input];
 }
