@@ -21,7 +21,7 @@ internal static partial class Log
     public static partial void StateMachineProblem(this ILogger logger, Exception? cause, string problem);
 
     [LoggerMessage(41, LogLevel.Warning, "{Warning}")]
-    public static partial void StateMachineWarning(this ILogger logger, string warning);
+    public static partial void StateMachineWarning(this ILogger logger, Exception? cause, string warning);
 
     [LoggerMessage(5, LogLevel.Warning, "The cache '{Prefix}' does without the store: {Reason}")]
     public static partial void CacheBypassed(this ILogger logger, string prefix, string reason);

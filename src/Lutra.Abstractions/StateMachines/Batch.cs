@@ -10,6 +10,11 @@ internal sealed class Submission(LogRecord record)
 
     public bool WantsSnapshot { get; } = record.Enable > 0;
 
+    public bool IsCommand { get; } = !record.Command.IsEmpty;
+
+    /// <summary>Whether the snapshot that it asks for is stored even if the copy is in doubt.</summary>
+    public bool IgnoresDoubt { get; init; } = record.Enable > 0;
+
     public Task<object?> Result => result.Task;
 
     /// <summary>Both the writer and a caller that gives up claim it. If the caller is first, the record is never sent.</summary>
@@ -34,6 +39,9 @@ internal sealed class Batch(string name, List<Submission> submissions)
 
     public string Name => name;
 
+    /// <inheritdoc cref="Submission.IgnoresDoubt"/>
+    public bool IgnoresDoubt { get; init; }
+
     /// <summary>The writer's place in the log at the attempts that may have stored it; null while it is certainly not stored.</summary>
     public LogCursor? SentAt
     {
@@ -43,6 +51,13 @@ internal sealed class Batch(string name, List<Submission> submissions)
 
     /// <summary>No caller waits for it any longer.</summary>
     public bool HasEnded => submissions.TrueForAll(submission => submission.Result.IsCompleted);
+
+    /// <summary>The process that has appended a stored batch.</summary>
+    public static string WriterOf(KeyValue stored)
+    {
+        var key = stored.KeyText();
+        return key[(key.LastIndexOf('/') + 1)..].Split('-')[0];
+    }
 
     public bool Is(KeyValue stored) => stored.KeyText().EndsWith(name, StringComparison.Ordinal);
 

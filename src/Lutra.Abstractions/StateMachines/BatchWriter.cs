@@ -7,10 +7,13 @@ namespace Lutra.StateMachines;
 /// applied it. That is safe, because the batch has its own key for as long as the head stays, and a copy that has seen the head move has
 /// seen every earlier batch.
 /// </summary>
-internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, CopyStatus status)
+internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, CopyStatus status, SnapshotPolicy policy)
 {
     private const int WaitingMax = 100_000;
     private const int BatchBytesMax = 256 * 1024;
+
+    // More than a batch has commands, so that the notes keep up. Together they stay below the limit of a request.
+    private const int ExceptionsMax = 12_000;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
 
@@ -23,6 +26,14 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
             throw status.Current.Failure ?? new LutraException(LutraError.Overloaded, $"{WaitingMax} commands are already waiting.");
     }
 
+    /// <summary>Appends a record, and waits until this process's copy has applied it.</summary>
+    public async Task WriteAsync(Submission submission, CancellationToken cancellationToken)
+    {
+        using var abandonment = cancellationToken.Register(submission.Abandon);
+        Add(submission);
+        await submission.Result.ConfigureAwait(false);
+    }
+
     /// <summary>Runs until <see cref="Complete"/> was called and all submissions have ended.</summary>
     public async Task RunAsync(CancellationToken ending)
     {
@@ -33,11 +44,17 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
             // Submissions stay in the queue while the copy loads, so those that time out meanwhile are certainly not applied.
             await status.WaitAsync(now => now.Cursor is not null || now.Failure is not null, CancellationToken.None).ConfigureAwait(false);
             var submissions = Take();
-            var batch = new Batch($"{follower.Writer}-{number}", submissions);
+            var seen = status.Current;
+            var isDue = submissions.Exists(submission => submission.IsCommand) && policy.IsDueBySize(seen);
+            var wantsSnapshot = isDue || submissions.Exists(submission => submission.WantsSnapshot);
+            var batch = new Batch($"{follower.Writer}-{number}", submissions)
+            {
+                IgnoresDoubt = (isDue && policy.Postponements(seen) > 0) || submissions.Exists(submission => submission.IgnoresDoubt),
+            };
             try
             {
                 follower.OwnBatch = batch;
-                await AppendAsync(batch, RecordsOf(submissions), ending).ConfigureAwait(false);
+                await AppendAsync(batch, RecordsOf(submissions, wantsSnapshot ? seen.SnapshotPosition : 0), ending).ConfigureAwait(false);
             }
             catch (Exception failure)
             {
@@ -62,12 +79,16 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
         return taken;
     }
 
-    private byte[] RecordsOf(List<Submission> submissions)
+    private byte[] RecordsOf(List<Submission> submissions, long snapshotAfter)
     {
         using var records = new MemoryStream();
         submissions.ForEach(submission => records.Write(submission.Record));
-        if (status.Current is var now && (now.IsSnapshotDue || submissions.Exists(submission => submission.WantsSnapshot)))
-            records.Write(new LogRecord(SnapshotAfter: now.SnapshotPosition).Encode());
+
+        // A large command may need the whole request.
+        foreach (var note in follower.OwnExceptions.Report(records.Length > BatchBytesMax ? 0 : ExceptionsMax))
+            records.Write(new LogRecord(Note: note).Encode());
+        if (snapshotAfter > 0)
+            records.Write(new LogRecord(SnapshotAfter: snapshotAfter).Encode());
         return records.ToArray();
     }
 

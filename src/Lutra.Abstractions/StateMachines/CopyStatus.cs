@@ -7,12 +7,14 @@ namespace Lutra.StateMachines;
 internal sealed class CopyStatus(string prefix, StateMachineOptions options)
 {
     private const int NotesMax = 100;
+    private const string InDoubt = "is in doubt, and postpones its snapshots";
 
     private readonly ConcurrentDictionary<string, bool> noted = [];
     private volatile Progress? closed;
     private volatile Progress current = new();
     private volatile TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string? failureReported;
+    private volatile SuspectException? unreported;
 
     public string Prefix => prefix;
 
@@ -42,6 +44,8 @@ internal sealed class CopyStatus(string prefix, StateMachineOptions options)
     {
         if (next.Failure is null && next.Cursor is not null)
             (failureReported, LastOutage) = (null, null);
+        if (next.Standing.Suspect is { IsRefuted: true } refuted && current.Standing.Suspect is not { IsRefuted: true })
+            Warn(InDoubt, refuted.Describe());
         current = next;
         WakeWaiters();
     }
@@ -80,6 +84,29 @@ internal sealed class CopyStatus(string prefix, StateMachineOptions options)
             Report(options.OnWarning ?? (losesState ? options.OnProblem : null), new($"The state machine '{prefix}' {what}"));
     }
 
+    /// <summary>The exception that puts the copy in doubt; null if there is none, or while its writer may still confirm it.</summary>
+    public SuspectException? DoubtOf(Progress now) =>
+        now.Standing.Suspect is { } suspect && (suspect.IsRefuted || suspect.Revision == unreported?.Revision) ? suspect : null;
+
+    /// <summary>Stops waiting for a writer's report. That writer may only have been killed, so the health stays as it is.</summary>
+    public void GiveUpOn(SuspectException suspect)
+    {
+        Report(options.OnWarning ?? options.OnProblem, Describe(InDoubt, suspect.Describe()));
+        unreported = suspect;
+        WakeWaiters();
+    }
+
+    /// <summary>Waits for the writers' reports on the commands up to a position.</summary>
+    /// <returns>Why the copy is in doubt; null if it is not.</returns>
+    public async ValueTask<SuspectException?> SettleAsync(long position, CancellationToken cancellationToken)
+    {
+        var settled = await WaitAsync(now => !IsSuspect(now) || DoubtOf(now) is not null || now.Failure is not null, cancellationToken)
+            .ConfigureAwait(false);
+        return IsSuspect(settled) ? settled.Standing.Suspect : DoubtOf(settled);
+
+        bool IsSuspect(Progress now) => now.Standing.Suspect?.Position <= position;
+    }
+
     public void NoteDropped(UnknownProperty? dropped)
     {
         if (dropped is var (type, name, _))
@@ -95,6 +122,17 @@ internal sealed class CopyStatus(string prefix, StateMachineOptions options)
                 return now;
             await next.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    /// <returns>False if the time ran out first.</returns>
+    public async ValueTask<bool> WaitAsync(Func<Progress, bool> holds, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(timeout);
+        Task waiting = WaitAsync(holds, limit.Token).AsTask();
+        await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        return waiting.IsCompletedSuccessfully;
     }
 
     /// <summary>Waits until the copy is loaded, or throws why it cannot be.</summary>
@@ -131,15 +169,23 @@ internal sealed class CopyStatus(string prefix, StateMachineOptions options)
     /// <param name="Cursor">How far the copy has applied the log; null while it loads, and after a failure.</param>
     /// <param name="Loads">How often it was loaded. Revisions of different loads may belong to different stores.</param>
     /// <param name="CommandPosition">That of the last batch with a command.</param>
-    /// <param name="IsKnownToDiffer">Whether there is evidence that its state is not what the callers of other processes have seen.</param>
+    /// <param name="LogBytes">How much the log has grown since a snapshot was last requested.</param>
     internal sealed record Progress(
-        LogCursor? Cursor = null, int Loads = 0, int Version = 0, long SnapshotPosition = 0, bool IsSnapshotDue = false,
-        long CommandPosition = 0, bool IsKnownToDiffer = false, Exception? Failure = null)
+        LogCursor? Cursor = null, int Loads = 0, int Version = 0, long SnapshotPosition = 0, long LogBytes = 0, long CommandPosition = 0,
+        Exception? Failure = null)
     {
+        private static readonly Standing Unloaded = new();
+
+        public Standing Standing { get; init; } = Unloaded;
+
         /// <summary>Whether a command was applied since a snapshot was last requested.</summary>
         public bool HasChanged => CommandPosition > SnapshotPosition;
 
         /// <summary>Whether a process that starts now may have to apply commands.</summary>
         public bool HasUnsavedCommands => CommandPosition > (Cursor?.Head.Position ?? 0);
+
+        /// <summary>Whether a snapshot was requested or stored since an earlier moment, at which the copy was loaded.</summary>
+        public bool HasSnapshotSince(Progress earlier) =>
+            Cursor is not null && (SnapshotPosition != earlier.SnapshotPosition || Cursor.HeadRevision != earlier.Cursor!.HeadRevision);
     }
 }

@@ -4,19 +4,50 @@ namespace Lutra.StateMachines;
 /// Gets the commands that a stopping host has applied into a snapshot, so that its successor does not apply them with other code. It also
 /// waits for a snapshot of another process, which may need this host's node for its majority.
 /// </summary>
-internal sealed class FinalSnapshot(StoredMachine stored, LogFollower follower, BatchWriter writer, CopyStatus status)
+internal sealed class FinalSnapshot(
+    StoredMachine stored, LogFollower follower, SnapshotScheduler scheduler, SnapshotPolicy policy, CopyStatus status)
 {
-    private const double SavedBytesPerSecond = 10_000_000;
-
+    private static readonly TimeSpan DrainPause = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan TotalTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Whether the host's time to stop ran out first, so that disposing the copy must not wait either.</summary>
+    public bool IsOutOfTime { get; private set; }
+
     /// <summary>Returns within a bounded time, and reports a failure as a warning.</summary>
     public async Task TakeAsync(CancellationToken cancellationToken)
     {
+        var failure = await TryTakeAsync(cancellationToken).ConfigureAwait(false);
+        IsOutOfTime = cancellationToken.IsCancellationRequested;
+
+        // A process that may only read leaves snapshots to the others.
+        if (status.Current.HasUnsavedCommands && failure is not (null or LutraException { Error: LutraError.Denied }))
+        {
+            var reason = failure is OperationCanceledException ? "The store or this copy did not respond in time." : failure.Message;
+            status.Note($"stops without a snapshot, so the next process may apply its last commands again. {reason}");
+        }
+    }
+
+    /// <summary>
+    /// Takes a snapshot if the host's requests are slow to end, and another whenever they have submitted more commands. An open stream
+    /// uses up the host's whole timeout, and a supervisor may kill the process before that.
+    /// </summary>
+    public async Task TakeWhileDrainingAsync(CancellationToken drained)
+    {
+        while (true)
+        {
+            await Task.Delay(DrainPause, drained).ConfigureAwait(false);
+            await TryTakeAsync(drained).ConfigureAwait(false);
+            await status.WaitAsync(now => now.Standing.OwnCommands > 0, drained).ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>Why the commands are in no snapshot; null if they are, or if the copy is not running.</returns>
+    private async Task<Exception?> TryTakeAsync(CancellationToken cancellationToken)
+    {
         if (status.Current is { Loads: 0 } or { Failure: not null })
-            return;
+            return null;
         using var untraced = StoreDiagnostics.Suppress();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(TotalTimeout);
@@ -24,19 +55,17 @@ internal sealed class FinalSnapshot(StoredMachine stored, LogFollower follower, 
         try
         {
             await CoverCommandsAsync(limit.Token).ConfigureAwait(false);
+            return null;
         }
         catch (Exception failure)
         {
-            // A process that may only read leaves snapshots to the others.
-            if (status.Current.HasUnsavedCommands && failure is not LutraException { Error: LutraError.Denied })
-            {
-                var reason = failure is OperationCanceledException ? "The store or this copy did not respond in time." : failure.Message;
-                status.Note($"stops without a snapshot, so the next process may apply its last commands again. {reason}");
-            }
+            return failure;
         }
-
-        await limit.CancelAsync().ConfigureAwait(false);
-        await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        finally
+        {
+            await limit.CancelAsync().ConfigureAwait(false);
+            await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     private async Task CoverCommandsAsync(CancellationToken limit)
@@ -49,23 +78,24 @@ internal sealed class FinalSnapshot(StoredMachine stored, LogFollower follower, 
             var head = seen.Cursor!.Head;
             if (head.Position >= needed)
                 return;
-            if (seen.IsKnownToDiffer)
-                throw new StateMachineException("This copy has differed from the last snapshot, or has ignored data of a command.");
 
             // The process that has already asked for a snapshot gets some time to store it, but it may have died.
             if (hasWaited || seen.SnapshotPosition < needed)
-            {
-                var request = new Submission(new LogRecord(SnapshotAfter: seen.SnapshotPosition));
-                using var abandonment = limit.Register(request.Abandon);
-                writer.Add(request);
-                await request.Result.ConfigureAwait(false);
-                await follower.FinishSavingAsync().WaitAsync(limit).ConfigureAwait(false);
-            }
-
-            Task moved = status.WaitAsync(now => now.Cursor?.Head != head, limit).AsTask();
-            await moved.WaitAsync(TimeSpan.FromSeconds(1 + (head.StateBytes / SavedBytesPerSecond)), limit)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await RequestAsync(seen, limit).ConfigureAwait(false);
+            await status.WaitAsync(now => now.Cursor?.Head != head, policy.ResponseTime(head), limit).ConfigureAwait(false);
         }
+    }
+
+    private async Task RequestAsync(CopyStatus.Progress seen, CancellationToken limit)
+    {
+        var mayBeWrong = seen.Standing.IsKnownToDiffer || status.DoubtOf(seen) is not null;
+        if (await scheduler.TryLeaveToOthersAsync(seen, mayBeWrong, policy.ResponseTime(seen.Cursor!.Head), limit).ConfigureAwait(false))
+            return;
+        await status.SettleAsync(seen.CommandPosition, limit).ConfigureAwait(false);
+        if (policy.ObjectionToFinal(status.Current) is { } objection)
+            throw new StateMachineException(objection);
+        await scheduler.RequestAsync(seen, ignoresDoubt: false, limit).ConfigureAwait(false);
+        await follower.FinishSavingAsync().WaitAsync(limit).ConfigureAwait(false);
     }
 
     // The last hosts of an embedded cluster have no majority. They wait for an election only if they have something to save.

@@ -1,3 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
+using Lutra.StateMachines;
+
 namespace Lutra;
 
 /// <summary>
@@ -6,6 +9,7 @@ namespace Lutra;
 /// </summary>
 /// <typeparam name="TCommand">A request to change the state. For several kinds, use a base type with <c>[JsonDerivedType]</c>.</typeparam>
 /// <typeparam name="TResult">What the caller of a command gets.</typeparam>
+[DynamicallyAccessedMembers(StateShape.CheckedMembers)]
 public interface IStateMachine<in TCommand, out TResult>
 {
     /// <summary>

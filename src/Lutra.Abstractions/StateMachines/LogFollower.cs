@@ -24,6 +24,8 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
     /// <summary>Begins the names of this process's batches.</summary>
     public string Writer { get; } = Guid.NewGuid().ToString("N");
 
+    public OwnExceptions OwnExceptions { get; } = new();
+
     /// <summary>The batch that this process is appending.</summary>
     public Batch? OwnBatch
     {
@@ -78,8 +80,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
     /// <summary>Runs a function on the state, with every command that was acknowledged before the call.</summary>
     public async ValueTask<T> ReadAsync<T>(Func<object, T> read, CancellationToken cancellationToken)
     {
-        while (!await TryReachTailAsync(cancellationToken).ConfigureAwait(false))
-            await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(false);
+        await ReachTailAsync(cancellationToken).ConfigureAwait(false);
         await gate.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
@@ -112,6 +113,25 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
                 watching?.Cancel();
             last = status.Current;
         }
+    }
+
+    /// <summary>
+    /// Waits for something that another process should append. An outage of the store or a backlog of this copy hardly counts toward the
+    /// time, because it says nothing about that process.
+    /// </summary>
+    /// <returns>False if the time ran out first.</returns>
+    public async Task<bool> WaitForOthersAsync(Func<CopyStatus.Progress, bool> holds, TimeSpan time, CancellationToken cancellationToken)
+    {
+        const int Parts = 6;
+        for (var part = 0; part < Parts && !await status.WaitAsync(holds, time / Parts, cancellationToken).ConfigureAwait(false); part++)
+            await ReachTailAsync(cancellationToken).ConfigureAwait(false);
+        return holds(status.Current);
+    }
+
+    private async ValueTask ReachTailAsync(CancellationToken cancellationToken)
+    {
+        while (!await TryReachTailAsync(cancellationToken).ConfigureAwait(false))
+            await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(false);
     }
 
     private async ValueTask<bool> TryReachTailAsync(CancellationToken cancellationToken)
@@ -148,7 +168,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
             throw ForeignKeys();
 
         snapshots.Forget();
-        var loaded = new MachineCopy(json, status, options.Version, end.Head, content);
+        var loaded = new MachineCopy(json, status, options.Version, end.Head, content, new(Writer, OwnExceptions, end.Head.Position));
         var position = end.Head.Position;
         foreach (var batch in log)
         {
@@ -156,7 +176,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
 
             // A predecessor may be storing that snapshot now, and only a comparison shows whether this code has replayed the log alike.
             if (loaded.SnapshotPosition == position && batch.ModRevision > end.HeadRevision)
-                snapshots.Take(loaded, end with { Position = position }, isOwn: false, ending);
+                snapshots.Take(loaded, end with { Position = position }, own: null, ending);
         }
 
         if (ownBatch is { SentAt: { } sentAt } pending && sentAt.HeadRevision != end.HeadRevision)
@@ -197,9 +217,22 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
 
                 at = next;
                 if (batch is not null)
+                {
                     await ApplyAsync(batch, at, ending).ConfigureAwait(false);
-                else if (await snapshots.CompareAsync(at, ending).ConfigureAwait(false) is { } divergence)
-                    return (divergence, at.HeadRevision);
+                }
+                else if (!snapshots.HasImageFor(at.Head) && status.Current.Standing.Suspect is not null)
+                {
+                    // Without a comparison, only a new load makes sure that the copy has what the callers were told.
+                    Unload();
+                    return null;
+                }
+                else
+                {
+                    if (await snapshots.CompareAsync(at, ending).ConfigureAwait(false) is { } divergence)
+                        return (divergence, at.HeadRevision);
+                    copy!.Evidence.Trim(at.Head.Position);
+                }
+
                 Publish(at, status.Current.Loads);
             }
 
@@ -216,9 +249,9 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
         await gate.WaitAsync(ending).ConfigureAwait(false);
         try
         {
-            var isOwn = Apply(copy!, batch, at.Position);
+            var own = Apply(copy!, batch, at.Position);
             if (copy!.SnapshotPosition == at.Position)
-                snapshots.Take(copy, at, isOwn, ending);
+                snapshots.Take(copy, at, own, ending);
         }
         finally
         {
@@ -226,33 +259,35 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
         }
     }
 
-    /// <returns>Whether this process wrote the batch.</returns>
-    private bool Apply(MachineCopy target, KeyValue batch, long position)
+    /// <returns>The batch if this process is appending it; otherwise null.</returns>
+    private Batch? Apply(MachineCopy target, KeyValue batch, long position)
     {
         var own = ownBatch is { } pending && pending.Is(batch) ? pending : null;
         try
         {
-            var outcomes = target.Apply(batch.Value, position, batch.KeyText().Contains(Writer, StringComparison.Ordinal));
-            own?.End(outcomes);
-            return own is not null;
+            var applied = target.Apply(batch, position, Writer);
+            if (applied.Writer == Writer)
+                OwnExceptions.Add(applied);
+            target.Evidence.Add(applied);
+            own?.End(applied.Outcomes);
+            return own;
         }
         catch (OutOfMemoryException failure)
         {
             // Other copies may have had the memory, so this one cannot treat the command as failed.
             throw new StateMachineException(
                 $"A command of revision {batch.ModRevision} ran out of memory. If it does in every copy, "
-                + $"{RevertBefore(batch.ModRevision)} drops it and all later ones.",
+                + $"{stored.RevertBefore(batch.ModRevision)} drops it and all later ones.",
                 failure);
         }
     }
 
     private void Publish(LogCursor at, int loads)
     {
-        var isSnapshotDue = copy!.LogBytes >= Math.Max(options.SnapshotAfterBytes, at.Head.StateBytes);
-
         // A copy that has differed is sound again with the snapshot, until it applies commands whose results another process gave.
-        var differs = (at.HeadRevision == differingHead ? copy.OthersPosition : copy.IgnoredPosition) > at.Head.Position;
-        status.Publish(new(at, loads, copy.Version, copy.SnapshotPosition, isSnapshotDue, copy.CommandPosition, differs));
+        var differs = (at.HeadRevision == differingHead ? copy!.OthersPosition : copy!.IgnoredPosition) > at.Head.Position;
+        var standing = copy.Evidence.Weigh(differs);
+        status.Publish(new(at, loads, copy.Version, copy.SnapshotPosition, copy.LogBytes, copy.CommandPosition) { Standing = standing });
     }
 
     private void Unload() => status.Publish(status.Current with { Cursor = null });
@@ -262,7 +297,8 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
         var cause = new StateMachineException(
             $"{divergence} between this copy and another's snapshot. Apply must depend only on the state and its arguments: "
             + "look for clocks, random numbers, the order of a HashSet or Dictionary, and changed code without a new version. "
-            + "Look also for reads that change the state, in ReadAsync or through a result. Either copy may be the wrong one.");
+            + "Look also for reads that change the state, in ReadAsync or through a result. Either copy may be the wrong one. "
+            + $"The last revision before that snapshot is {head.Value - 1}.");
         if (!status.HasHandler)
         {
             status.Fail(cause);
@@ -278,15 +314,11 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
     private StateMachineException ForeignKeys() => new(foreignChange switch
     {
         { } change when stored.BeginsRevert(change) => "It is being reverted. If that revert was interrupted, repeat it.",
-        { ModRevision: var at } => $"Something else changed its keys at revision {at}. {RevertBefore(at)} brings it back.",
+        { ModRevision: var at } => $"Something else changed its keys at revision {at}. {stored.RevertBefore(at)} brings it back.",
         null => "Its prefix has other keys, or something else has changed its own, such as an import or an unfinished revert. "
-            + $"Choose an empty prefix, or go back to before that change with {RevertLine("REVISION")} or RevertStateMachineAsync.",
+            + $"Choose an empty prefix, or go back to before that change with {stored.RevertLine("REVISION")} "
+            + "or RevertStateMachineAsync.",
     });
-
-    private string RevertBefore(Revision bad) =>
-        $"{RevertLine($"{bad.Value - 1}")} or RevertStateMachineAsync with revision {bad.Value - 1}";
-
-    private string RevertLine(string to) => $"\"lutra revert --to {to} --prefix {ShellWord.Quote(stored.Prefix)}\"";
 
     // A repair ends with a new head. Other causes, such as a missing permission, can pass without one.
     private async Task WaitForRepairAsync(CancellationToken ending)

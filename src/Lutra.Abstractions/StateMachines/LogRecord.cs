@@ -10,7 +10,8 @@ namespace Lutra.StateMachines;
 /// <param name="SnapshotAfter">
 /// Asks for a snapshot after this batch, and names the position of the previous one. Of several such requests, only the first counts.
 /// </param>
-internal readonly record struct LogRecord(ReadOnlyMemory<byte> Command = default, long Time = 0, int Enable = 0, long SnapshotAfter = 0)
+internal readonly record struct LogRecord(
+    ReadOnlyMemory<byte> Command = default, long Time = 0, int Enable = 0, long SnapshotAfter = 0, LogNote Note = default)
 {
     public byte[] Encode()
     {
@@ -23,6 +24,13 @@ internal readonly record struct LogRecord(ReadOnlyMemory<byte> Command = default
                 json.WriteNumber("time"u8, Time);
                 json.WritePropertyName("command"u8);
                 json.WriteRawValue(Command.Span, skipInputValidation: true);
+            }
+
+            // Released readers stop at a new field, but ignore a negative version and a time without a command.
+            if (Note.Kind != NoteKind.None)
+            {
+                json.WriteNumber("enable"u8, -(int)Note.Kind);
+                json.WriteNumber("time"u8, Note.Value);
             }
 
             if (Enable > 0)
@@ -69,7 +77,7 @@ internal readonly record struct LogRecord(ReadOnlyMemory<byte> Command = default
                 throw new JsonException($"The field '{json.GetString()}' is unknown.");
         }
 
-        return record;
+        return record is { Enable: < 0, Command.IsEmpty: true } ? new(Note: new((NoteKind)(-record.Enable), record.Time)) : record;
     }
 
     public static Range SkipValue(ref Utf8JsonReader json)

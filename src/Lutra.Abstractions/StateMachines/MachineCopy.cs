@@ -11,8 +11,9 @@ internal sealed class MachineCopy
     private readonly int knownVersion;
 
     /// <param name="content">The chunks of the snapshot.</param>
-    public MachineCopy(StateJson json, CopyStatus status, int knownVersion, SnapshotHead head, byte[] content)
+    public MachineCopy(StateJson json, CopyStatus status, int knownVersion, SnapshotHead head, byte[] content, LogEvidence evidence)
     {
+        Evidence = evidence;
         (this.json, this.status, this.knownVersion, SnapshotPosition) = (json, status, knownVersion, head.Position);
         Enable(head.Version);
         State = json.Load(content.AsSpan(0, head.StateBytes));
@@ -25,6 +26,8 @@ internal sealed class MachineCopy
     }
 
     public object State { get; }
+
+    public LogEvidence Evidence { get; }
 
     public int Version { get; private set; }
 
@@ -43,17 +46,17 @@ internal sealed class MachineCopy
     /// <summary>The same for those of their commands of which this code has ignored some data.</summary>
     public long IgnoredPosition { get; private set; }
 
-    /// <param name="isOwn">Whether this process wrote the batch.</param>
-    /// <returns>The outcome of each record.</returns>
+    /// <param name="self">This process's name as a writer.</param>
     /// <exception cref="StateMachineException">This code cannot apply the batch.</exception>
-    public List<CommandOutcome> Apply(ReadOnlyMemory<byte> batch, long position, bool isOwn)
+    public AppliedBatch Apply(KeyValue batch, long position, string self)
     {
-        var records = LogRecord.DecodeAll(batch);
-        var outcomes = records.ConvertAll(record => Apply(record, position, isOwn));
-        LogBytes += batch.Length + BatchOverheadBytes;
+        var writer = Batch.WriterOf(batch);
+        var records = LogRecord.DecodeAll(batch.Value);
+        var outcomes = records.ConvertAll(record => Apply(record, position, isOwn: writer == self));
+        LogBytes += batch.Value.Length + BatchOverheadBytes;
         if (records.Exists(record => record.SnapshotAfter == SnapshotPosition))
             (SnapshotPosition, LogBytes) = (position, 0);
-        return outcomes;
+        return new(writer, position, batch.ModRevision, records, outcomes);
     }
 
     private CommandOutcome Apply(LogRecord record, long position, bool isOwn)

@@ -10,17 +10,17 @@ namespace Lutra;
 public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, IDisposable
     where TState : class, IStateMachine<TCommand, TResult>, new()
 {
-    // Bounds the history that the snapshots of a slowly changing state cause.
-    private const double TimedSnapshotBytesPerSecond = 2000;
-
     private static readonly TimeSpan SavingTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ApplyTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly StateJson<TState, TCommand, TResult> json;
     private readonly StateMachineOptions options;
     private readonly StoreDiagnostics diagnostics;
     private readonly LogFollower follower;
     private readonly BatchWriter writer;
+    private readonly ExceptionReports reports;
     private readonly CancellationTokenSource ending = new();
     private readonly Lazy<Task> stopping;
 
@@ -32,12 +32,19 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
         Status = new CopyStatus(stored.Prefix, this.options);
         diagnostics = StoreDiagnostics.Of(client);
         follower = new LogFollower(stored, this.json, this.options, Status);
-        writer = new BatchWriter(stored, follower, Status);
-        FinalSnapshot = new FinalSnapshot(stored, follower, writer, Status);
+        var policy = new SnapshotPolicy(this.options, Status);
+        writer = new BatchWriter(stored, follower, Status, policy);
+        reports = new ExceptionReports(follower, writer, Status, policy);
+        var scheduler = new SnapshotScheduler(follower, writer, Status, policy, this.options);
+        FinalSnapshot = new FinalSnapshot(stored, follower, scheduler, policy, Status);
+        foreach (var loss in this.json.Losses)
+            Status.Note($"will behave differently after a restart. {loss}", losesState: true);
         using (ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow())
         {
             var (following, writing) = (Task.Run(() => follower.RunAsync(ending.Token)), Task.Run(() => writer.RunAsync(ending.Token)));
-            var timing = Task.Run(RequestSnapshotsAsync);
+            var timing = Task.Run(() => Task.WhenAll(
+                RepeatAsync(scheduler.RequestWhenDueAsync), RepeatAsync(scheduler.FollowInvitationAsync),
+                RepeatAsync(reports.ReportOwnAsync), RepeatAsync(reports.AwaitOthersAsync)));
             stopping = new(() => StopAsync(following, Task.WhenAll(writing, timing)));
         }
     }
@@ -134,23 +141,19 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
             : TimedOut(LutraError.OutcomeUnknown, "The command timed out, and may or may not have been applied.");
     }
 
-    // Every copy asks, because the one that submitted the last command may be gone. The random delay makes one of them the first.
-    private async Task RequestSnapshotsAsync()
+    private async Task RepeatAsync(Func<CancellationToken, Task> duty)
     {
-        while (!ending.IsCancellationRequested && options.SnapshotAfter != Timeout.InfiniteTimeSpan)
+        using var untraced = StoreDiagnostics.Suppress();
+        while (!ending.IsCancellationRequested)
         {
             try
             {
-                var seen = await Status.WaitAsync(now => now is { Cursor: not null, HasChanged: true }, ending.Token).ConfigureAwait(false);
-                var seconds = Math.Max(options.SnapshotAfter.TotalSeconds, seen.Cursor!.Head.StateBytes / TimedSnapshotBytesPerSecond);
-                var delay = TimeSpan.FromSeconds(seconds) * (1 + (Random.Shared.NextDouble() / 4));
-                await Task.Delay(delay, ending.Token).ConfigureAwait(false);
-                if (Status.Current.SnapshotPosition == seen.SnapshotPosition)
-                    await AppendAsync(new LogRecord(SnapshotAfter: seen.SnapshotPosition), ending.Token).ConfigureAwait(false);
+                await duty(ending.Token).ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is LutraException or StateMachineException or OperationCanceledException)
             {
-                // This process may only read, or will ask again.
+                // This process may only read, or the store is full, or the copy has failed and has reported that.
+                await Task.Delay(RetryDelay, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -160,9 +163,14 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
 
     private async Task StopAsync(Task following, Task writing)
     {
-        // Otherwise the log of processes that submit one command and exit would never be trimmed.
-        if (Status.ApplyTime < ApplyTimeout)
+        if (Status.ApplyTime < ApplyTimeout && !FinalSnapshot.IsOutOfTime)
+        {
+            // Otherwise processes that submit one command and exit would leave the others in doubt, and never trim the log.
+            using var timeout = new CancellationTokenSource(ReportTimeout);
+            await reports.FlushAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await ((Task)follower.FinishSavingAsync().WaitAsync(SavingTimeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         await ending.CancelAsync().ConfigureAwait(false);
 
         // An Apply that hangs must not keep the process from ending.

@@ -26,8 +26,8 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
         return SaveAsync(head, replaces: default, json.Save(state), json.Sample(state), cancellationToken);
     }
 
-    /// <param name="isOwn">Whether this process asked for the snapshot.</param>
-    public void Take(MachineCopy copy, LogCursor at, bool isOwn, CancellationToken ending)
+    /// <param name="own">The batch that asked for the snapshot; null if another process did.</param>
+    public void Take(MachineCopy copy, LogCursor at, Batch? own, CancellationToken ending)
     {
         try
         {
@@ -35,16 +35,16 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
             latest = new(at.Position, JsonFingerprint.Of(image), image.Length <= KeptBytesMax ? image : null);
             first ??= latest;
             var head = new SnapshotHead(at.Head.Generation + 1, at.Position, at.Revision.Value, copy.Version);
-            if (isOwn && Saving.IsCompleted)
+            if (own is not null && Saving.IsCompleted)
             {
                 var sample = json.Sample(copy.State);
-                Saving = Task.Run(() => TrySaveAsync(head, at.HeadRevision, image, sample, ending), CancellationToken.None);
+                Saving = Task.Run(() => TrySaveAsync(head, at, image, sample, own.IgnoresDoubt, ending), CancellationToken.None);
             }
         }
         catch (StateMachineException failure)
         {
             WarnOfGrowth(failure);
-            if (isOwn)
+            if (own is not null)
                 Saving = Task.FromException<int>(failure);
         }
     }
@@ -53,7 +53,7 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
     /// <returns>Where they differ; null if they do not, or if this copy has no image of that position.</returns>
     public async Task<string?> CompareAsync(LogCursor at, CancellationToken cancellationToken)
     {
-        var own = first?.Position == at.Head.Position ? first : latest?.Position == at.Head.Position ? latest : null;
+        var own = ImageFor(at.Head);
         Forget();
         if (own is null || own.Fingerprint == at.Head.Fingerprint)
             return null;
@@ -70,13 +70,30 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
 
     public void Forget() => (first, latest) = (null, null);
 
-    private async Task<int> TrySaveAsync(SnapshotHead head, Revision replaces, byte[] image, StateSample? sample, CancellationToken ending)
+    public bool HasImageFor(SnapshotHead head) => ImageFor(head) is not null;
+
+    private Taken? ImageFor(SnapshotHead head) => Array.Find([first, latest], taken => taken?.Position == head.Position);
+
+    private async Task<int> TrySaveAsync(
+        SnapshotHead head, LogCursor at, byte[] image, StateSample? sample, bool ignoresDoubt, CancellationToken ending)
     {
         try
         {
+            // Commands reach the log between a request and its batch, so only now can the copy tell whether its image is in doubt.
+            if (await status.SettleAsync(at.Position, ending).ConfigureAwait(false) is { } doubt)
+            {
+                if (!ignoresDoubt)
+                    return 0;
+
+                // The batch that enables a version would stop the earlier code.
+                var revert = stored.RevertBefore(head.Version > at.Head.Version ? at.Revision : at.Revision.Next);
+                var advice = $"If its code is wrong, deploy correct code, and then use {revert}";
+                status.Warn($"stores a snapshot although it is in doubt. {advice}", doubt.Describe());
+            }
+
             if (image.Length > StateBytesLimit)
                 status.Warn("is too large", new StateMachineException($"Its JSON has {image.Length} bytes; the limit is 100 MB."));
-            return await SaveAsync(head, replaces, image, sample, ending).ConfigureAwait(false) ? head.Version : 0;
+            return await SaveAsync(head, at.HeadRevision, image, sample, ending).ConfigureAwait(false) ? head.Version : 0;
         }
         catch (Exception failure) when (failure is OperationCanceledException or LutraException { IsOutage: true })
         {

@@ -88,10 +88,14 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
         options = new JsonSerializerOptions(options) { TypeInfoResolver = options.TypeInfoResolver?.WithAddedModifier(StateShape.Guard) };
         options.MakeReadOnly();
         (stateType, commandType) = (ContractOf<TState>(options), ContractOf<TCommand>(options));
-        (stateProperties, commandProperties) = (new(stateType), new(commandType));
         var initial = new TState();
-        StateShape.CheckComparers(stateType, initial, Load(Save(initial)));
+        Refuse(StateShape.LossesOf(initial, options).Concat(StateShape.LossesOf(commandType)));
+        (stateProperties, commandProperties) = (new(stateType), new(commandType));
+        Refuse(StateShape.LostComparers(stateType, initial, Load(Save(initial))));
     }
+
+    /// <summary>What JSON loses of the types, in a program that gets warnings instead of a refusal.</summary>
+    public List<string> Losses { get; } = [];
 
     public override object NewState() => new TState();
 
@@ -151,6 +155,15 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
         }
     }
 
+    // Native programs with such types ran with earlier releases, which lacked the metadata to see them.
+    private void Refuse(IEnumerable<string> losses)
+    {
+        if (StateShape.IsNativeAot)
+            Losses.AddRange(losses);
+        else if (losses.FirstOrDefault() is { } loss)
+            throw new StateMachineException(loss);
+    }
+
     private static StateMachineException Unwritable<T>(Exception cause) =>
         new($"A {typeof(T).Name} cannot be written as JSON: {cause.Message}", cause);
 
@@ -165,7 +178,6 @@ internal sealed class StateJson<TState, TCommand, TResult> : StateJson
     {
         if (!options.TryGetTypeInfo(typeof(T), out var contract))
             throw new StateMachineException($"The JsonSerializerContext lacks [JsonSerializable(typeof({typeof(T).Name}))].");
-        StateShape.Check(contract);
         return (JsonTypeInfo<T>)contract;
     }
 

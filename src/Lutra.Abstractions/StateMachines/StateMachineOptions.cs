@@ -25,8 +25,9 @@ public sealed class StateMachineOptions
     public TimeProvider Time { get; set; } = TimeProvider.System;
 
     /// <summary>
-    /// Called when this copy differs from another's snapshot, cannot go on, or cannot store a snapshot. With a handler, a copy that differs
-    /// continues from that snapshot. Without one it stops, so that the difference does not go unnoticed.
+    /// Called when this copy differs from another's snapshot, throws on a command that succeeded for its caller, cannot go on, or cannot
+    /// store a snapshot. With a handler, a copy that differs continues from that snapshot. Without one it stops, so that the difference
+    /// does not go unnoticed.
     /// </summary>
     public Action<StateMachineException>? OnProblem { get; set; }
 
@@ -35,6 +36,14 @@ public sealed class StateMachineOptions
     /// comparer that a restart would lose. Without it, findings about the state go to <see cref="OnProblem"/>. A host logs them.
     /// </summary>
     public Action<StateMachineException>? OnWarning { get; set; }
+
+    /// <summary>How long this copy waits for a note or a request of another process before it takes that process for gone.</summary>
+    internal TimeSpan ResponseTime { get; set; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>One postponement of a snapshot ends after this time, or after the log has grown by <see cref="PostponedBytes"/>.</summary>
+    internal TimeSpan PostponedTime { get; set; } = TimeSpan.FromMinutes(15);
+
+    internal long PostponedBytes { get; set; } = 32 * 1024 * 1024;
 
     internal StateMachineOptions ValidCopy()
     {

@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -16,13 +18,30 @@ namespace Lutra.StateMachines;
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Members whose metadata was trimmed are merely not checked.")]
 internal static class StateShape
 {
+    public const DynamicallyAccessedMemberTypes CheckedMembers =
+        DynamicallyAccessedMemberTypes.PublicFields | DynamicallyAccessedMemberTypes.NonPublicFields
+        | DynamicallyAccessedMemberTypes.PublicProperties | DynamicallyAccessedMemberTypes.NonPublicProperties;
+
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     private static readonly Type[] Stacks =
         [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>)];
 
-    /// <exception cref="StateMachineException">The type, or one that it contains, has such data.</exception>
-    public static void Check(JsonTypeInfo root) => Check(root.Type, root.Options, []);
+    /// <summary>Whether the program was compiled with Native AOT, which keeps the metadata only of members that code asks for.</summary>
+    /// <remarks>RuntimeFeature cannot tell, because it gives the same answers when such a project runs under the JIT compiler.</remarks>
+    public static bool IsNativeAot => !RuntimeFeature.IsDynamicCodeSupported && JitInfo.GetCompiledMethodCount() == 0;
+
+    /// <summary>Describes such data in a type and in those that it contains.</summary>
+    /// <exception cref="StateMachineException">One of the types is a stack.</exception>
+    public static IEnumerable<string> LossesOf(JsonTypeInfo root) => LossesOf(root.Type, root.Options, []);
+
+    /// <summary>The same for a state. Asking the interface for its type makes Native AOT keep the members of all states.</summary>
+    public static IEnumerable<string> LossesOf<TCommand, TResult>(IStateMachine<TCommand, TResult> state, JsonSerializerOptions options)
+    {
+        return LossesOf(WithMembers(state.GetType()), options, []);
+
+        static Type WithMembers([DynamicallyAccessedMembers(CheckedMembers)] Type type) => type;
+    }
 
     /// <summary>Makes a contract refuse an object of a derived type, which it would write as one of its own.</summary>
     public static void Guard(JsonTypeInfo contract)
@@ -40,18 +59,11 @@ internal static class StateShape
         };
     }
 
-    /// <exception cref="StateMachineException">A collection among the properties of the state has lost its comparer.</exception>
-    public static void CheckComparers(JsonTypeInfo contract, object saved, object loaded)
-    {
-        var changed = contract.Properties.FirstOrDefault(
-            property => ComparerOf(property.Get?.Invoke(saved)) is { } comparer && comparer != ComparerOf(property.Get!(loaded)));
-        if (changed is not null)
-        {
-            throw new StateMachineException(
-                $"{contract.Type.Name}.{changed.Name} would lose its comparer, because JSON creates a new collection. "
-                + "Mark it [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)], and let it begin empty.");
-        }
-    }
+    /// <summary>Describes the collections among the properties of a state that have lost their comparers.</summary>
+    public static IEnumerable<string> LostComparers(JsonTypeInfo contract, object saved, object loaded) => contract.Properties
+        .Where(property => ComparerOf(property.Get?.Invoke(saved)) is { } comparer && comparer != ComparerOf(property.Get!(loaded)))
+        .Select(property => $"{contract.Type.Name}.{property.Name} would lose its comparer, because JSON creates a new collection. "
+            + "Mark it [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)], and let it begin empty.");
 
     /// <summary>The contract of an object or a collection; null for a type that a converter writes as a whole.</summary>
     public static JsonTypeInfo? CompositeOf(Type? type, JsonSerializerOptions options) =>
@@ -64,6 +76,11 @@ internal static class StateShape
             || (property.ObjectCreationHandling ?? contract.PreferredPropertyObjectCreationHandling
                 ?? contract.Options.PreferredObjectCreationHandling) == JsonObjectCreationHandling.Populate);
 
+    [DynamicDependency("Comparer", typeof(Dictionary<,>))]
+    [DynamicDependency("Comparer", typeof(HashSet<>))]
+    [DynamicDependency("Comparer", typeof(SortedDictionary<,>))]
+    [DynamicDependency("Comparer", typeof(SortedList<,>))]
+    [DynamicDependency("Comparer", typeof(SortedSet<>))]
     public static Type? ComparerOf(object? collection, string property = "Comparer") =>
         collection?.GetType().GetProperty(property) is { } comparer
             ? comparer.GetValue(collection) switch
@@ -75,11 +92,11 @@ internal static class StateShape
             }
             : null;
 
-    private static void Check(Type type, JsonSerializerOptions options, HashSet<Type> seen)
+    private static IEnumerable<string> LossesOf(Type type, JsonSerializerOptions options, HashSet<Type> seen)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
         if (!seen.Add(type) || !options.TryGetTypeInfo(type, out var contract))
-            return;
+            yield break;
         if (contract.Kind == JsonTypeInfoKind.Enumerable && type.IsGenericType && Stacks.Contains(type.GetGenericTypeDefinition()))
             throw new StateMachineException("JSON reverses a stack each time that it is loaded. Use a List instead.");
         for (var level = type; contract.Kind == JsonTypeInfoKind.Object && level is not null; level = level.BaseType)
@@ -89,16 +106,15 @@ internal static class StateShape
                 var advice = level.Namespace?.Split('.')[0] == nameof(System)
                     ? "Use another type, such as a record, a List or a SortedSet."
                     : "Make it a public property with a public setter. Only a cache, which a restart may empty, can have [JsonIgnore].";
-                throw new StateMachineException(
-                    $"{type.Name}.{NameOf(lost.Name)} would be lost, because JSON does not restore it. {advice}");
+                yield return $"{type.Name}.{NameOf(lost.Name)} would be lost, because JSON does not restore it. {advice}";
             }
         }
 
         var parts = contract.Properties.Where(property => property is { Get: not null, CustomConverter: null })
             .Select(property => property.PropertyType)
             .Concat(contract.PolymorphismOptions?.DerivedTypes.Select(derived => derived.DerivedType) ?? []).Append(contract.ElementType);
-        foreach (var part in parts.OfType<Type>())
-            Check(part, options, seen);
+        foreach (var loss in parts.OfType<Type>().SelectMany(part => LossesOf(part, options, seen)))
+            yield return loss;
     }
 
     private static bool IsIgnored(FieldInfo field) =>

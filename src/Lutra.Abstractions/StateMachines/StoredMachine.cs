@@ -166,6 +166,13 @@ internal sealed class StoredMachine
                 : null;
     }
 
+    /// <summary>The command line that reverts this state machine, in quotation marks.</summary>
+    public string RevertLine(string to) => $"\"lutra revert --to {to} --prefix {ShellWord.Quote(Prefix)}\"";
+
+    /// <summary>Names both ways to take back a revision and all later ones.</summary>
+    public string RevertBefore(Revision bad) =>
+        $"{RevertLine($"{bad.Value - 1}")} or RevertStateMachineAsync with revision {bad.Value - 1}";
+
     public bool BeginsRevert(KeyValue change) => change.KeyText() == headKey && change.Text() == Reverting;
 
     /// <summary>Makes them the newest snapshot, without the application's types.</summary>

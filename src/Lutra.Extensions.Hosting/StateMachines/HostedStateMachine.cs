@@ -37,14 +37,3 @@ internal sealed class StateMachineStarter(IServiceProvider services, StateMachin
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }
-
-/// <summary>Takes the final snapshots, after the services that submit commands have stopped and before an embedded node does.</summary>
-internal sealed class StateMachineStopper : IHostedService
-{
-    public IEnumerable<HostedStateMachine> Machines { get; set; } = [];
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(Machines.Select(machine => machine.FinalSnapshot.TakeAsync(cancellationToken)));
-}

@@ -64,7 +64,7 @@ public static class StateMachineServiceCollectionExtensions
         if (provider.GetService<ILogger<TState>>() is { } logger)
         {
             options.OnProblem = (problem => logger.StateMachineProblem(problem.InnerException, problem.Message)) + options.OnProblem;
-            options.OnWarning = (warning => logger.StateMachineWarning(warning.Message)) + options.OnWarning;
+            options.OnWarning = (warning => logger.StateMachineWarning(warning.InnerException, warning.Message)) + options.OnWarning;
         }
 
         return options;

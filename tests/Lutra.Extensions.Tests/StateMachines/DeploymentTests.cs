@@ -69,6 +69,7 @@ public sealed class DeploymentTests(RunningStore running) : JournalTest(running)
         var dying = Keep(await client.ReplicateAsync<Till, Sale, int>(Prefix, new() { SnapshotAfter = TimeSpan.FromMilliseconds(1) }));
         await dying.SubmitAsync(new("ann"));
         await Poll.UntilAsync(() => hosts.All(host => host.Copy.Status.Current is { HasUnsavedCommands: true, HasChanged: false }));
+        await dying.DisposeAsync();
         await Task.WhenAll(hosts.Select(host => host.DisposeAsync().AsTask()));
         Assert.Equal(10, await (await StartAsync<DearTill, Sale>()).RevenueAsync());
     }
@@ -82,8 +83,10 @@ public sealed class DeploymentTests(RunningStore running) : JournalTest(running)
         await first.DisposeAsync();
         await second.Copy.SubmitAsync(new("bob"));
         Assert.Equal(22, await canary.RevenueAsync());
+        await second.Copy.DisposeAsync();
         await canary.DisposeAsync();
-        Assert.Equal((1, 1, 20), (await SnapshotsAsync(), Logged("stops without a snapshot"), await second.RevenueAsync()));
+        Assert.Equal((1, 1), (await SnapshotsAsync(), Logged("stops without a snapshot")));
+        Assert.Equal(20, await (await StartAsync<Till, Sale>()).RevenueAsync());
     }
 
     [Fact]

@@ -207,7 +207,7 @@ public sealed class ReplicationTests(RunningStore running) : JournalTest(running
         var keys = await Store.Node.ListAsync(Prefix).Select(key => $"{key.KeyText()[Prefix.Length..]} = {key.Text()}").ToArrayAsync();
         string[] expected =
         [
-            "log/batches/0000000001/ID-1 = {\"time\":1234,\"command\":\"a\"}\n",
+            "log/batches/0000000001/ID-1 = {\"time\":1234,\"command\":\"a\"}\n{\"enable\":-2,\"time\":0}\n",
             """log/head = {"generation":1,"position":1,"revision":0,"version":1,"format":1,"id":"1-ID","state_bytes":14"""
                 + ""","sha256":"SHA","fingerprint":"FINGERPRINT"}""",
             "log/tail = ID-1",

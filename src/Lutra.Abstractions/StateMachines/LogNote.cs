@@ -1,0 +1,27 @@
+namespace Lutra.StateMachines;
+
+/// <summary>What a writer tells the other copies in a record without a command (docs/formats.md). Notes never change the state.</summary>
+internal readonly record struct LogNote(NoteKind Kind, long Value)
+{
+    // More than the commands that fit into a batch.
+    private const long IdsPerBatch = 100_000;
+
+    /// <summary>Identifies a command by the position of its batch and its index there. Ids rise with the log.</summary>
+    public static long CommandId(long position, int index) => (position * IdsPerBatch) + index;
+
+    public static long PositionOf(long commandId) => commandId / IdsPerBatch;
+}
+
+internal enum NoteKind
+{
+    None = 0,
+
+    /// <summary>The command with this id threw for its caller.</summary>
+    Threw = 1,
+
+    /// <summary>No other command of this writer did, up to this position. Every batch has this note.</summary>
+    ReportedThrough = 2,
+
+    /// <summary>A process that has submitted more than this many commands since the last snapshot should store the next one now.</summary>
+    Invitation = 3,
+}
