@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Lutra.StateMachines;
 
 namespace Lutra;
@@ -9,8 +8,7 @@ namespace Lutra;
 /// </summary>
 /// <typeparam name="TCommand">A request to change the state. For several kinds, use a base type with <c>[JsonDerivedType]</c>.</typeparam>
 /// <typeparam name="TResult">What the caller of a command gets.</typeparam>
-[DynamicallyAccessedMembers(StateShape.CheckedMembers)]
-public interface IStateMachine<in TCommand, out TResult>
+public interface IStateMachine<in TCommand, out TResult> : IInspectedState
 {
     /// <summary>
     /// Executes a command. It runs in every process, and again after a restart, so it must depend only on the state and its arguments, and

@@ -36,7 +36,7 @@ internal static class StateShape
     public static IEnumerable<string> LossesOf(JsonTypeInfo root) => LossesOf(root.Type, root.Options, []);
 
     /// <summary>The same for a state. Asking the interface for its type makes Native AOT keep the members of all states.</summary>
-    public static IEnumerable<string> LossesOf<TCommand, TResult>(IStateMachine<TCommand, TResult> state, JsonSerializerOptions options)
+    public static IEnumerable<string> LossesOf(IInspectedState state, JsonSerializerOptions options)
     {
         return LossesOf(WithMembers(state.GetType()), options, []);
 
