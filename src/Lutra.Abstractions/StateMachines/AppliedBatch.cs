@@ -4,7 +4,10 @@ namespace Lutra.StateMachines;
 /// <param name="Writer">The process that appended it.</param>
 internal sealed record AppliedBatch(string Writer, long Position, Revision Revision, List<LogRecord> Records, List<CommandOutcome> Outcomes)
 {
-    public int Commands => Records.Count(record => !record.Command.IsEmpty);
+    /// <summary>Whether it was applied while the copy loaded, and not as the log grew.</summary>
+    public bool IsReplayed { get; init; }
+
+    public int Commands { get; } = Records.Count(record => !record.Command.IsEmpty);
 
     public IEnumerable<LogNote> Notes => Records.Select(record => record.Note).Where(note => note.Kind != NoteKind.None);
 

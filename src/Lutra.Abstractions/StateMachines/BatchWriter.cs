@@ -34,6 +34,9 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
         await submission.Result.ConfigureAwait(false);
     }
 
+    /// <summary>Appends a batch that has only the notes which every batch carries.</summary>
+    public Task WriteNotesAsync(CancellationToken cancellationToken) => WriteAsync(new(default), cancellationToken);
+
     /// <summary>Runs until <see cref="Complete"/> was called and all submissions have ended.</summary>
     public async Task RunAsync(CancellationToken ending)
     {
@@ -87,6 +90,12 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
         // A large command may need the whole request.
         foreach (var note in follower.OwnExceptions.Report(records.Length > BatchBytesMax ? 0 : ExceptionsMax))
             records.Write(new LogRecord(Note: note).Encode());
+        if (status.DoubtOf(status.Current) is { } doubt)
+        {
+            var reason = doubt.IsRefuted ? WriterDoubt.Refuted : WriterDoubt.Unconfirmed;
+            records.Write(new LogRecord(Note: new(NoteKind.InDoubt, (long)reason)).Encode());
+        }
+
         if (snapshotAfter > 0)
             records.Write(new LogRecord(SnapshotAfter: snapshotAfter).Encode());
         return records.ToArray();

@@ -20,7 +20,7 @@ internal sealed class ExceptionReports(LogFollower follower, BatchWriter writer,
 
     /// <summary>Appends a batch without commands if this process has exceptions to report.</summary>
     public Task FlushAsync(CancellationToken cancellationToken) =>
-        follower.OwnExceptions.Oldest == 0 ? Task.CompletedTask : writer.WriteAsync(new(default), cancellationToken);
+        follower.OwnExceptions.Oldest == 0 ? Task.CompletedTask : writer.WriteNotesAsync(cancellationToken);
 
     /// <summary>Waits until another's command throws here, and puts the copy in doubt if its writer does not report on it.</summary>
     public async Task AwaitOthersAsync(CancellationToken ending)

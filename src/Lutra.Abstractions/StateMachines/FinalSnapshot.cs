@@ -35,11 +35,12 @@ internal sealed class FinalSnapshot(
     /// </summary>
     public async Task TakeWhileDrainingAsync(CancellationToken drained)
     {
+        await Task.Delay(DrainPause, drained).ConfigureAwait(false);
         while (true)
         {
-            await Task.Delay(DrainPause, drained).ConfigureAwait(false);
             await TryTakeAsync(drained).ConfigureAwait(false);
-            await status.WaitAsync(now => now.Standing.OwnCommands > 0, drained).ConfigureAwait(false);
+            var seen = await status.WaitAsync(now => now is { Cursor: not null, Standing.Weight: > 0 }, drained).ConfigureAwait(false);
+            await Task.Delay(policy.ResponseTime(seen.Cursor!.Head), drained).ConfigureAwait(false);
         }
     }
 
@@ -88,8 +89,7 @@ internal sealed class FinalSnapshot(
 
     private async Task RequestAsync(CopyStatus.Progress seen, CancellationToken limit)
     {
-        var mayBeWrong = seen.Standing.IsKnownToDiffer || status.DoubtOf(seen) is not null;
-        if (await scheduler.TryLeaveToOthersAsync(seen, mayBeWrong, policy.ResponseTime(seen.Cursor!.Head), limit).ConfigureAwait(false))
+        if (await scheduler.TryLeaveToOthersAsync(seen, isStopping: true, limit).ConfigureAwait(false))
             return;
         await status.SettleAsync(seen.CommandPosition, limit).ConfigureAwait(false);
         if (policy.ObjectionToFinal(status.Current) is { } objection)

@@ -1,130 +1,127 @@
 namespace Lutra.StateMachines;
 
-/// <summary>
-/// Derives a copy's <see cref="Standing"/> from the batches since the last snapshot: it counts each writer's commands, and compares the
-/// exceptions of this copy with those that the writers report. Only the follower's loop calls this class.
-/// </summary>
+/// <summary>Derives a copy's <see cref="Standing"/> from the batches since the last snapshot. Only the follower's loop calls it.</summary>
 /// <param name="self">This process's name as a writer.</param>
 /// <param name="headPosition">The position of the snapshot that the copy has loaded.</param>
 internal sealed class LogEvidence(string self, OwnExceptions own, long headPosition)
 {
-    private readonly Dictionary<string, Writer> writers = [];
+    private readonly WriterWeights weights = new();
+    private readonly ExceptionLedger exceptions = new();
 
-    // Both are in the order of the log, and begin after the snapshot. A batch is unsettled until its writer has reported on it.
-    private readonly Queue<(long Position, Writer Writer, int Commands)> counted = [];
-    private readonly List<Unsettled> unsettled = [];
+    // For each writer, the id of the last exception that it has reported. It repeats those notes until it has seen them in the log.
+    private readonly Dictionary<string, long> reported = [];
 
-    private long commandsMax;
+    // The other writers that have said that they are in doubt while this copy was running.
+    private readonly Dictionary<string, WriterDoubt> doubters = [];
+
+    // Each is the last position at which the property of Standing with that name was seen. It holds until the head passes it.
+    private long replayed;
+    private long missedException;
+    private long olderWriter;
+    private long thrownForOlderWriter;
+
+    // Until here, the commands of a writer that was in doubt were not compared.
+    private long uncompared;
     private long invitedAt;
-    private long olderWriterPosition;
 
-    // The last command that threw for its caller but not here, and the last that threw here but not for its caller.
-    private long missedPosition;
-    private SuspectException? refuted;
-
-    private long OwnCommands => writers.GetValueOrDefault(self)?.Commands ?? 0;
-
-    /// <param name="isKnownToDiffer">Whether something other than an exception shows that the copy differs.</param>
-    public Standing Weigh(bool isKnownToDiffer) => new()
+    public Standing Weigh() => new()
     {
-        OwnCommands = OwnCommands,
-        IsMainWriter = OwnCommands == commandsMax,
-        HasOlderWriter = olderWriterPosition > headPosition,
-        IsKnownToDiffer = isKnownToDiffer || missedPosition > headPosition,
-        Suspect = refuted ?? unsettled.FirstOrDefault()?.Suspect,
+        Weight = weights.Of(self),
+        IsMainWriter = weights.Of(self) == weights.Max,
+        IsContested = doubters.Any(doubter => Contests(doubter.Key, doubter.Value)),
+        HasReplayed = replayed > headPosition,
+        HasMissedException = missedException > headPosition,
+        HasOlderWriter = olderWriter > headPosition,
+        HasThrownForOlderWriter = thrownForOlderWriter > headPosition,
+        Suspect = exceptions.Suspect,
         InvitedAt = invitedAt,
     };
 
     public void Add(AppliedBatch batch)
     {
-        if (!writers.TryGetValue(batch.Writer, out var writer))
-            writers.Add(batch.Writer, writer = new() { IsSelf = batch.Writer == self });
-        var reportsExceptions = false;
+        doubters.Remove(batch.Writer);
         foreach (var note in batch.Notes)
-        {
-            reportsExceptions |= note.Kind == NoteKind.ReportedThrough;
-            Read(note, writer, batch.Position);
-        }
-
-        var commands = batch.Commands;
-        if (commands == 0)
+            Read(note, batch);
+        if (batch.Commands == 0)
             return;
-        counted.Enqueue((batch.Position, writer, commands));
-        writer.Commands += commands;
-        commandsMax = Math.Max(commandsMax, writer.Commands);
+        weights.Add(batch.Writer, batch.Position, batch.Commands);
+        if (batch.IsReplayed)
+            replayed = batch.Position;
 
-        if (!reportsExceptions)
-            olderWriterPosition = batch.Position;
-        else if (batch.Exceptions.Where(thrown => !own.Contains(thrown.Key)).ToDictionary() is { Count: > 0 } exceptions)
-            unsettled.Add(new(writer, batch.Position, batch.Revision, exceptions));
+        var thrown = batch.Exceptions.ToDictionary();
+        if (batch.Writer == self)
+            RemoveOwn(thrown, batch.Position);
+        if (!batch.Notes.Any(note => note.Kind == NoteKind.ReportedThrough))
+        {
+            olderWriter = batch.Position;
+            if (thrown.Count > 0)
+                thrownForOlderWriter = batch.Position;
+        }
+        else if (batch.Notes.Contains(new(NoteKind.InDoubt, (long)WriterDoubt.Refuted)))
+        {
+            // Such a writer may have sold a seat twice, which correct code refuses.
+            uncompared = batch.Position;
+        }
+        else if (thrown.Count > 0)
+        {
+            exceptions.Add(batch, thrown);
+        }
     }
 
     /// <summary>Forgets the batches that a new snapshot contains.</summary>
     public void Trim(long position)
     {
         headPosition = position;
-        while (counted.TryPeek(out var batch) && batch.Position <= position)
-            batch.Writer.Commands -= counted.Dequeue().Commands;
-        foreach (var (name, _) in writers.Where(writer => writer.Value.Commands == 0))
-            writers.Remove(name);
-        commandsMax = writers.Values.Select(writer => writer.Commands).DefaultIfEmpty().Max();
-        unsettled.RemoveAll(batch => batch.Position <= position);
-        if (refuted?.Position <= position)
-            refuted = null;
+        weights.Trim(position);
+        exceptions.Trim(position);
+        doubters.Clear();
+        foreach (var (writer, _) in reported.Where(last => LogNote.PositionOf(last.Value) <= position))
+            reported.Remove(writer);
     }
 
-    private void Read(LogNote note, Writer writer, long position)
+    // A copy without commands cannot have caused a refuted exception, so the writer that has one does not hold it back.
+    private bool Contests(string writer, WriterDoubt doubt) =>
+        weights.Of(writer) > Standing.FarMore * weights.Of(self) && (weights.Of(self) > 0 || doubt == WriterDoubt.Unconfirmed);
+
+    // This process knows what its callers got before the log does.
+    private void RemoveOwn(Dictionary<long, Exception> thrown, long position)
+    {
+        foreach (var (id, exception) in thrown.Where(command => own.Contains(command.Key)))
+        {
+            thrown.Remove(id);
+            exceptions.AddOwn(exception);
+            weights.CountAsException(position);
+        }
+    }
+
+    private void Read(LogNote note, AppliedBatch batch)
     {
         switch (note.Kind)
         {
-            // A writer repeats these notes until it has seen them in the log.
-            case NoteKind.Threw when note.Value > writer.LastReported:
-                writer.LastReported = note.Value;
-                if (!TryConfirm(note.Value) && !writer.IsSelf)
-                    missedPosition = Math.Max(missedPosition, LogNote.PositionOf(note.Value));
+            case NoteKind.Threw when note.Value > reported.GetValueOrDefault(batch.Writer):
+                reported[batch.Writer] = note.Value;
+                Compare(note.Value, batch.Writer);
                 break;
             case NoteKind.ReportedThrough:
-                Settle(writer, note.Value);
+                exceptions.Settle(batch.Writer, note.Value);
                 break;
-            case NoteKind.Invitation when !writer.IsSelf && OwnCommands > note.Value:
-                invitedAt = position;
+            case NoteKind.Invitation when batch.Writer != self && weights.Of(self) > note.Value:
+                invitedAt = batch.Position;
+                break;
+            case NoteKind.InDoubt when batch.Writer != self && !batch.IsReplayed:
+                doubters[batch.Writer] = (WriterDoubt)note.Value;
                 break;
         }
     }
 
-    private bool TryConfirm(long commandId)
+    private void Compare(long commandId, string writer)
     {
-        var batch = unsettled.Find(batch => batch.Position == LogNote.PositionOf(commandId));
-        if (batch is null || !batch.Exceptions.Remove(commandId))
-            return false;
-        if (batch.Exceptions.Count == 0)
-            unsettled.Remove(batch);
-        return true;
-    }
-
-    private void Settle(Writer writer, long through)
-    {
-        foreach (var batch in unsettled.FindAll(batch => batch.Writer == writer && batch.Position <= through))
-        {
-            unsettled.Remove(batch);
-            if (refuted is null || refuted.Position < batch.Position)
-                refuted = batch.Suspect with { IsRefuted = true };
-        }
-    }
-
-    private sealed class Writer
-    {
-        public bool IsSelf { get; init; }
-
-        public long Commands { get; set; }
-
-        /// <summary>The id of its last command that is known to have thrown.</summary>
-        public long LastReported { get; set; }
-    }
-
-    /// <param name="Exceptions">Those that the writer has not confirmed; never empty.</param>
-    private sealed record Unsettled(Writer Writer, long Position, Revision Revision, Dictionary<long, Exception> Exceptions)
-    {
-        public SuspectException Suspect => new(Position, Revision, Exceptions.Values.First());
+        var position = LogNote.PositionOf(commandId);
+        var isConfirmed = exceptions.TryConfirm(commandId);
+        if (!isConfirmed && writer == self)
+            return;
+        weights.CountAsException(position);
+        if (!isConfirmed && position > uncompared)
+            missedException = Math.Max(missedException, position);
     }
 }

@@ -265,7 +265,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
         var own = ownBatch is { } pending && pending.Is(batch) ? pending : null;
         try
         {
-            var applied = target.Apply(batch, position, Writer);
+            var applied = target.Apply(batch, position, Writer) with { IsReplayed = target != copy };
             if (applied.Writer == Writer)
                 OwnExceptions.Add(applied);
             target.Evidence.Add(applied);
@@ -284,9 +284,11 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
 
     private void Publish(LogCursor at, int loads)
     {
-        // A copy that has differed is sound again with the snapshot, until it applies commands whose results another process gave.
-        var differs = (at.HeadRevision == differingHead ? copy!.OthersPosition : copy!.IgnoredPosition) > at.Head.Position;
-        var standing = copy.Evidence.Weigh(differs);
+        var standing = copy!.Evidence.Weigh() with
+        {
+            HasIgnoredData = copy.IgnoredPosition > at.Head.Position,
+            HasDiverged = at.HeadRevision == differingHead && copy.OthersPosition > at.Head.Position,
+        };
         status.Publish(new(at, loads, copy.Version, copy.SnapshotPosition, copy.LogBytes, copy.CommandPosition) { Standing = standing });
     }
 

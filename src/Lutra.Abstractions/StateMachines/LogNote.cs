@@ -22,6 +22,15 @@ internal enum NoteKind
     /// <summary>No other command of this writer did, up to this position. Every batch has this note.</summary>
     ReportedThrough = 2,
 
-    /// <summary>A process that has submitted more than this many commands since the last snapshot should store the next one now.</summary>
+    /// <summary>A writer with more than this weight should store a snapshot now.</summary>
     Invitation = 3,
+
+    /// <summary>This writer is in doubt, for this <see cref="WriterDoubt"/>.</summary>
+    InDoubt = 4,
+}
+
+internal enum WriterDoubt
+{
+    Unconfirmed = 1,
+    Refuted = 2,
 }

@@ -32,7 +32,7 @@ internal sealed class OwnExceptions
         lock (unreported)
         {
             unreported.ExceptWith(batch.Notes.Where(note => note.Kind == NoteKind.Threw).Select(note => note.Value));
-            if (batch.Revision <= appliedRevision)
+            if (batch.IsReplayed && batch.Revision <= appliedRevision)
                 return;
             appliedRevision = batch.Revision;
             appliedPosition = batch.Position;

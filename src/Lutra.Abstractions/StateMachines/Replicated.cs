@@ -44,7 +44,8 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
             var (following, writing) = (Task.Run(() => follower.RunAsync(ending.Token)), Task.Run(() => writer.RunAsync(ending.Token)));
             var timing = Task.Run(() => Task.WhenAll(
                 RepeatAsync(scheduler.RequestWhenDueAsync), RepeatAsync(scheduler.FollowInvitationAsync),
-                RepeatAsync(reports.ReportOwnAsync), RepeatAsync(reports.AwaitOthersAsync)));
+                RepeatAsync(reports.ReportOwnAsync), RepeatAsync(reports.AwaitOthersAsync),
+                scheduler.InviteBeforeServingAsync(ending.Token)));
             stopping = new(() => StopAsync(following, Task.WhenAll(writing, timing)));
         }
     }

@@ -14,7 +14,7 @@ internal sealed class SnapshotPolicy(StateMachineOptions options, CopyStatus sta
     {
         { IsRefuted: true } => 2,
         not null => 1,
-        null => now.Standing is { OwnCommands: 0, IsKnownToDiffer: true } ? 1 : 0,
+        null => now.Standing is { Weight: 0, IsKnownToDiffer: true } or { IsContested: true } ? 1 : 0,
     };
 
     /// <summary>Whether the copy's next batch of commands should ask for a snapshot.</summary>
@@ -35,11 +35,23 @@ internal sealed class SnapshotPolicy(StateMachineOptions options, CopyStatus sta
     /// <summary>The time within which a running process reacts to the log, even if it is serializing the state.</summary>
     public TimeSpan ResponseTime(SnapshotHead head) => options.ResponseTime + TimeSpan.FromSeconds(head.StateBytes / SavedBytesPerSecond);
 
+    /// <summary>The weight that a writer must exceed to store a snapshot before this copy; null if none goes before it.</summary>
+    public long? YieldsAbove(CopyStatus.Progress now, bool isStopping) => now.Standing switch
+    {
+        _ when status.DoubtOf(now) is not null => 0,
+        { HasIgnoredData: true } when isStopping => now.Standing.Weight / Standing.FarMore,
+        { IsMainWriter: false } => now.Standing.Weight,
+        _ => null,
+    };
+
     /// <summary>Why the copy must not store a snapshot when it stops; null if it may.</summary>
     public string? ObjectionToFinal(CopyStatus.Progress now) => status.DoubtOf(now)?.Describe().Message ?? now.Standing switch
     {
-        { OwnCommands: 0, IsKnownToDiffer: true } => "This copy has submitted none of them, and is known to differ from those that have.",
-        { OwnCommands: 0, HasOlderWriter: true } => "This copy has submitted none of them, and a process with Lutra 0.7.0 or earlier has.",
+        { Weight: 0, IsKnownToDiffer: true } => "This copy has submitted none of them, and is known to differ from those that have.",
+        { Weight: 0, HasReplayed: true } => "This copy has submitted none of them, and has itself replayed them.",
+        { IsContested: true } => "A process that has submitted far more of them is in doubt, and this copy may be the wrong one.",
+        { Weight: 0, HasOlderWriter: true } or { IsMainWriter: false, HasThrownForOlderWriter: true } =>
+            "A process with Lutra 0.7.0 or earlier has submitted some, and may still be running.",
         _ => null,
     };
 

@@ -27,10 +27,15 @@ internal sealed class SnapshotScheduler(
         await status.SettleAsync(status.Current.CommandPosition, ending).ConfigureAwait(false);
 
         var postponements = 0;
-        while (!await status.WaitAsync(HasPostponedEnough, options.PostponedTime, ending).ConfigureAwait(false))
-            postponements++;
-        if (!await TryLeaveToOthersAsync(seen, yieldsToAll: postponements > 0, patience, ending).ConfigureAwait(false))
-            await RequestAsync(seen, ignoresDoubt: postponements > 0, ending).ConfigureAwait(false);
+        do
+        {
+            while (!await status.WaitAsync(HasPostponedEnough, options.PostponedTime, ending).ConfigureAwait(false))
+                postponements++;
+            if (await TryLeaveToOthersAsync(seen, isStopping: false, ending).ConfigureAwait(false))
+                return;
+        }
+        while (!HasPostponedEnough(status.Current));
+        await RequestAsync(seen, ignoresDoubt: postponements > 0, ending).ConfigureAwait(false);
 
         bool IsWanted(CopyStatus.Progress now) =>
             now is { Cursor: not null, HasUnsavedCommands: true } && (isTimed || policy.IsNeglected(now));
@@ -40,35 +45,52 @@ internal sealed class SnapshotScheduler(
         bool HasPostponedEnough(CopyStatus.Progress now) => now.HasSnapshotSince(seen) || postponements >= policy.Postponements(now);
     }
 
-    /// <summary>Waits for an invitation, and asks for that snapshot unless this copy is in doubt.</summary>
+    /// <summary>Waits for an invitation, and asks for that snapshot. A copy that is in doubt says so instead.</summary>
     public async Task FollowInvitationAsync(CancellationToken ending)
     {
         var seen = await status.WaitAsync(IsInvited, ending).ConfigureAwait(false);
         followedInvitation = seen.Standing.InvitedAt;
         if (!seen.Standing.IsMainWriter)
             await status.WaitAsync(now => now.HasSnapshotSince(seen), options.ResponseTime / 4, ending).ConfigureAwait(false);
-        if (status.Current is var now && !now.HasSnapshotSince(seen) && status.DoubtOf(now) is null)
+        if (status.Current.HasSnapshotSince(seen))
+            return;
+        if (status.DoubtOf(status.Current) is null)
             await RequestAsync(seen, ignoresDoubt: false, ending).ConfigureAwait(false);
+        else
+            await writer.WriteNotesAsync(ending).ConfigureAwait(false);
     }
 
-    /// <summary>Invites the processes that have submitted more commands than this one, if there are any.</summary>
-    /// <param name="yieldsToAll">Whether to invite the other writers too.</param>
+    /// <summary>
+    /// Invites the writers as soon as this code accepts a command that they have refused, as a hotfix does. Its first own command of that
+    /// kind puts them in doubt, and their earlier results must be in a snapshot by then.
+    /// </summary>
+    public async Task InviteBeforeServingAsync(CancellationToken ending)
+    {
+        var seen = await status.WaitAsync(now => now.Standing is { HasMissedException: true } or { Weight: > 0 }, ending)
+            .ConfigureAwait(false);
+        if (seen.Standing.Weight == 0)
+            await InviteAsync(0, ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Invites the writers that go before this copy, if there can be any.</summary>
     /// <returns>Whether a snapshot was requested or stored since <paramref name="seen"/>.</returns>
-    public async Task<bool> TryLeaveToOthersAsync(
-        CopyStatus.Progress seen, bool yieldsToAll, TimeSpan patience, CancellationToken cancellationToken)
+    public async Task<bool> TryLeaveToOthersAsync(CopyStatus.Progress seen, bool isStopping, CancellationToken cancellationToken)
     {
         var current = status.Current;
         if (current.HasSnapshotSince(seen))
             return true;
-        if (current.Standing.IsMainWriter && !yieldsToAll)
+        if (policy.YieldsAbove(current, isStopping) is not { } weight)
             return false;
-        var invitation = new LogNote(NoteKind.Invitation, yieldsToAll ? 0 : current.Standing.OwnCommands);
-        await writer.WriteAsync(new(new(Note: invitation)), cancellationToken).ConfigureAwait(false);
+        await InviteAsync(weight, cancellationToken).ConfigureAwait(false);
+        var patience = policy.ResponseTime(seen.Cursor!.Head) * (isStopping ? 1 : TimedResponseFactor);
         return await follower.WaitForOthersAsync(now => now.HasSnapshotSince(seen), patience, cancellationToken).ConfigureAwait(false);
     }
 
     public Task RequestAsync(CopyStatus.Progress seen, bool ignoresDoubt, CancellationToken cancellationToken) =>
         writer.WriteAsync(new(new(SnapshotAfter: seen.SnapshotPosition)) { IgnoresDoubt = ignoresDoubt }, cancellationToken);
+
+    private Task InviteAsync(long aboveWeight, CancellationToken cancellationToken) =>
+        writer.WriteAsync(new(new(Note: new(NoteKind.Invitation, aboveWeight))), cancellationToken);
 
     private bool IsInvited(CopyStatus.Progress now) =>
         now.Cursor is not null && now.Standing.InvitedAt > now.SnapshotPosition && now.Standing.InvitedAt != followedInvitation;

@@ -6,17 +6,38 @@ namespace Lutra.StateMachines;
 /// </summary>
 internal sealed record Standing
 {
-    /// <summary>How many of the commands this process has submitted.</summary>
-    public long OwnCommands { get; init; }
+    /// <summary>The ratio of two weights from which the lighter writer counts as having served only a few probes.</summary>
+    public const int FarMore = 10;
 
-    /// <summary>Whether no other process has submitted more.</summary>
+    /// <summary>This process's share of <see cref="WriterWeights"/>; 0 if it has submitted nothing.</summary>
+    public long Weight { get; init; }
+
+    /// <summary>Whether no other process has more weight.</summary>
     public bool IsMainWriter { get; init; }
+
+    /// <summary>Whether a writer with far more weight is in doubt. A wrong result of this copy can be the cause.</summary>
+    public bool IsContested { get; init; }
+
+    /// <summary>Whether some commands were already in the log when the copy was loaded.</summary>
+    public bool HasReplayed { get; init; }
 
     /// <summary>Whether some commands came from a release before 0.8.0, which neither writes notes nor follows invitations.</summary>
     public bool HasOlderWriter { get; init; }
 
-    /// <summary>Whether there is evidence that the state is not what the callers of other processes have seen.</summary>
-    public bool IsKnownToDiffer { get; init; }
+    /// <summary>Whether one of those commands threw here.</summary>
+    public bool HasThrownForOlderWriter { get; init; }
+
+    /// <summary>Whether a command threw for another process's caller, but not here.</summary>
+    public bool HasMissedException { get; init; }
+
+    /// <summary>Whether another process's command had data that this code lacks a property for.</summary>
+    public bool HasIgnoredData { get; init; }
+
+    /// <summary>Whether the copy differed from the last snapshot, and has since applied commands of other processes.</summary>
+    public bool HasDiverged { get; init; }
+
+    /// <summary>Whether the state may not be what other processes' callers have seen. That does not show which side is wrong.</summary>
+    public bool IsKnownToDiffer => HasMissedException || HasIgnoredData || HasDiverged;
 
     /// <summary>An exception that its command's caller did not get; otherwise the oldest for which that is still unknown.</summary>
     public SuspectException? Suspect { get; init; }

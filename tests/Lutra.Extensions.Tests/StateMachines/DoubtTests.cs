@@ -112,23 +112,27 @@ public sealed class DoubtTests(RunningStore running) : HallTest(running)
     [InlineData(true)]
     public async Task A_copy_without_callers_stores_the_snapshot_once_the_writers_are_gone(bool isTimed)
     {
+        var idle = await StartAsync<Hall>(Hasty);
         await SellAndKillAsync(3);
-        var idle = await StartAsync<Hall>(isTimed ? [Hasty, Timed] : [Hasty]);
-        await (isTimed ? Poll.UntilAsync(async () => await SnapshotsAsync() == 1) : idle.StopAsync());
+        await (isTimed ? StartAsync<Hall>(Hasty, Timed) : idle.StopAsync());
+        await Poll.UntilAsync(async () => await SnapshotsAsync() == 1);
         await AssertNothingLostAsync(await StartAsync<DearHall>());
     }
 
     [Fact]
-    public async Task A_copy_without_callers_that_accepts_a_refused_command_takes_no_final_snapshot()
+    public async Task A_copy_without_callers_that_accepts_a_refused_command_invites_the_writer_and_takes_no_final_snapshot()
     {
+        var lax = await StartAsync<LaxHall>(Hasty);
         await using (var old = await StartAsync<Hall>())
         {
             await SellAsync(old, 1);
             Assert.Null(await old.SellAsync(1));
+            await Poll.UntilAsync(async () => await SnapshotsAsync() == 1);
+            Assert.Null(await old.SellAsync(1));
             await SellAsync(old, 1);
         }
 
-        await (await StartAsync<LaxHall>(Hasty)).StopAsync();
+        await lax.StopAsync();
         await AssertNothingLostAsync(await StartAsync<Hall>());
     }
 
@@ -180,16 +184,86 @@ public sealed class DoubtTests(RunningStore running) : HallTest(running)
     }
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task Exceptions_of_an_older_release_raise_no_alarm_and_only_a_writer_replaces_its_results(int ownSales)
+    [InlineData(0, 0)]
+    [InlineData(1, 0)]
+    [InlineData(2, 1)]
+    public async Task Exceptions_of_an_older_release_raise_no_alarm_and_leave_the_snapshot_to_the_main_writer(int ownSales, int snapshots)
     {
         var host = await StartAsync<Hall>(Hasty);
         await AppendAsync(host, 1, """{"time":1,"command":{"Customer":7}} {"time":1,"command":{"Customer":7}}""");
         await SellAsync(host, ownSales);
         await host.StopAsync();
         Assert.DoesNotContain("threw", string.Concat(host.Problems.Concat(host.Warnings)));
-        Assert.Equal(ownSales, await SnapshotsAsync());
+        Assert.Equal(snapshots, await SnapshotsAsync());
+    }
+
+    [Fact]
+    public async Task A_lone_host_that_has_only_replayed_commands_takes_no_final_snapshot()
+    {
+        await SellAndKillAsync(3);
+        await (await StartAsync<DearHall>(Hasty)).StopAsync();
+        await AssertNothingLostAsync(await StartAsync<Hall>());
+    }
+
+    [Fact]
+    public async Task One_wrong_result_of_a_canary_puts_the_main_writer_in_doubt_but_does_not_replace_its_results()
+    {
+        var old = await StartAsync<Hall>();
+        var canary = await StartAsync<LaxHall>(Hasty);
+        await SellAsync(old, 30);
+        Assert.NotNull(await canary.SellAsync(1));
+        Assert.NotNull(await canary.SellAsync(2));
+        await old.TicketsAsync();
+        await SellAsync(old, 1);
+        await canary.StopAsync();
+        await AssertNothingLostAsync(old);
+    }
+
+    [Fact]
+    public async Task A_ticket_that_a_copy_in_doubt_sells_twice_does_not_put_correct_code_in_doubt()
+    {
+        var old = await StartAsync<Hall>(Hasty);
+        await SellAsync(old, 3);
+        var canary = await StartAsync<NeedsEmailHall>();
+        Assert.NotNull(await canary.SellAsync(1));
+        Assert.NotNull(await canary.SellAsync(2));
+        await old.StopAsync();
+        Assert.Empty(old.Problems);
+        await AssertNothingLostAsync(await StartAsync<DearHall>());
+    }
+
+    [Fact]
+    public async Task A_canary_does_not_become_the_main_writer_by_failing_many_requests()
+    {
+        var old = await StartAsync<Hall>();
+        var canary = await StartAsync<BrokenHall>(Patient);
+        await SellAsync(old, 1);
+        for (var attempt = 0; attempt < 5; attempt++)
+            Assert.Null(await canary.SellAsync(300));
+
+        // The first attempt has succeeded in the correct code.
+        Told[300] = new(Seat: 2, Price: 10);
+        await SellAsync(old, 1);
+        await canary.StopAsync();
+        await AssertNothingLostAsync(old);
+    }
+
+    [Fact]
+    public async Task A_kill_after_an_exception_that_callers_of_all_hosts_get_leaves_no_doubt()
+    {
+        var host = await StartAsync<Hall>(Hasty);
+        await SellAsync(host, 3);
+        Assert.Null(await host.SellAsync(1));
+        await SellAsync(host, 1);
+        await using (var other = await StartAsync<Hall>())
+        {
+            Assert.Null(await other.SellAsync(1));
+            await SellAsync(other, 1);
+        }
+
+        await AppendAsync(host, 1, """{"time":1,"command":{"Customer":1}} {"enable":-2,"time":0}""");
+        await host.StopAsync();
+        await AssertNothingLostAsync(await StartAsync<DearHall>());
     }
 
     private async Task SellAndKillAsync(int count)
