@@ -1,7 +1,7 @@
 namespace Lutra.Cli.Tests.Architecture;
 
 /// <summary>
-/// The picture at the top of docs/architecture.md. A line names siblings, indented by two spaces below their parent and followed by two
+/// The picture of layers in docs/architecture.md. A line names siblings, indented by two spaces below their parent and followed by two
 /// spaces and a description.
 /// </summary>
 internal static class LayerPicture
@@ -29,7 +29,8 @@ internal static class LayerPicture
 
     private static Dictionary<string, int> Read()
     {
-        var picture = File.ReadLines(Page).SkipWhile(line => line != "```text").Skip(1).TakeWhile(line => line != "```");
+        var picture = File.ReadLines(Page).SkipWhile(line => line != "## Layers")
+            .SkipWhile(line => line != "```text").Skip(1).TakeWhile(line => line != "```");
         Dictionary<string, int> found = [];
         List<string> parents = [];
         foreach (var (number, line) in picture.Index())
