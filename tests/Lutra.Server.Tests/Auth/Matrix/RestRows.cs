@@ -20,14 +20,16 @@ internal static class RestRows
         .. For(Peers, "GET /raft/stream"),
         .. For(
             User, "GET /status", "GET /leader", "GET /members", "GET /revision", "POST /leases", "GET /doctor", "GET /doctor/cluster",
-            "GET /doctor/node", "GET /console/cluster", "GET /clients"),
+            "GET /doctor/node", "GET /console/cluster", "GET /clients", "POST /console/difference?before_bytes=1 ab",
+            "POST /console/yaml a", "POST /console/settings {'a':'b'}"),
         .. For("self root", "GET /users/{user}"),
         .. For(
             Read, "GET /key?key={key}", "GET /key/{key}", "GET /keys?prefix={key}", "GET /kv/get?key={key}", "GET /kv/get/{key}",
             "GET /config/{prefix}", "GET /watch?key={key}", "GET /history?key={key}", "GET /diff?key={key}&from_revision=1",
             "GET /locks/{name}", "PUT /locks/{name}?lease=1", "DELETE /locks/{name}?lease=1", "GET /leases", "GET /leases/{lease}?keys",
             "GET /roles/{role}", "GET /console/tree?prefix={key}", "GET /console/search?prefix={key}&contains=a",
-            "GET /console/locks?prefix={key}", "GET /usage?prefix={key}"),
+            "GET /console/locks?prefix={key}", "GET /usage?prefix={key}", "GET /console/leased?prefix={key}",
+            "POST /console/entries ['bS9r']", "GET /console/compare?from={key}&to={key}", "GET /console/copy?from=m/elected/1&to={key}"),
         .. For(
             Write, "PUT /key?key={key} {'value':''}", "PUT /key/{key} {'value':''}", "DELETE /key?key={key}", "DELETE /key/{key}",
             "DELETE /keys?prefix={key}", "POST /kv/put {'key':'{key}','value':''}", "PUT /kv/put {'key':'{key}','value':''}",
@@ -36,7 +38,8 @@ internal static class RestRows
             "DELETE /leases/{lease}", "POST /leases/{lease}/keepalive"),
         .. For(
             Both, "PUT /config/{prefix} {'a':'b'}", "POST /locks/{name}", "POST /undo?revision=2&dry_run",
-            "POST /revert?prefix={key}&to_revision=1"),
+            "POST /revert?prefix={key}&to_revision=1", "POST /console/copy?from=m/elected/1&to={key}&revision=0",
+            "POST /console/import [{'key':'bS9r','revision':0,'value':''}]"),
         .. For(
             Root, "GET /kv/all", "POST /compact", "GET /snapshot", "POST /backup/acknowledge", "GET /follow", "POST /follow/compare",
             "POST /follow/takeover", "POST /follow/abort", "POST /follow/force", "POST /members", "POST /join", "POST /leave",
