@@ -7,6 +7,7 @@ using System.Text.Unicode;
 using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Cli.Settings;
 using Lutra.Secrets;
 
 namespace Lutra.Cli.Editing;
@@ -92,6 +93,9 @@ internal sealed class EditCommand : ClientCommand
     {
         if (SecretValue.IsMarked(before.Text()) && !SecretValue.IsMarked(Encoding.UTF8.GetString(after)))
             return "the value was encrypted, and your text is not.";
+        var wasYaml = Path.GetExtension(before.KeyText()) is ".yaml" or ".yml" && YamlSyntax.FindFault(before.Text()) is null;
+        if (wasYaml && YamlSyntax.FindFault(Encoding.UTF8.GetString(after)) is { } yamlFault)
+            return $"your text is not valid YAML. {ResultWriter.Text(yamlFault)}";
         var wasJson = before.Text().TrimStart() is ['{' or '[', ..] && JsonFaultOf(before.Value) is null;
         return wasJson && JsonFaultOf(after) is { } fault ? $"the value was valid JSON, and your text is not. {fault}" : null;
     }

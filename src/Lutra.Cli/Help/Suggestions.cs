@@ -66,13 +66,15 @@ internal static class Suggestions
             ("put", ["NX" or "nx", ..]) => new("Use: lutra put KEY VALUE --if-absent", IsSure: true),
             ("put", [_, ..]) => new("Quote a value that contains spaces."),
             ("get" or "del", [_, ..]) => new("For a range, use --from and --to; for several keys, lutra txn."),
+            ("undo", _) => new("It takes one revision, which lutra history shows."),
             ("keys" or "history" or "diff", [_]) => new("For a range, use --from and --to."),
             _ => null,
         };
 
     private static string? CommandFor(string guess) => guess switch
     {
-        "list" or "dir" or "tree" or "find" or "scan" or "search" or "grep" => "keys [PREFIX]",
+        "list" or "dir" or "tree" or "find" or "scan" => "keys [PREFIX]",
+        "search" or "grep" => "keys [PREFIX] --values | grep TEXT",
         "count" or "dbsize" => "keys --count",
         "mget" or "hgetall" or "getall" => "get --prefix PREFIX",
         "mset" or "multi" => "txn --then 'put a 1' --then 'put b 2'",
@@ -125,6 +127,7 @@ internal static class Suggestions
         ("cp" or "mv", "f" or "force" or "replace") => $"{command} SOURCE TARGET --overwrite",
         ("diff" or "history", "u" or "unified" or "diff" or "full") => $"{command} --patch",
         ("serve" or "member add" or "snapshot restore" or "backup restore", "name") => $"{command} --id NAME",
+        ("diff", "at") => "diff --from TIME, or: lutra diff FOLDER/ OTHER/ --to TIME",
         ("lease grant", "ttl") => "lease grant 30s",
         ("undo", "to" or "since" or "at") => "revert --prefix PREFIX --to TIME",
         ("del", "if-revision" or "cas") => "txn --if 'revision KEY = N' --then 'del KEY'",

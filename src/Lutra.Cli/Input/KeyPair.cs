@@ -15,9 +15,9 @@ internal readonly record struct KeyPair(string From, string To, bool IsPrefix)
     public KeyRange RangeOf(string name) =>
         IsPrefix ? KeyRange.Prefix(TextFormat.ToBytes(name)) : KeyRange.Single(TextFormat.ToBytes(name));
 
-    public string DescribeMissing(string name) => IsPrefix
-        ? $"No key begins with {ShellWord.Quote(name)}."
-        : $"There is no key {ShellWord.Quote(name)}. For a folder, write {ShellWord.Quote(name.TrimEnd('*', '/') + '/')}.";
+    public string DescribeMissing(string name) => IsPrefix ? $"No key begins with {ShellWord.Quote(name)}."
+        : File.Exists(name) ? $"There is no key {ShellWord.Quote(name)}. For files, use lutra put KEY - < FILE or lutra get KEY > FILE."
+        : $"There is no key {ShellWord.Quote(name)}. If it is a folder, write {ShellWord.Quote(name.TrimEnd('*', '/') + '/')}.";
 
     private static bool IsFolder(string name) => name[^1] is '/' or ':';
 }

@@ -30,6 +30,9 @@ internal sealed class MomentOption : Option<string?>
             return default;
         var spelling = parsed.GetResult(this)?.IdentifierToken?.Value ?? Name;
         var isNumber = long.TryParse(text, CultureInfo.InvariantCulture, out var number);
+        var withNextWord = string.Join(' ', parsed.Tokens.Select(token => token.Value).SkipWhile(word => word != text).Take(2));
+        if (withNextWord != text && PointInTime.Absolute().IsMatch(withNextWord))
+            ErrorOutput.Note($"{spelling} takes one word. If both belong to the time, write {ShellWord.Quote(withNextWord)}.");
 
         // Scripts pass 0 to these aliases for "none".
         if (spelling.EndsWith("-revision", StringComparison.Ordinal))

@@ -12,8 +12,8 @@ internal static partial class PointInTime
 
     private const double AgoSecondsMax = 36_500d * 86_400;
     private const string Day = "(?:(?<year>[0-9]{4})-(?<month>[0-9]{2})-(?<day>[0-9]{2})|today|(?<yesterday>yesterday))";
-    private const string Clock =
-        @"(?<hour>[0-9]{1,2}):(?<minute>[0-9]{2})(?::(?<second>[0-9]{2})(?:[.,](?<fraction>[0-9]+))?)?(?:\s?(?<half>[ap])m)?";
+    private const string Minutes = ":(?<minute>[0-9]{2})(?::(?<second>[0-9]{2})(?:[.,](?<fraction>[0-9]+))?)?";
+    private const string Clock = $@"(?<hour>[0-9][0-9]?)(?:{Minutes}|(?:{Minutes})?\s?(?<half>[ap])m)";
 
     // A date alone takes no offset, because 2026-03-14-14:02 is more likely meant as a clock time.
     private const string Zone = "(?<zone> ?(?:Z|UTC|(?<sign>[+-])(?<hours>[0-9]{2}):?(?<minutes>[0-5][0-9])))";
@@ -110,5 +110,5 @@ internal static partial class PointInTime
     private static partial Regex Relative();
 
     [GeneratedRegex($@"^(?:{Day}|(?:{Day}[T ])?{Clock}{Zone}?)\z", RegexOptions.IgnoreCase)]
-    private static partial Regex Absolute();
+    public static partial Regex Absolute();
 }

@@ -27,11 +27,11 @@ internal sealed class DiffView(DiffLimits limits, int keysInDetail, string? opti
 
     /// <summary>Null unless people read the output, because scripts rely on a line for each key.</summary>
     public static DiffView? OnTerminal(int lines, string? option, int keysInDetail = ListedKeys) =>
-        Console.IsOutputRedirected ? null : new DiffView(new DiffLimits(lines), keysInDetail, option);
+        Console.IsOutputRedirected ? null : new DiffView(new DiffLimits(lines, MasksContext: true), keysInDetail, option);
 
     /// <inheritdoc cref="OnTerminal"/>
     public static DiffView? ForPreview(TextWriter text, bool isDryRun) => Console.IsOutputRedirected || text != Console.Out ? null
-        : isDryRun ? new DiffView(new DiffLimits(Lines: 10_000, LineLength: 10_000), int.MaxValue, null)
+        : isDryRun ? new DiffView(new DiffLimits(Lines: 10_000, LineLength: 10_000, MasksContext: true), int.MaxValue, null)
         : OnTerminal(lines: 20, "--dry-run");
 
     /// <returns>False, with nothing written, if the values themselves on one line say as much.</returns>

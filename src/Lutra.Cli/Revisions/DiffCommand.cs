@@ -98,7 +98,7 @@ internal sealed class DiffCommand : ClientCommand
         ILutraClient client, ParseResult parsed, ResultWriter writer, KeyPair names, CancellationToken cancellationToken)
     {
         if (from.IsGiven(parsed) || backup.IsGiven(parsed))
-            throw new UsageException("Two keys or folders cannot be combined with --from or --from-backup.");
+            throw new UsageException("Two keys or folders cannot be combined with --from or --from-backup. For the past, use --to.");
         var options = local.Of(parsed);
         var at = await to.Of(parsed).ResolveAsync(client.History, options, cancellationToken);
         var left = names.RangeOf(names.From);
@@ -130,7 +130,7 @@ internal sealed class DiffCommand : ClientCommand
 
         LutraException Missing(string name) => new(
             LutraError.KeyNotFound,
-            Moment.Lookalike().IsMatch(name) || name != names.From
+            Moment.Lookalike().IsMatch(name)
                 ? $"There is no key {ShellWord.Quote(name)}. For times or revisions, use --from and --to."
                 : names.DescribeMissing(name));
     }

@@ -1,3 +1,4 @@
+using Lutra.Cli.Settings;
 using Lutra.Node;
 using Lutra.Server;
 using Lutra.Server.Auth;

@@ -6,7 +6,7 @@ namespace Lutra.Server.Changes;
 /// <summary>The writes that copy or move keys, for review before they are applied as one revision.</summary>
 internal sealed class CopyPlan
 {
-    private const string SizeAdvice = "Nothing was written. Take one subfolder at a time.";
+    private const string SizeAdvice = "Nothing was written. Take one subfolder at a time, or export the keys and import them renamed.";
 
     private readonly ILutraClient store;
     private readonly CopyRequest request;

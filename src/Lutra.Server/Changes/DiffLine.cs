@@ -20,7 +20,8 @@ internal enum DiffPartKind
 
 /// <param name="Lines">The most changed lines to show.</param>
 /// <param name="LineLength">The number of characters after which a line is cut, even if more changes follow.</param>
-internal sealed record DiffLimits(int Lines = 200, int LineLength = 600)
+/// <param name="MasksContext">Hides what looks like a password in unchanged text. A change itself is never hidden.</param>
+internal sealed record DiffLimits(int Lines = 200, int LineLength = 600, bool MasksContext = false)
 {
     public static readonly DiffLimits None = new(int.MaxValue, int.MaxValue);
 }

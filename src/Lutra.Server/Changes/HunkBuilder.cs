@@ -9,6 +9,7 @@ internal sealed partial class HunkBuilder(string[] before, string[] after, Bound
     private const int ContextLines = 3;
     private const int ContextLength = 30;
     private const int WholeLineLength = 120;
+    private const string SecretName = "passw(or)?d|passphrase|pwd|secret|token|(api|access|account|private|secret|signing)[-_.]?key";
 
     private static readonly DiffPart Gap = new(DiffPartKind.Gap, "…");
 
@@ -84,6 +85,7 @@ internal sealed partial class HunkBuilder(string[] before, string[] after, Bound
     private List<DiffPart> PartsOf(string line, IEnumerable<(int Start, int End)> changes)
     {
         var parts = new List<DiffPart>();
+        var context = limits.MasksContext ? Secret().Replace(line, found => found.Groups["lead"].Value.PadRight(found.Length, '*')) : line;
         var position = 0;
         var room = limits.LineLength;
         foreach (var (start, end) in changes)
@@ -114,8 +116,9 @@ internal sealed partial class HunkBuilder(string[] before, string[] after, Bound
 
         void Add(DiffPartKind kind, int end)
         {
+            var text = kind == DiffPartKind.Same ? context : line;
             if (end > position || kind == DiffPartKind.Changed)
-                parts.Add(new DiffPart(kind, Visible(line[CharacterAt(position)..CharacterAt(end)])));
+                parts.Add(new DiffPart(kind, Visible(text[CharacterAt(position)..CharacterAt(end)])));
             room -= end - position;
             position = end;
         }
@@ -128,4 +131,15 @@ internal sealed partial class HunkBuilder(string[] before, string[] after, Bound
 
     [GeneratedRegex(@"[\p{Cf}\p{Z}-[ ]]")]
     private static partial Regex Invisible();
+
+    /// <summary>After the lead comes the quoted or bare value of a field, the password of a URL, or a line of a PEM file.</summary>
+    [GeneratedRegex(
+        $$"""
+          (?<lead>({{SecretName}})["']?\s*[:=]\s*") (\\.|[^"\\])*
+        | (?<lead>({{SecretName}})["']?\s*[:=]\s*) [^\s"{\[][^";]*
+        | (?<lead>://[^/\s:@"]*:) [^/\s@"]+(?=@)
+        | (?<lead>^\s*) [a-z0-9+/]{64,70}$
+        """,
+        RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture)]
+    private static partial Regex Secret();
 }

@@ -16,6 +16,9 @@ public sealed class FirstGuessTests
     [InlineData("diff a", "lutra diff name --from 42", true)]
     [InlineData("diff a/ b/ --from 1", "cannot be combined", true)]
     [InlineData("history -p -o json", "cannot be combined", true)]
+    [InlineData("diff a/ b/ --at 3", "OTHER/ --to TIME", false)]
+    [InlineData("grep blue", "--values | grep", false)]
+    [InlineData("undo", "lutra history", true)]
     [InlineData("undo HEAD", "lutra undo 42", true)]
     public async Task A_refused_line_has_examples_unless_the_suggestion_is_sure(string line, string said, bool hasExamples)
     {

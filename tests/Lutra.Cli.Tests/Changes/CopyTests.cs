@@ -47,6 +47,8 @@ public sealed class CopyTests : IAsyncLifetime
     [InlineData("diff a/ b/", 0, "deleted\ta/x\tone\t\nchanged\tb/y\ttwo\told\ncreated\tb/z\t\town\n")]
     [InlineData("diff --prefix a b --to 3", 0, "deleted\ta/y")]
     [InlineData("diff a/y b/y -p", 0, "differ  a/y  b/y\n    1 - two\n    1 + old\n")]
+    [InlineData("diff a/y b", 3, "write 'b/'")]
+    [InlineData("diff --from yesterday 14:00", 0, "write 'yesterday 14:00'")]
     [InlineData("diff 2 3", 3, "use --from and --to")]
     public async Task Previews_and_refusals_write_nothing(string line, int exit, string said)
     {
@@ -70,6 +72,13 @@ public sealed class CopyTests : IAsyncLifetime
         var plan = await CopyPlan.CreateAsync(Node, request, preview.Revision, default);
         Assert.Equal(succeeds, await plan.TryApplyAsync(overwrites: true, default) is not null);
         Assert.Equal(succeeds ? 7 : 6, Node.Revision.Value);
+    }
+
+    [Fact]
+    public async Task A_file_is_not_taken_for_a_folder()
+    {
+        var run = await CommandRun.OfAsync(["cp", Environment.ProcessPath!, "a/", "-s", served.Address, "--timeout", "60"]);
+        Assert.Contains("lutra put KEY - < FILE", run.Errors, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -103,7 +112,7 @@ public sealed class CopyTests : IAsyncLifetime
 
         await Node.PutAsync("a/x", new string('x', 1 << 20));
         await Node.PutAsync("a/y", new string('y', 1 << 20));
-        Assert.Contains("one subfolder at a time", await RunAsync(2, "mv a/ c/ --yes"), StringComparison.Ordinal);
+        Assert.Contains("one subfolder at a time, or export", await RunAsync(2, "mv a/ c/ --yes"), StringComparison.Ordinal);
         Assert.Equal(12, Node.Revision.Value);
     }
 

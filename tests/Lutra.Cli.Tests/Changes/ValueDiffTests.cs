@@ -20,6 +20,20 @@ public sealed class ValueDiffTests
     [InlineData("hunter2", "lutra:jwe:abc", "Encrypted values are not compared: plain text -> encrypted.")]
     public void Shows_what_changed(string before, string after, string expected) => Assert.Equal(expected, Show(Diff(before, after)));
 
+    [Theory]
+    [InlineData("DB_PASSWORD: a b\npool: 1", "1 DB_PASSWORD: ***|2-pool: [1]")]
+    [InlineData("""{"apiKey":"a\"b","pool":1}""", """{"apiKey":"****","pool":[2]}""")]
+    [InlineData("Pwd=abc;Pool=1", "Pwd=***;Pool=[2]")]
+    [InlineData("amqp://shop:abc@mq/1", "amqp://shop:***@mq/[2]")]
+    [InlineData("token: 1", "token: [2]")]
+    [InlineData("  MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQAAAAAAAAAAAAAA\n1", "1   ****")]
+    public void Passwords_beside_a_change_can_be_masked(string before, string expected)
+    {
+        var after = before.Replace('1', '2');
+        Assert.Contains(expected, Show(Diff(before, after, new DiffLimits(MasksContext: true))), StringComparison.Ordinal);
+        Assert.DoesNotContain('*', Show(Diff(before, after, DiffLimits.None)));
+    }
+
     [Fact]
     public void Distant_changes_of_a_long_text_have_their_own_context()
     {

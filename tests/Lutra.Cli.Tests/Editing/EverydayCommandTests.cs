@@ -127,12 +127,15 @@ public sealed class EverydayCommandTests : IAsyncLifetime
     [InlineData("[1]", "[2]", false)]
     [InlineData("1", "auto", false)]
     [InlineData("lutra:jwe:a", "hunter2", true)]
-    public async Task An_edit_warns_of_broken_json_and_of_an_exposed_secret(string before, string after, bool warns)
+    [InlineData("port: 1", "port: [1", true, "a.yaml")]
+    [InlineData("port: 1", "port: 2", false, "a.yaml")]
+    [InlineData("port: [1", "port: [2", false, "a.yaml")]
+    public async Task An_edit_warns_of_broken_syntax_and_of_an_exposed_secret(string before, string after, bool warns, string key = "a")
     {
         Assert.SkipWhen(OperatingSystem.IsWindows() || !Console.IsOutputRedirected, "It needs a shell, and would ask in a terminal.");
-        await Node.PutAsync("a", before);
+        await Node.PutAsync(key, before);
         Environment.SetEnvironmentVariable("VISUAL", $"echo '{after}' >");
-        Assert.Equal(warns, (await RunAsync(0, "edit a")).Contains("your text is not", StringComparison.Ordinal));
+        Assert.Equal(warns, (await RunAsync(0, $"edit {key}")).Contains("your text is not", StringComparison.Ordinal));
     }
 
     [Fact]

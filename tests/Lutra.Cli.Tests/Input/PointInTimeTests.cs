@@ -18,6 +18,7 @@ public sealed class PointInTimeTests
     [InlineData("250ms ago", "2026-12-01T11:59:59.750Z")]
     [InlineData("1 week ago", "2026-11-24T12:00:00.000Z")]
     [InlineData("now", "2026-12-01T12:00:00.000Z")]
+    [InlineData("yesterday 5pm", "2026-11-30T17:00:00.000+01:00")]
     [InlineData("today", "2026-12-01T00:00:00.000+01:00")]
     [InlineData("Yesterday 9:30", "2026-11-30T09:30:00.000+01:00")]
     [InlineData("2026-07-14", "2026-07-14T00:00:00.000+02:00")]

@@ -1,9 +1,8 @@
-using Lutra.Cli.Settings;
 using YamlDotNet.Core;
 
-namespace Lutra.Cli.Serve;
+namespace Lutra.Cli.Settings;
 
-/// <summary>Checks YAML for the console's editor.</summary>
+/// <summary>Checks YAML that a person has edited.</summary>
 internal static class YamlSyntax
 {
     private const int DepthMax = 128;
