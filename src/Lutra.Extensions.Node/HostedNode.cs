@@ -76,9 +76,16 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
             await Node.Lifecycle.Stopped.ConfigureAwait(false);
     }
 
-    public ValueTask DisposeAsync() => new(stopping.Value);
+    public ValueTask DisposeAsync() => new(StopAndFlushAsync());
 
-    public void Dispose() => stopping.Value.GetAwaiter().GetResult();
+    public void Dispose() => StopAndFlushAsync().GetAwaiter().GetResult();
+
+    // Other services may have logged since the node stopped.
+    private async Task StopAndFlushAsync()
+    {
+        await stopping.Value.ConfigureAwait(false);
+        await overtime.WaitAsync(Node.Lifecycle.LogQueue.FlushAsync(), ShutdownOvertime.End).ConfigureAwait(false);
+    }
 
     private async Task StartNodeAsync(LutraNodeSettings settings, ILoggerFactory logging)
     {

@@ -33,6 +33,7 @@ public static class LutraNodeServiceCollectionExtensions
             services.AddSingleton(Create);
             services.AddSingleton(provider => provider.GetRequiredService<HostedNode>().Node);
             services.AddSingleton<ILutraClient>(provider => provider.GetRequiredService<LutraNode>());
+            services.AddSingleton<NodeLog>();
             services.AddHostedService(provider => provider.GetRequiredService<HostedNode>());
         }
 
@@ -43,9 +44,11 @@ public static class LutraNodeServiceCollectionExtensions
     {
         try
         {
-            return new HostedNode(
+            var hosted = new HostedNode(
                 provider.GetRequiredService<IOptions<LutraNodeSettings>>().Value, provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance,
                 provider.GetService<IHostApplicationLifetime>(), provider.GetTime());
+            provider.GetRequiredService<NodeLog>().Enqueue = (write, length) => hosted.Node.Lifecycle.LogQueue.Add(write, length);
+            return hosted;
         }
         catch (Exception invalid)
         {

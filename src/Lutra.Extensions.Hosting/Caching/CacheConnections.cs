@@ -9,7 +9,8 @@ namespace Lutra.Extensions.Hosting;
 internal sealed class CacheConnections(IServiceProvider services) : IDisposable
 {
     private readonly ConcurrentDictionary<ILutraClient, CacheConnection> connections = new();
-    private readonly ILogger logger = services.GetService<ILoggerFactory>()?.CreateLogger("Lutra.Cache") ?? NullLogger.Instance;
+    private readonly ILogger logger =
+        services.Isolate(services.GetService<ILoggerFactory>()?.CreateLogger("Lutra.Cache") ?? NullLogger.Instance);
 
     /// <inheritdoc cref="StoreLookup.GetStore"/>
     public CacheConnection To(string? store) => connections.GetOrAdd(services.GetStore(store), client => new(client, logger));

@@ -30,6 +30,6 @@ public static class LeaderServiceServiceCollectionExtensions
         services.TryAddSingleton(provider => new LeaderServiceFailures(provider.GetTime()));
         return services.AddSingleton<IHostedService>(provider => new LeaderServiceHost(
             provider, name, options, static scope => scope.GetRequiredService<TService>(),
-            provider.GetRequiredService<ILogger<TService>>()));
+            provider.Isolate(provider.GetRequiredService<ILogger<TService>>())));
     }
 }

@@ -75,7 +75,7 @@ public static class ScheduledJobServiceCollectionExtensions
         services.TryAddSingleton(provider => new LeaderServiceFailures(provider.GetTime()));
         return services.AddSingleton<IHostedService>(provider =>
         {
-            var logger = provider.GetRequiredService<ILogger<TJob>>();
+            var logger = provider.Isolate(provider.GetRequiredService<ILogger<TJob>>());
             var scheduler = new JobScheduler(provider, typeof(TJob), name, schedule, options, logger);
             var election = new LeaderServiceOptions { Store = options.Store, TimeToLive = options.TimeToLive };
             return new LeaderServiceHost(provider, name, election, _ => scheduler, logger);

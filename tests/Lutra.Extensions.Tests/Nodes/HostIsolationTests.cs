@@ -1,4 +1,5 @@
 using Lutra.Extensions.Tests.Support;
+using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -32,6 +33,36 @@ public sealed class HostIsolationTests
         using var http = new HttpClient { BaseAddress = new Uri($"http://{addresses[2]}") };
         Assert.Contains("otter", await http.GetStringAsync("key/name"), StringComparison.Ordinal);
         Assert.Matches($"\nlutra_log_dropped_total {(throws ? "[1-9]" : "0")}", await http.GetStringAsync("metrics"));
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    public async Task Leader_services_jobs_and_caches_work_while_the_log_sink_hangs_or_throws(bool hasNode, bool throws)
+    {
+        await using var outside = await LutraNode.StartInMemoryAsync();
+        using var sink = new BrokenSink(throws);
+        var work = new Work();
+        var builder = Hosts.Create(("Lutra:InMemory", "true"));
+        builder.Logging.AddProvider(sink).AddFilter("Microsoft", LogLevel.None);
+        if (hasNode)
+            builder.AddLutraNode();
+        else
+            builder.Services.AddSingleton<ILutraClient>(outside);
+        builder.Services.AddSingleton(work).AddLeaderService<Work>("leader").AddScheduledJob<Work>("job", TimeSpan.FromDays(1));
+        builder.Services.AddLutraHybridCache();
+        using var host = builder.Build();
+        await host.StartAsync();
+
+        await Task.WhenAll(work.Led.Task, work.Ran.Task).WaitAsync(Patience);
+
+        // The cache logs that this key is too long.
+        var cache = host.Services.GetRequiredService<HybridCache>();
+        var reading = Task.Run(async () => await cache.GetOrCreateAsync(new string('k', 5000), _ => ValueTask.FromResult("otter")));
+        Assert.Equal("otter", await reading.WaitAsync(Patience));
+        Assert.False(host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested);
+        await host.StopAsync().WaitAsync(Patience);
     }
 
     [Fact]
@@ -71,6 +102,17 @@ public sealed class HostIsolationTests
     }
 
     private static LutraNode NodeOf(IHost host) => host.Services.GetRequiredService<LutraNode>();
+
+    private sealed class Work : ILeaderService, IScheduledJob
+    {
+        public TaskCompletionSource Led { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Ran { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task RunAsync(Leadership leadership, CancellationToken cancellationToken) => Task.FromResult(Led.TrySetResult());
+
+        public Task RunAsync(ScheduledRun run, CancellationToken cancellationToken) => Task.FromResult(Ran.TrySetResult());
+    }
 
     private sealed class BrokenSink(bool throws) : ILoggerProvider, ILogger
     {
