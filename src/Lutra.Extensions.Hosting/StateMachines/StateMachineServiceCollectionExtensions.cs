@@ -61,8 +61,9 @@ public static class StateMachineServiceCollectionExtensions
     {
         var options = new StateMachineOptions { Time = provider.GetTime() };
         configure?.Invoke(options);
-        if (provider.GetService<ILogger<TState>>() is { } logger)
+        if (provider.GetService<ILogger<TState>>() is { } sink)
         {
+            var logger = provider.Isolate(sink);
             options.OnProblem = (problem => logger.StateMachineProblem(problem.InnerException, problem.Message)) + options.OnProblem;
             options.OnWarning = (warning => logger.StateMachineWarning(warning.InnerException, warning.Message)) + options.OnWarning;
         }

@@ -65,6 +65,26 @@ public sealed class HostIsolationTests
         await host.StopAsync().WaitAsync(Patience);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_state_machine_reports_a_problem_and_stops_while_the_log_sink_hangs_or_throws(bool throws)
+    {
+        using var sink = new BrokenSink(throws);
+        var reported = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var builder = Hosts.Create(("Lutra:InMemory", "true"));
+        builder.Logging.AddProvider(sink).AddFilter("Microsoft", LogLevel.None);
+        builder.AddLutraNode();
+        builder.Services.AddStateMachine<Sum, int, int>(
+            "sum/", options => options.OnProblem = problem => reported.TrySetResult(problem.Message));
+        using var host = builder.Build();
+        await NodeOf(host).PutAsync("sum/foreign", "otter");
+        await host.StartAsync();
+
+        Assert.Contains("cannot go on", await reported.Task.WaitAsync(Patience), StringComparison.Ordinal);
+        await host.StopAsync().WaitAsync(Patience);
+    }
+
     [Fact]
     public async Task A_watch_whose_signal_throws_does_not_stop_the_node()
     {
@@ -102,6 +122,13 @@ public sealed class HostIsolationTests
     }
 
     private static LutraNode NodeOf(IHost host) => host.Services.GetRequiredService<LutraNode>();
+
+    private sealed class Sum : IStateMachine<int, int>
+    {
+        public int Total { get; set; }
+
+        public int Apply(int command, CommandContext context) => Total += command;
+    }
 
     private sealed class Work : ILeaderService, IScheduledJob
     {
