@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encode, headOf, show } from '../../src/Lutra.Server/WebConsole/Files/bytes.js';
+import { shortcutOf } from '../../src/Lutra.Server/WebConsole/Files/data.js';
 import { abridge, describeChanges } from '../../src/Lutra.Server/WebConsole/Files/difference.js';
 import { setText } from '../../src/Lutra.Server/WebConsole/Files/field.js';
 import { indentJson, jsonFault, layOutLike } from '../../src/Lutra.Server/WebConsole/Files/json.js';
@@ -31,6 +32,17 @@ test('added and removed members follow the stored layout', () => {
 test('invalid JSON stays as it was typed, and its error does not quote it', () => {
   assert.equal(layOutLike('{ "a": 1 2 }', '{"a":1}'), '{ "a": 1 2 }');
   assert.doesNotMatch(jsonFault('{"password": hunter2}'), /hunter2/);
+});
+
+test('an error in JSON names its line, also where the parser does not', () => {
+  for (const wrong of ['[1,]', 'False', "'blue'", 'tru'])
+    assert.match(jsonFault(`\ufeff{\n"a": true,\n"b": ${wrong}\n}\n`), /^Line 3: Unexpected token/, wrong);
+});
+
+test('shortcuts follow the letters of a Latin keyboard, and the positions of another', () => {
+  assert.equal(shortcutOf({ ctrlKey: true, key: 'ы', code: 'KeyS' }), 's');
+  assert.equal(shortcutOf({ metaKey: true, key: 'O', code: 'KeyS' }), 'o');
+  assert.equal(shortcutOf({ ctrlKey: true, altKey: true, key: 'ś', code: 'KeyS' }), null);
 });
 
 test('the language follows from the name, then from the stored value, then from the draft', () => {

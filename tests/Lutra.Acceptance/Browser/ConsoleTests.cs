@@ -117,7 +117,9 @@ public sealed class ConsoleTests
         var deleted = await cluster.Client.DeleteAsync(new DeleteOperation(KeyRange.All));
         await cluster.Client.PutAsync("app/7", "newer");
         await using var console = await ConsolePage.OpenAsync(cluster.Urls[0], "history");
-        await Expect(console.Text("and 3 more keys")).ToBeVisibleAsync();
+        await console.ClickAsync("and 3 more keys");
+        await Expect(console.Page.Locator("dialog tbody tr")).ToHaveCountAsync(8);
+        await console.ClickAsync("Close");
         await console.Button($"Undo revision {deleted.Revision}").ClickAsync();
         await Expect(console.Text("Refuse 1 key that changed since")).ToBeVisibleAsync();
         await console.Button("Undo").ClickAsync();

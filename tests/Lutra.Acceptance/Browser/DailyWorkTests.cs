@@ -63,13 +63,36 @@ public sealed class DailyWorkTests : IAsyncLifetime
 
         await cluster.Client.PutAsync("staging/gateway", Yaml.Replace("limit40", "theirs", StringComparison.Ordinal) + "bird");
         await Expect(Page.Locator(".notice ins")).ToHaveTextAsync("theirs");
+        await console.ClickAsync("Save", "Save anyway");
+        await Expect(Page.GetByText("Not saved, because")).ToBeVisibleAsync();
         await console.ClickAsync("Overwrite theirs", "Save anyway", "Undo the save …");
+        Assert.Equal(0, await Page.GetByText("Not saved, because").CountAsync());
         await Expect(Page.Locator("dialog ins").First).ToHaveTextAsync("theirs");
         Assert.Equal(Encoding.UTF8.GetBytes($"{Yaml}bird: ["), (await cluster.Client.GetAsync("staging/gateway"))!.Value.ToArray());
         await console.ClickAsync("Cancel");
         await console.Link("Who changed it").ClickAsync();
         await Expect(Page.Locator("tbody del").First).ToHaveTextAsync("theirs");
         console.HasNoComplaints();
+    }
+
+    [Fact]
+    public async Task CodeMirror_searches_without_the_focus_and_does_not_undo_edits_of_a_replaced_text()
+    {
+        await console.Link("host").ClickAsync();
+        await Value.UntilHoldsAsync("blue");
+        Assert.SkipWhen(await Page.Locator(".cm-editor").CountAsync() == 0, "Only ./pack adds CodeMirror.");
+        await Page.Keyboard.PressAsync("Control+f");
+        await Expect(console.Field("Find")).ToBeFocusedAsync();
+
+        await Value.PressAsync("End");
+        await Value.PressAsync("Backspace");
+        await console.ClickAsync("Discard changes");
+        await Page.Locator("dialog .danger").ClickAsync();
+        await Value.UntilHoldsAsync("blue");
+        await Value.PressAsync("Backspace");
+        await Value.PressAsync("Control+z");
+        await Value.PressAsync("Control+z");
+        Assert.Equal("blue", await Value.ContentAsync());
     }
 
     [Fact]
@@ -120,6 +143,7 @@ public sealed class DailyWorkTests : IAsyncLifetime
     {
         await cluster.Client.PutAsync("prod/host", "pink");
         await OpenFolderAsync("staging/");
+        await Expect(console.Field("The folder as JSON")).ToHaveCSSAsync("white-space", "pre");
         await NameAsync("Compare …", "With", "prod");
         await Expect(console.Text("1 different, 1 only in staging/, 0 only in prod/")).ToBeVisibleAsync();
         await console.ClickAsync("Close");
@@ -146,6 +170,22 @@ public sealed class DailyWorkTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_old_name_of_a_renamed_key_is_gone_and_an_undo_of_only_the_new_name_says_so()
+    {
+        await console.Link("host").ClickAsync();
+        await NameAsync("Rename …", "To", "staging/server");
+        await console.ClickAsync("Rename");
+        await Expect(Page.Locator("h2.key")).ToHaveTextAsync("staging/server");
+        await NameAsync("Compare …", "With", "staging/host");
+        await Expect(console.Text("staging/host does not exist.")).ToBeVisibleAsync();
+        await console.ClickAsync("Cancel");
+
+        await console.Link("Who changed it").ClickAsync();
+        await Page.GetByLabel("Undo revision").ClickAsync();
+        await Expect(Page.GetByText("its old name does not come back")).ToBeVisibleAsync();
+    }
+
+    [Fact]
     public async Task A_large_export_is_imported_in_batches_that_delete_last_and_only_if_chosen()
     {
         byte[] binary = [0, 255];
@@ -154,6 +194,9 @@ public sealed class DailyWorkTests : IAsyncLifetime
             await cluster.Client.TransactAsync(new TransactionOperation([], [.. batch], []));
         await cluster.Client.PutAsync("prod/extra", "1");
         await OpenFolderAsync("staging/");
+        await NameAsync("Copy to …", "To", "prod");
+        await Expect(Page.Locator("dialog .fault")).ToContainTextAsync("export this folder");
+        await console.ClickAsync("Cancel");
         var file = await (await Page.RunAndWaitForDownloadAsync(() => console.ClickAsync("Export"))).PathAsync();
         await OpenFolderAsync("prod/");
 
@@ -177,6 +220,11 @@ public sealed class DailyWorkTests : IAsyncLifetime
         await Expect(console.Button("Search again")).ToBeVisibleAsync();
         await cluster.Client.PutAsync("prod/extra", "pink");
         await Expect(Page.Locator(".results")).ToContainTextAsync("pink");
+        await console.Link("prod/extra").ClickAsync();
+        await Value.UntilHoldsAsync("pink");
+        await NameAsync("Rename …", "To", "prod/extras");
+        await console.ClickAsync("Rename");
+        await Expect(Page.Locator(".results")).ToContainTextAsync("prod/extras");
 
         async Task ImportAsync()
         {

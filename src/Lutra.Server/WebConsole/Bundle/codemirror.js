@@ -5,7 +5,7 @@ import { json } from '@codemirror/lang-json';
 import { yaml } from '@codemirror/lang-yaml';
 import { bracketMatching, foldGutter, HighlightStyle, syntaxHighlighting } from '@codemirror/language';
 import { highlightSelectionMatches, openSearchPanel, search, searchKeymap } from '@codemirror/search';
-import { Compartment, EditorState, Transaction } from '@codemirror/state';
+import { Compartment, EditorState } from '@codemirror/state';
 import { EditorView, highlightActiveLineGutter, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
 
@@ -31,6 +31,8 @@ const theme = EditorView.theme({
   '.cm-activeLineGutter, .cm-foldPlaceholder': { background: 'var(--faint)', border: 'none' },
   '.cm-panels': { background: 'var(--faint)', color: 'inherit', borderColor: 'var(--line)', zIndex: 1 },
   '.cm-panel.cm-search [name=close]': { color: 'inherit' },
+  // This button selects all matches, but the field has only one selection.
+  '.cm-search [name=select]': { display: 'none' },
   '.cm-textfield, .cm-button': control,
   '.cm-searchMatch': { background: 'var(--warning-faint)' },
   '.cm-searchMatch-selected': { outline: '1px solid var(--warning)' },
@@ -41,18 +43,19 @@ const theme = EditorView.theme({
  * @param {FieldOptions} options
  * @returns {Field}
  */
-export function createField({ label, onInput }) {
+export function createField({ label, wraps, onInput }) {
   const element = document.createElement('div');
   element.className = 'field';
   // Within a shadow root, CodeMirror adopts its style sheets. Elsewhere it adds a style element, which the content policy forbids.
   const root = element.attachShadow({ mode: 'open' });
   const settings = new Compartment();
+  const undoable = new Compartment();
   const view = new EditorView({
     root,
     parent: root,
     extensions: [
-      lineNumbers(), foldGutter(), highlightActiveLineGutter(), highlightSpecialChars(), EditorView.lineWrapping,
-      history(), bracketMatching(), search({ top: true }), highlightSelectionMatches(),
+      lineNumbers(), foldGutter(), highlightActiveLineGutter(), highlightSpecialChars(), wraps ? EditorView.lineWrapping : [],
+      undoable.of(history()), bracketMatching(), search({ top: true }), highlightSelectionMatches(),
       keymap.of([...defaultKeymap, ...historyKeymap, ...searchKeymap, indentWithTab]),
       theme, syntaxHighlighting(colours), settings.of([]),
       EditorView.contentAttributes.of({ 'aria-label': label }),
@@ -62,7 +65,11 @@ export function createField({ label, onInput }) {
   return {
     element,
     text: () => view.state.doc.toString(),
-    replace: changes => view.dispatch({ changes, annotations: Transaction.addToHistory.of(false) }),
+    replace(changes) {
+      // The history starts anew, because undoing an edit of the old text would garble the new one.
+      view.dispatch({ changes, effects: undoable.reconfigure([]) });
+      view.dispatch({ effects: undoable.reconfigure(history()) });
+    },
     configure(language, isReadOnly) {
       view.dispatch({ effects: settings.reconfigure([languages[language], EditorState.readOnly.of(isReadOnly)]) });
     },

@@ -85,8 +85,13 @@ const queryOf = ({ from, to, isFolder }) => ({ from_base64: toUrl(from), to_base
 async function previewCopy(verb, pair) {
   const moves = verb === 'Rename';
   const query = { ...queryOf(pair), moves };
+  /** @param {Error} fault */
+  const withAdvice = fault => {
+    const advice = 'If several revisions will do, export this folder and import the file into the other one.';
+    throw pair.isFolder && isProblem(fault, 'too_large') ? new Error(`${fault.message} ${advice}`) : fault;
+  };
   /** @type {Plan} */
-  const { revision, source_keys: sourceKeys, unchanged, notes, writes } = await get('console/copy', query);
+  const { revision, source_keys: sourceKeys, unchanged, notes, writes } = await get('console/copy', query).catch(withAdvice);
   const keys = moves ? sourceKeys : writes.created + writes.changed;
   const remarks = unchanged > 0 ? [`Already equal in the destination: ${counted(unchanged, 'key')}.`, ...notes] : notes;
   if (keys === 0)
@@ -103,7 +108,7 @@ async function previewCopy(verb, pair) {
     action: async () => {
       const done = await change('POST', 'console/copy', undefined, { ...query, revision, overwrites: overwrites.checked }).catch(fault => {
         throw isProblem(fault, 'compare_failed') ? new Error(`${fault.message} Nothing was written. Cancel and try again.`) : fault;
-      });
+      }).catch(withAdvice);
       location.hash = pair.isFolder ? dataAddress(toUrl(pair.to), 'folder') : dataAddress(toUrl(pair.to));
       const offer = actionButton('Undo …', () => undoCopy(done.revision, moves ? [pair.from, pair.to] : [pair.to], pair.isFolder));
       const result = `${moves ? 'Renamed' : 'Copied'} ${counted(keys, 'key')} in revision ${count(done.revision)}.`;
@@ -137,10 +142,12 @@ async function compare(pair) {
   /** @type {ChangeList} */
   const list = await call('GET', 'console/compare', { query: queryOf(pair), deadlineMillis: compareDeadlineMillis });
   const [from, to] = [pair.from, pair.to].map(show);
+  if (!pair.isFolder && list.deleted > 0)
+    throw new Error(`${to} does not exist.`);
   const summary = `${count(list.changed)} different, ${count(list.deleted)} only in ${from}, ${count(list.created)} only in ${to}`;
   return {
     title: ['Differences between ', h('del', {}, from), ' and ', h('ins', {}, to)],
-    text: list.listed.length === 0 ? 'There is no difference.' : summary,
+    text: list.listed.length === 0 ? 'There is no difference.' : pair.isFolder && summary,
     content: renderList(list, pair, { created: 'only in the second', changed: 'different', deleted: 'only in the first' }),
     cancel: 'Close',
   };

@@ -12,6 +12,16 @@ import { Tree } from './tree.js';
 const delimiterName = 'lutra-delimiter';
 const delimiters = ['/', ':', '.', '-', '_', ''];
 
+/**
+ * The letter that is pressed with Ctrl or ⌘. On a keyboard without Latin letters, it is that of the key's position.
+ * @param {KeyboardEvent} event
+ */
+export function shortcutOf({ ctrlKey, metaKey, altKey, key, code }) {
+  if (!(ctrlKey || metaKey) || altKey)
+    return null;
+  return (/^[ -~]/.test(key) ? key : code.replace('Key', '')).toLowerCase();
+}
+
 export class DataPage {
   #ended = new AbortController();
   /** Ends the following of the tree or the search, whichever is shown. */
@@ -48,7 +58,7 @@ export class DataPage {
           caller.may_write && h('button', { onclick: () => this.#createFolder() }, 'New folder')),
         this.list),
       this.pane);
-    addEventListener('keydown', event => this.#saveOnShortcut(event), { signal: this.#ended.signal });
+    addEventListener('keydown', event => this.#runShortcut(event), { signal: this.#ended.signal });
     this.show(parts);
   }
 
@@ -77,7 +87,9 @@ export class DataPage {
       const hint = 'Select a key, or open a folder to see its keys as one document.';
       fill(this.pane, h('p', { class: 'empty' }, !isValid && 'This link is damaged. ', hint));
     }
-    if (!this.search.value || this.search.value !== filterOf('search')) {
+    // A large search does not find new keys by itself, such as one that the user has just renamed.
+    const isUnlisted = this.#selected && !this.list.querySelector(`[data-key="${CSS.escape(this.#path)}"]`);
+    if (!this.search.value || this.search.value !== filterOf('search') || isUnlisted) {
       this.search.value = filterOf('search');
       this.#showList();
     }
@@ -110,12 +122,21 @@ export class DataPage {
   }
 
   /** @param {KeyboardEvent} event */
-  #saveOnShortcut(event) {
-    if (!(event.ctrlKey || event.metaKey) || event.altKey || event.key.toLowerCase() !== 's' || !this.#selected)
+  #runShortcut(event) {
+    const pane = this.#selected;
+    if (!pane || event.defaultPrevented)
       return;
-    event.preventDefault();
-    if (this.caller.may_write && !event.repeat && !document.querySelector('dialog[open]'))
-      attempt(() => this.#selected?.save());
+    const letter = shortcutOf(event);
+    const isAsking = document.querySelector('dialog[open]');
+    if (letter === 's') {
+      event.preventDefault();
+      if (this.caller.may_write && !event.repeat && !isAsking)
+        attempt(() => pane.save());
+    } else if (letter === 'f' && pane.field.search && pane.field.element.offsetParent && !isAsking) {
+      // The browser's own search would miss the lines that CodeMirror has not drawn.
+      event.preventDefault();
+      pane.field.search();
+    }
   }
 
   get #folder() {

@@ -81,6 +81,9 @@ export function tell(text, kind = 'done', millis = kind === 'failed' ? 12000 : 5
   setTimeout(() => message.remove(), millis);
 }
 
+/** Removes the results of earlier actions, which could be taken for that of the next one. */
+export const clearMessages = () => document.getElementById('messages').replaceChildren();
+
 /**
  * Shows what long work reports, until it ends.
  * @type {<Result>(work: (report: (text: string) => void) => Promise<Result>) => Promise<Result>}

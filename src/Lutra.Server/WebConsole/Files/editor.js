@@ -39,7 +39,7 @@ export class ValueEditor {
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.#judge(), judgeMillis);
     };
-    this.field = createField({ label: 'The value', onInput });
+    this.field = createField({ label: 'The value', wraps: true, onInput });
     this.digits = h('textarea', { 'aria-label': 'The value in hexadecimal', spellcheck: 'false', wrap: 'off', oninput: onInput });
     this.letters = h('pre', { class: 'letters', 'aria-hidden': 'true' });
     this.hex = h('div', { class: 'hex' }, this.digits, this.letters);

@@ -3,7 +3,7 @@
 import { h, tell } from './dom.js';
 
 /**
- * @typedef {{ label: string, onInput: () => void }} FieldOptions
+ * @typedef {{ label: string, wraps: boolean, onInput: () => void }} FieldOptions
  * @typedef {{ from: number, to: number, insert: string }} Replacement
  *
  * @typedef {object} Field
@@ -30,8 +30,8 @@ export async function loadCodeMirror() {
  * @param {FieldOptions} options
  * @returns {Field}
  */
-function createPlainField({ label, onInput }) {
-  const element = h('textarea', { class: 'field', 'aria-label': label, spellcheck: 'false', oninput: onInput });
+function createPlainField({ label, wraps, onInput }) {
+  const element = h('textarea', { class: 'field', 'aria-label': label, spellcheck: 'false', wrap: !wraps && 'off', oninput: onInput });
   return {
     element,
     text: () => element.value,

@@ -44,7 +44,8 @@ export class FolderPane {
     // A proxy may merge the slashes of a path, and so name another folder.
     this.path = `config/?prefix=${encodeURIComponent(this.name)}`;
     this.range = { prefix_base64: toUrl(prefix) };
-    this.field = createField({ label: 'The folder as JSON', onInput: () => {} });
+    // Each key keeps to one line, or a single long value would fill the pane.
+    this.field = createField({ label: 'The folder as JSON', wraps: false, onInput: () => {} });
     this.value = h('div', { class: 'value', hidden: true }, this.field.element);
     this.state = h('span', { class: 'soft space' }, 'Reading …');
     this.notice = h('p', { class: 'notice', role: 'status' });

@@ -3,8 +3,8 @@
 import { filterOf, keepFilters } from './address.js';
 import { connection, get } from './api.js';
 import { encode, field, fromBase64, show, toUrl } from './bytes.js';
-import { changeOf, renderChange } from './difference.js';
-import { attempt, h, update } from './dom.js';
+import { changeOf, renderChange, renderChanges } from './difference.js';
+import { actionButton, ask, attempt, h, update } from './dom.js';
 import { count, counted, dateAndTime, parseLocalTime } from './format.js';
 import { isLockEntry } from './locks.js';
 import { RangeChooser } from './ranges.js';
@@ -14,6 +14,7 @@ import { preview } from './secrets.js';
 const revisionsAtOnce = 50;
 const rowsAtOnce = 200;
 const keysShown = 5;
+const revisionKeysMax = 1000;
 
 // A history of hidden locks would otherwise be read to its end before any row appears.
 const pagesAtOnce = 100;
@@ -153,6 +154,7 @@ const kindCell = (kind, text = kind) => h('td', {}, h('span', { class: `kind ${k
 async function* readChanges({ range, from, to, signal, button, showsLocks }) {
   let query = { ...range, from_time: from, to_time: to, descending: 'true' };
   const groups = [];
+  const rowsOf = group => revisionRows(group, button, range);
   for (let pages = 1; ; pages++) {
     const { changes, next, compact_revision: oldest } = await get('history', query, signal);
     for (const change of changes.filter(each => showsLocks || !isLockEntry(each.type === 'put' ? each.kv : each.previous))) {
@@ -169,15 +171,15 @@ async function* readChanges({ range, from, to, signal, button, showsLocks }) {
     const isEnd = !next || (skips && last[0].revision <= oldest);
     query = skips ? { ...query, to_time: null, to_revision: last[0].revision - 1, page: null } : { ...query, page: next };
     while (groups.length > revisionsAtOnce)
-      yield { rows: groups.splice(0, revisionsAtOnce).flatMap(group => revisionRows(group, button)) };
+      yield { rows: groups.splice(0, revisionsAtOnce).flatMap(rowsOf) };
     if (!isEnd && pages % pagesAtOnce === 0)
-      yield { rows: groups.splice(0, groups.length - 1).flatMap(group => revisionRows(group, button)) };
+      yield { rows: groups.splice(0, groups.length - 1).flatMap(rowsOf) };
     if (isEnd)
-      return { rows: groups.flatMap(group => revisionRows(group, button)), note: oldest > 0 && !from && `The history before revision ${count(oldest)} has been compacted.` };
+      return { rows: groups.flatMap(rowsOf), note: oldest > 0 && !from && `The history before revision ${count(oldest)} has been compacted.` };
   }
 }
 
-function revisionRows(changes, button) {
+function revisionRows(changes, button, shownRange) {
   const [{ revision, time, user }] = changes;
   const blank = () => h('td', { colspan: 3 });
   const rows = changes.slice(0, keysShown).reverse().map(({ type, kv, previous }, at) => h('tr', { class: at > 0 && 'same' },
@@ -188,9 +190,23 @@ function revisionRows(changes, button) {
     h('td', { class: 'actions' }, at === 0 && [
       button('Undo …', `Undo revision ${revision}`, range => undo(revision, range)),
       button('Revert …', `Revert revision ${revision} and later ones`, range => revertFrom(revision, user, range))])));
-  if (changes.length > keysShown)
-    rows.push(h('tr', { class: 'same' }, blank(), h('td', { colspan: 4, class: 'soft' }, `and ${changes.isPartial ? 'at least ' : ''}${counted(changes.length - keysShown, 'more key')}`)));
+  if (changes.length > keysShown) {
+    const label = `and ${changes.isPartial ? 'at least ' : ''}${counted(changes.length - keysShown, 'more key')}`;
+    const more = actionButton(label, () => showRevision(revision, shownRange), 'quiet');
+    rows.push(h('tr', { class: 'same' }, blank(), h('td', { colspan: 4 }, more)));
+  }
   return rows;
+}
+
+async function showRevision(revision, range) {
+  const { changes, next } = await get('history', { ...range, from_revision: revision, to_revision: revision, limit: revisionKeysMax });
+  await ask({
+    title: `Revision ${count(revision)}`,
+    text: next && `The list ends after ${counted(changes.length, 'key')}. Enter a prefix on the History page to see others.`,
+    content: renderChanges(changes.map(({ type, kv, previous }) =>
+      ({ ...changeOf(previous, type === 'put' ? kv : undefined), key: field(kv, 'key') }))),
+    cancel: 'Close',
+  });
 }
 
 async function* readDifferences({ range, from, to, signal, button }) {

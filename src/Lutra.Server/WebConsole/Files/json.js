@@ -5,6 +5,8 @@ const tokenPattern = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 // Deeper levels are not indented further, because the size of the result would be quadratic.
 const depthMax = 32;
 
+const unexpectedToken = 'Unexpected token';
+
 /** @type {(text: string) => string[]} */
 const tokensOf = text => text.match(tokenPattern) ?? [];
 
@@ -13,16 +15,40 @@ const tokensOf = text => text.match(tokenPattern) ?? [];
  * @param {string} text
  */
 export function jsonFault(text) {
+  const message = parserMessage(text);
+  if (!message)
+    return null;
+  const line = message.startsWith(unexpectedToken) ? lineOfUnexpectedToken(text) : /line (\d+) column/.exec(message)?.[1];
+  // Some browsers quote the text, which may be a secret.
+  const reason = message.replace(/(, (\.\.\.)?"| in JSON at | at line | at position ).*/s, '');
+  return line ? `Line ${line}: ${reason}` : reason;
+}
+
+/** @param {string} text */
+function parserMessage(text) {
   try {
     JSON.parse(text.replace(/^\ufeff/, ''));
     return null;
   } catch (fault) {
-    const { message } = /** @type {SyntaxError} */ (fault);
-    const line = /line (\d+) column/.exec(message);
-    // Some browsers quote the text, which may be a secret.
-    const reason = message.replace(/(, (\.\.\.)?"| in JSON at | at line | at position ).*/s, '');
-    return line ? `Line ${line[1]}: ${reason}` : reason;
+    return /** @type {SyntaxError} */ (fault).message;
   }
+}
+
+/**
+ * Chromium gives no position for this error, so this searches for the shortest beginning of the text that has it.
+ * @param {string} text
+ */
+function lineOfUnexpectedToken(text) {
+  let good = 0;
+  let bad = text.length;
+  while (bad - good > 1) {
+    const middle = Math.floor((good + bad) / 2);
+    if (parserMessage(text.slice(0, middle))?.startsWith(unexpectedToken))
+      bad = middle;
+    else
+      good = middle;
+  }
+  return text.slice(0, good).split('\n').length;
 }
 
 /** @param {string} text Valid JSON. */

@@ -5,7 +5,7 @@ import { change, connection, get, isProblem } from './api.js';
 import { decode, encode, field, show, toBase64, toUrl } from './bytes.js';
 import { copyButtons } from './copy.js';
 import { renderDifference } from './difference.js';
-import { actionButton, ask, confirmDiscard, copyButton, fill, h, tell, update } from './dom.js';
+import { actionButton, ask, clearMessages, confirmDiscard, copyButton, fill, h, tell, update } from './dom.js';
 import { renderValue, ValueEditor } from './editor.js';
 import { count, duration, messageOf } from './format.js';
 import { undo } from './revert.js';
@@ -114,6 +114,10 @@ export class KeyPane {
 
   get isChanged() {
     return this.editor.isChanged;
+  }
+
+  get field() {
+    return this.editor.field;
   }
 
   async #read() {
@@ -295,6 +299,7 @@ export class KeyPane {
     if (this.#isSaving)
       return;
     const value = this.editor.value();
+    clearMessages();
     this.#isSaving = true;
     this.#renderButtons();
     try {

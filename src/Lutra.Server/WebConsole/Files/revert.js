@@ -51,13 +51,16 @@ async function reverse({ verb, title, range, query, note }) {
   const plan = await run(route, { ...range, ...query, dry_run: 'true' }, tally => tally.pages < plannedPagesMax);
   const { restore, delete: deletes, lease_ended: ended } = plan.actions;
   const progress = h('span', { class: 'soft', role: 'status' });
+  const isLimited = Object.keys(range).length > 0;
   const lines = [
     !plan.isWhole && `Of the first ${counted(plan.keys, 'key')}:`,
     ...Object.entries(plan.actions).map(([action, { keys, names }]) =>
       [h('strong', {}, sentences[action](counted(keys, 'key'))), ': ', h('bdi', {}, names.join(', ')), keys > names.length && ', …']),
     machineAdvice(plan),
     note,
-    Object.keys(range).length > 0 && h('bdi', {}, `This is limited to ${describeRange(range)}.`),
+    isLimited && h('bdi', {}, `This is limited to ${describeRange(range)}.`),
+    isLimited && deletes && !restore
+      && `If a key was renamed from elsewhere, its old name does not come back until you ${route} there too.`,
     plan.changes.length === changesShown && `The first ${count(changesShown)} changes are listed.`,
     plan.pages > 1
       && `This is too large for one transaction, so it is written in batches. If it is interrupted, ${route} again to resume.`,
