@@ -37,7 +37,7 @@ internal sealed class CompactCommand : ClientCommand
             ({ } given, null) =>
                 (await Moment.Parse(Name, given).InPast("The time").ResolveAsync(client.History, default, cancellationToken)).Value,
             (null, { } kept) when kept >= 0 => (await client.RangeAsync(Probe, default, cancellationToken)).Revision.Value - kept,
-            (null, { }) => throw new LutraException(LutraError.InvalidArgument, "--keep must be at least 0."),
+            (null, { }) => throw new UsageException("--keep must be at least 0."),
             _ => throw new UsageException("Specify either a revision or --keep."),
         };
         target = Math.Max(target, 0);

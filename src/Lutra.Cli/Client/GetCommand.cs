@@ -41,15 +41,15 @@ internal sealed class GetCommand : ClientCommand
     {
         var (wanted, start, asFile) = (keys.Of(parsed, notesFolder: false), keys.PrefixOf(parsed), parsed.GetValue(format));
         if (asFile is not null && parsed.GetValue(limit) != 0)
-            throw new LutraException(LutraError.InvalidArgument, "--format writes a whole prefix, and cannot be combined with --limit.");
+            throw new UsageException("--format writes a whole prefix, and cannot be combined with --limit.");
         if (asFile is not null && start is null)
-            throw new LutraException(LutraError.InvalidArgument, "--format needs --prefix. For one key as JSON, use -o json.");
+            throw new UsageException("--format needs --prefix. For one key as JSON, use -o json.");
         if (asFile is not (null or DocumentFormat.Json) && writer.IsJson)
-            throw new LutraException(LutraError.InvalidArgument, "--format and -o json ask for different formats.");
+            throw new UsageException("--format and -o json ask for different formats.");
         if (parsed.GetValue(typed) && asFile != DocumentFormat.Json)
-            throw new LutraException(LutraError.InvalidArgument, "--typed needs --format json.");
+            throw new UsageException("--typed needs --format json.");
         if (parsed.GetValue(secretKey) is { Length: > 0 } && !parsed.GetValue(decrypt))
-            throw new LutraException(LutraError.InvalidArgument, $"{secretKey.Name} needs --decrypt.");
+            throw new UsageException($"{secretKey.Name} needs --decrypt.");
 
         var secrets = parsed.GetValue(decrypt) ? secretKey.Of(parsed) : null;
         var options = local.Of(parsed);

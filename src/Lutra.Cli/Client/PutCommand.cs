@@ -93,8 +93,8 @@ internal sealed class PutCommand : ClientCommand
     private long? ExpectedRevision(ParseResult parsed) => (parsed.GetValue(ifAbsent), parsed.GetValue(ifRevision)) switch
     {
         (true, null) => 0,
-        (true, _) => throw new LutraException(LutraError.InvalidArgument, "--if-absent and --if-revision cannot be combined."),
-        (false, < 0) => throw new LutraException(LutraError.InvalidArgument, "--if-revision must not be negative."),
+        (true, _) => throw new UsageException("--if-absent and --if-revision cannot be combined."),
+        (false, < 0) => throw new UsageException("--if-revision must not be negative."),
         (false, var expected) => expected,
     };
 
@@ -103,9 +103,9 @@ internal sealed class PutCommand : ClientCommand
         if (parsed.GetValue(ttl) is not { } timeToLive)
             return null;
         if (parsed.GetValue(lease) != 0)
-            throw new LutraException(LutraError.InvalidArgument, "--ttl and --lease cannot be combined, because --ttl creates a lease.");
+            throw new UsageException("--ttl and --lease cannot be combined, because --ttl creates a lease.");
         return timeToLive.TotalSeconds >= 1
             ? timeToLive
-            : throw new LutraException(LutraError.InvalidArgument, "--ttl must be at least 1 second.");
+            : throw new UsageException("--ttl must be at least 1 second.");
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.ComponentModel;
 using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Supervision;
 using Lutra.Client;
@@ -32,7 +33,7 @@ internal abstract class JobCommand(string name, string description) : ClientComm
     public static void Refuse(ParseResult parsed, string reason, params Option[] options)
     {
         if (options.FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false }) is { } given)
-            throw Usage($"{given.Name} {reason}.");
+            throw new UsageException($"{given.Name} {reason}.");
     }
 
     protected bool HasCommand(ParseResult parsed) => parsed.GetValue(Words) is { Length: > 0 };

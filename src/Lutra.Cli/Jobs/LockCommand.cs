@@ -44,7 +44,9 @@ internal sealed class LockCommand : JobCommand
         if (parsed.GetValue(show))
         {
             Refuse(parsed, "cannot be combined with --show", wait, ttl, value, cooldown, Graceful, grace);
-            return HasCommand(parsed) ? throw Usage("--show runs no command.") : ShowAsync(client, lockName, writer, cancellationToken);
+            return HasCommand(parsed)
+                ? throw new UsageException("--show runs no command.")
+                : ShowAsync(client, lockName, writer, cancellationToken);
         }
 
         if (!parsed.GetValue(Graceful))

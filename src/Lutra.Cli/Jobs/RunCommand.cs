@@ -44,15 +44,15 @@ internal sealed class RunCommand : JobCommand
         var environment = settings.Of(client, parsed);
         var graceTime = parsed.GetValue(grace) ?? JobOptions.DefaultGrace;
         if (graceTime < TimeSpan.Zero)
-            throw Usage("--grace must not be negative.");
+            throw new UsageException("--grace must not be negative.");
         var path = parsed.GetValue(fallbackFile);
         if (path is not null && (path.Length == 0 || Directory.Exists(path) || OutputFile.IsStream(path)))
-            throw Usage("--fallback-file must name a regular file.");
+            throw new UsageException("--fallback-file must name a regular file.");
         var fallback = path is null ? null : new FallbackFile(path, environment);
         if (rollout.Of(parsed, environment.Ranges, graceTime) is { } plan)
         {
             if (!parsed.GetValue(restart))
-                throw Usage("--rollout needs --restart.");
+                throw new UsageException("--rollout needs --restart.");
             return SuperviseAsync(
                 parsed, "--prefix shop/", supervisor => Replica.RunAsync(client, environment, fallback, plan, supervisor));
         }

@@ -35,7 +35,7 @@ internal sealed class WatchCommand : JobCommand
     {
         var range = keys.Of(parsed);
         if (keys.KeyOf(parsed) is "")
-            throw Usage("Specify a key, or use --prefix.");
+            throw new UsageException("Specify a key, or use --prefix.");
         if (HasCommand(parsed))
         {
             Refuse(parsed, "cannot be combined with a command", [.. keys.Bounds, at, previous, noPuts, noDeletes]);

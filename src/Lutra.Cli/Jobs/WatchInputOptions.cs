@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Lutra.Cli.Documents;
+using Lutra.Cli.Input;
 using Lutra.Secrets;
 
 namespace Lutra.Cli.Jobs;
@@ -15,6 +16,6 @@ internal sealed class WatchInputOptions
     public Option[] All => [typed, secretKey];
 
     public WatchInput Of(ParseResult parsed, bool isPrefix) => parsed.GetValue(typed) && !isPrefix
-        ? throw new LutraException(LutraError.InvalidArgument, "--typed needs --prefix.")
+        ? throw new UsageException("--typed needs --prefix.")
         : new WatchInput(secretKey.Of(parsed), parsed.GetValue(typed));
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Lutra.Cli.Client;
+using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Node;
 using Lutra.Server.Doctor;
@@ -37,7 +38,7 @@ internal sealed class MemberAddCommand : ClientCommand
     {
         var given = parsed.GetRequiredValue(words);
         if (given.Length == 2 && parsed.GetValue(label) is not null)
-            throw new LutraException(LutraError.InvalidArgument, "The id is given twice, before the address and with --id.");
+            throw new UsageException("The id is given twice, before the address and with --id.");
         var (name, address) = given.Length == 2 ? (given[0], given[1]) : (parsed.GetValue(label), given[0]);
         var done = await MissingMajority.ExplainAsync(client, client.ChangeMembersAsync(
             new AddMember(address, name, parsed.GetValue(clientAddress), parsed.GetValue(promotion)), cancellationToken));

@@ -39,7 +39,7 @@ internal sealed class BackupSourceOptions
         if (parsed.GetValue(destination) is not null)
             return true;
         return new Option[] { timeline, keyFile, workDirectory }.FirstOrDefault(option => parsed.GetResult(option) is not null) is { } stray
-            ? throw new LutraException(LutraError.InvalidArgument, $"{stray.Name} requires {destination.Name}.")
+            ? throw new UsageException($"{stray.Name} requires {destination.Name}.")
             : false;
     }
 

@@ -49,7 +49,7 @@ internal sealed class DiffCommand : ClientCommand
         if (!from.IsGiven(parsed))
             throw new UsageException("Specify what to compare with, such as --from '10m ago' or --from 42.");
         if (backup.IsGiven(parsed) && parsed.GetValue(local))
-            throw new LutraException(LutraError.InvalidArgument, "--from-backup cannot be combined with --local.");
+            throw new UsageException("--from-backup cannot be combined with --local.");
         var options = local.Of(parsed);
         var (range, first, last) = (keys.Of(parsed), from.Of(parsed), to.Of(parsed));
         return backup.ReadAsync(parsed, client, first, last, PrintAsync, cancellationToken);

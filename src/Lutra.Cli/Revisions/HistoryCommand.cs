@@ -49,11 +49,11 @@ internal sealed class HistoryCommand : ClientCommand
         writer = patch.WriterOf(parsed, writer);
         var revisions = parsed.GetValue(limit) ?? (writer.IsTable && !from.IsGiven(parsed) ? TableRevisions : 0);
         if (revisions < 0)
-            throw new LutraException(LutraError.InvalidArgument, $"--limit must not be negative, but is {revisions}.");
+            throw new UsageException($"--limit must not be negative, but is {revisions}.");
         if (parsed.GetValue(follow) && (to.IsGiven(parsed) || parsed.GetValue(local)))
-            throw new LutraException(LutraError.InvalidArgument, "--follow cannot be combined with --to or --local.");
+            throw new UsageException("--follow cannot be combined with --to or --local.");
         if (backup.IsGiven(parsed) && (parsed.GetValue(follow) || parsed.GetValue(local)))
-            throw new LutraException(LutraError.InvalidArgument, "--from-backup cannot be combined with --follow or --local.");
+            throw new UsageException("--from-backup cannot be combined with --follow or --local.");
         if (keys.KeyOf(parsed) is ['-', >= '1' and <= '9', ..] count)
             ErrorOutput.Note($"{count} is taken for a key. For the newest revisions, use --limit N.");
         var (range, first, last) = (keys.Of(parsed), from.Of(parsed), to.Of(parsed));

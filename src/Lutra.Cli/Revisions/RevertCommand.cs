@@ -55,7 +55,7 @@ internal sealed class RevertCommand : ClientCommand
         {
             User = (UserWhere(parsed, hasPassword: false), parsed.GetValue(by)) switch
             {
-                (_, "") or (not null, not null) => throw Invalid("--by needs a name, and cannot be combined with --user NAME."),
+                (_, "") or (not null, not null) => throw new UsageException("--by needs a name, and cannot be combined with --user NAME."),
                 var (plain, any) => plain ?? any,
             },
             DropEndedLeases = choices.DropsEndedLeases,
@@ -94,8 +94,6 @@ internal sealed class RevertCommand : ClientCommand
             request.User is null && last == default ? MachineRevert.For(client, request.Range, past) : null;
     }
 
-    private static LutraException Invalid(string message) => new(LutraError.InvalidArgument, message);
-
     private async Task<string?> FindWrittenTimelineAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         await using var reports = ReportsOf(parsed);
@@ -115,8 +113,9 @@ internal sealed class RevertCommand : ClientCommand
         (parsed.GetValue(users) ?? []).Where(user => user.Contains(':', StringComparison.Ordinal) == hasPassword).ToArray() switch
         {
             [] => null,
-            [""] => throw Invalid("--user must not be empty."),
+            [""] => throw new UsageException("--user must not be empty."),
             [var only] => only,
-            _ => throw Invalid("Give --user at most once with a name, whose changes are reverted, and once with NAME:PASSWORD to log in."),
+            _ => throw new UsageException(
+                "Give --user at most once with a name, whose changes are reverted, and once with NAME:PASSWORD to log in."),
         };
 }

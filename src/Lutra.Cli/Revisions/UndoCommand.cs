@@ -35,7 +35,7 @@ internal sealed class UndoCommand : ClientCommand
             DropEndedLeases = choices.DropsEndedLeases,
         };
         if (request.Revision.Value < 1)
-            throw new LutraException(LutraError.InvalidArgument, $"The revision must be at least 1, not {request.Revision}.");
+            throw new UsageException($"The revision must be at least 1, not {request.Revision}.");
         return new Undo(client.History, request).RunAsync(choices, writer.IsJson, cancellationToken);
     }
 

@@ -40,15 +40,15 @@ internal sealed class ImportCommand : ClientCommand
         if (etcd.IsAsked(parsed))
         {
             if (isOnlyMissing || isDryRun)
-                throw new LutraException(LutraError.InvalidArgument, "--only-missing and --dry-run cannot be combined with --from-etcd.");
+                throw new UsageException("--only-missing and --dry-run cannot be combined with --from-etcd.");
             return path == "-"
                 ? await etcd.RunAsync(client, TimeoutOf(parsed), parsed, writer, cancellationToken)
-                : throw new LutraException(LutraError.InvalidArgument, "Specify either a file or --from-etcd.");
+                : throw new UsageException("Specify either a file or --from-etcd.");
         }
 
         var first = parsed.GetValue(from);
         if (first < 1)
-            throw new LutraException(LutraError.InvalidArgument, $"--from-line is {first}, but must be at least 1.");
+            throw new UsageException($"--from-line is {first}, but must be at least 1.");
         try
         {
             await using var input = InputFile.Open(path);
