@@ -24,7 +24,7 @@ data:
   members: "3"
   join: "false"
   acceptOlderCopy: "false"
-  pods: "712c5d82497b76b8"
+  pods: "8884ac6b2b0b302d"
 ---
 # Source: lutra/templates/services.yaml
 apiVersion: v1
