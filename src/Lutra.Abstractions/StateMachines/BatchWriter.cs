@@ -48,11 +48,12 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
             await status.WaitAsync(now => now.Cursor is not null || now.Failure is not null, CancellationToken.None).ConfigureAwait(false);
             var submissions = Take();
             var seen = status.Current;
-            var isDue = submissions.Exists(submission => submission.IsCommand) && policy.IsDueBySize(seen);
+            var postponements = policy.Postponements(seen);
+            var isDue = submissions.Exists(submission => submission.IsCommand) && policy.IsDueBySize(seen, postponements);
             var wantsSnapshot = isDue || submissions.Exists(submission => submission.WantsSnapshot);
             var batch = new Batch($"{follower.Writer}-{number}", submissions)
             {
-                IgnoresDoubt = (isDue && policy.Postponements(seen) > 0) || submissions.Exists(submission => submission.IgnoresDoubt),
+                IgnoresDoubt = (isDue && postponements > 0) || submissions.Exists(submission => submission.IgnoresDoubt),
             };
             try
             {

@@ -18,9 +18,9 @@ internal sealed class SnapshotPolicy(StateMachineOptions options, CopyStatus sta
     };
 
     /// <summary>Whether the copy's next batch of commands should ask for a snapshot.</summary>
-    public bool IsDueBySize(CopyStatus.Progress now)
+    public bool IsDueBySize(CopyStatus.Progress now, int postponements)
     {
-        var bytes = LogBytesMax(now) + (Postponements(now) * options.PostponedBytes);
+        var bytes = LogBytesMax(now) + (postponements * options.PostponedBytes);
         return now.Cursor is not null && now.LogBytes >= (now.Standing.IsMainWriter ? bytes : bytes + (LogBytesMax(now) / 4));
     }
 
