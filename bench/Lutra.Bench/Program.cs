@@ -4,6 +4,7 @@ using Lutra.Bench.Compare;
 using Lutra.Bench.Following;
 using Lutra.Bench.Load;
 using Lutra.Bench.Neighbours;
+using Lutra.Bench.Peers;
 using Lutra.Bench.Slow;
 
 // Each benchmark measures Lutra beside a peer or a stated limit in the same run, and prints the ratio. See docs/reference/performance.md.
@@ -21,6 +22,7 @@ return args switch
     ["compare", var lutra, .. var rest] => await CompareBench.RunAsync(lutra, rest),
     ["cold", var lutra, .. var rest] => await new ColdBench(LoadOptions.Parse(rest)).RunAsync(lutra),
     ["aged", var lutra, .. var rest] => await AgedBench.RunAsync(lutra, LoadOptions.Parse(rest)),
+    ["peers", var lutra, .. var rest] => await PeersBench.RunAsync(lutra, rest),
     ["kubernetes", var lutra, ("etcd" or "lutra") and var store, .. var rest] => await KubernetesBench.RunAsync(lutra, store, rest),
     ["recovery", var lutra, .. var rest] => await RecoveryBench.RunAsync(lutra, LoadOptions.Parse(rest)),
     ["slow", var lutra, .. var rest] => await SlowBench.RunAsync(lutra, rest),
@@ -39,7 +41,7 @@ return args switch
 static int Usage()
 {
     Console.Error.WriteLine("bench/run compare | kubernetes etcd | kubernetes lutra | recovery | scale | backup | noisy-neighbours | "
-        + "aged | cold | access-log | slow | "
+        + "peers | aged | cold | access-log | slow | "
         + "follow lag | follow cost | follow large | follow back | commit | caches | rest | lock | idle | watchers | leases | users");
     return 2;
 }
