@@ -9,13 +9,17 @@ namespace Lutra.Cli.Memory;
 internal sealed class HeapTrimmer : IDisposable
 {
     private const int CheckMillis = 100;
+    private const int CheckMillisAtRest = 400;
     private const int CheckMillisWhenHalfFull = 20;
     private const int CheckMillisWhenNearlyFull = 5;
 
     // The process allocates more until the next check, and a compacting collection needs memory too.
     private const long HeadroomBytesMin = 32 * 1024 * 1024;
 
-    // A check takes some 50 microseconds.
+    // A follower's memory can grow without any call of CheckIfDue, but not by this much between two checks at rest.
+    private const long FreeBytesAtRestMin = 400 * 1024 * 1024;
+
+    // A check takes a system call.
     private const long UncheckedBytesMin = 2 * 1024 * 1024;
 
     // A process is idle after this long without activity or a full collection. Allocations alone do not show that, because hundreds of
@@ -60,7 +64,7 @@ internal sealed class HeapTrimmer : IDisposable
             GCSettings.LatencyMode = GCLatencyMode.Batch;
         var trimmer = new HeapTrimmer(
             limitBytes - Math.Max(limitBytes / 16, HeadroomBytesMin),
-            static () => new HeapUse(Environment.WorkingSet, GC.GetTotalMemory(forceFullCollection: false), GC.GetTotalAllocatedBytes()),
+            static () => new HeapUse(ResidentMemory.Bytes, GC.GetTotalMemory(forceFullCollection: false), GC.GetTotalAllocatedBytes()),
             static () =>
             {
                 NativeHeap.Trim();
@@ -87,6 +91,7 @@ internal sealed class HeapTrimmer : IDisposable
             CollectIfIdle(use);
             var waitMillis = quietChecks == 0 && use.ProcessBytes > limitBytes / 4 * 3 ? CheckMillisWhenNearlyFull
                 : use.ProcessBytes > limitBytes / 2 ? CheckMillisWhenHalfFull
+                : IsAtRest(use) ? CheckMillisAtRest
                 : CheckMillis;
             idleMillis += waitMillis;
             return waitMillis;
@@ -116,6 +121,8 @@ internal sealed class HeapTrimmer : IDisposable
         thread?.Join();
         stopped.Dispose();
     }
+
+    private bool IsAtRest(HeapUse use) => quietChecks >= IdleChecks && limitBytes - use.ProcessBytes >= FreeBytesAtRestMin;
 
     private void CollectIfIdle(HeapUse use)
     {

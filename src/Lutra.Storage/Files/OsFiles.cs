@@ -30,8 +30,10 @@ public sealed class OsFiles : IFiles
         try
         {
             var drive = new DriveInfo(Path.GetFullPath(folder));
+            var totalBytes = drive.TotalSize;
+
             // Some network folders tell no size.
-            return drive.TotalSize > 0 ? new DiskRoom(drive.AvailableFreeSpace, drive.TotalSize) : DiskRoom.Unknown;
+            return totalBytes > 0 ? new DiskRoom(drive.AvailableFreeSpace, totalBytes) : DiskRoom.Unknown;
         }
         catch (Exception exception) when (exception is ArgumentException || OsErrors.IsKnown(exception))
         {

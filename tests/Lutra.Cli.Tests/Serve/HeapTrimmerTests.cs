@@ -88,6 +88,26 @@ public sealed class HeapTrimmerTests
         }
     }
 
+    [Theory]
+    [InlineData(2000, 400)]
+    [InlineData(300, 100)]
+    public void A_quiet_process_is_checked_less_often_only_if_it_is_far_from_its_limit(long limitMebibytes, int quietMillis)
+    {
+        var allocated = 0L;
+        using var trimmer = new HeapTrimmer(limitMebibytes * Mebibyte, () => new HeapUse(100 * Mebibyte, 0, allocated), () => { });
+        for (var check = 1; check < 10; check++)
+            Assert.Equal(100, trimmer.Check());
+        Assert.Equal(quietMillis, trimmer.Check());
+
+        allocated += Mebibyte;
+        Assert.Equal(100, trimmer.Check());
+    }
+
+    // Other tests allocate between the two readings.
+    [Fact]
+    public Task The_resident_memory_is_the_working_set() =>
+        Poll.UntilAsync(() => Math.Abs(ResidentMemory.Bytes - Environment.WorkingSet) < 4 * Mebibyte);
+
     [Fact]
     public void Garbage_is_collected_once_the_process_is_idle()
     {
