@@ -25,7 +25,8 @@ internal sealed class ConnectionAccounts(Func<LutraNode?> node)
     /// <summary>The account of a request. In the web server of a host application, each request has its own.</summary>
     public ClientAccount Of(HttpContext http)
     {
-        if (http.Features.Get<ClientAccount>() is { } known)
+        // The indexer avoids Get<T>, whose generic virtual calls are slow in the native program.
+        if (http.Features[typeof(ClientAccount)] is ClientAccount known)
             return known;
         var client = All.Open(AddressOf(http.Connection.RemoteIpAddress is { } ip ? new IPEndPoint(ip, http.Connection.RemotePort) : null));
         client.Shed = _ => http.Abort();

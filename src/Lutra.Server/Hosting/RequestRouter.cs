@@ -58,7 +58,7 @@ internal sealed class RequestRouter(
             return Task.CompletedTask;
         }
 
-        if (match.Audience != Audience.Monitoring && http.Features.Get<MetricsConnection>() is not null)
+        if (match.Audience != Audience.Monitoring && http.Features[typeof(MetricsConnection)] is not null)
         {
             ProblemWriter.Write(http, Problem.NoSuchPath);
             return Task.CompletedTask;

@@ -122,31 +122,32 @@ internal sealed class RestApi
     private Task CallAsync(HttpContext http, in RouteMatch match)
     {
         var (target, path, route, values) = match;
+        var client = Accounts.Of(http);
         if (LocalNode() is { IsDegraded: true })
             http.Response.Headers[Protocol.LutraHeaders.Degraded] = "1";
         if (route is null)
         {
             var problem = path is null ? Problem.NoSuchPath : Problem.WrongMethod(http.Request.Method, path.Methods);
-            Accounts.Of(http).CountFailure(FailedCalls.UnknownRequest, problem.Code);
+            client.CountFailure(FailedCalls.UnknownRequest, problem.Code);
             return path is null && target.FirstSegment.Span is "v2" ? EtcdV2.Refuse(http.Response) : throw new RefusedException(problem);
         }
 
         if (LocalNode() is not { } local)
-            return new RestCall(http, this, route, values, target.Query, Node).HandleAsync();
+            return new RestCall(http, this, route, values, target.Query, Node, client).HandleAsync();
         var isOpenEnded = route is { IsLongRunning: true, Method: "GET" };
-        var record = AccessRecords.Begin(local, route.Name, Accounts.Of(http), route.Access, isOpenEnded);
+        var record = AccessRecords.Begin(local, route.Name, client, route.Access, isOpenEnded);
         return record is null && route.Access != RequiredAccess.None && Authenticator.IsOpen(local)
-            ? new RestCall(http, this, route, values, target.Query, local.As(Caller.Nobody)).HandleAsync()
-            : RecordAsync(http, match, local, record);
+            ? new RestCall(http, this, route, values, target.Query, local.As(Caller.Nobody), client).HandleAsync()
+            : RecordAsync(http, match, local, client, record);
     }
 
-    private async Task RecordAsync(HttpContext http, RouteMatch match, LutraNode local, AccessRecord? record)
+    private async Task RecordAsync(HttpContext http, RouteMatch match, LutraNode local, ClientAccount client, AccessRecord? record)
     {
         var (target, _, route, values) = match;
         try
         {
-            var caller = route!.Access == RequiredAccess.None ? Node : await AuthenticateAsync(http, route, local, record);
-            await new RestCall(http, this, route, values, target.Query, caller, record).HandleAsync();
+            var caller = route!.Access == RequiredAccess.None ? Node : await AuthenticateAsync(http, route, local, client, record);
+            await new RestCall(http, this, route, values, target.Query, caller, client, record).HandleAsync();
             record?.End(AccessRecord.Ok);
         }
         catch (Exception failure) when (record is not null)
@@ -156,11 +157,11 @@ internal sealed class RestApi
         }
     }
 
-    private async ValueTask<CallerNode> AuthenticateAsync(HttpContext http, RestRoute route, LutraNode local, AccessRecord? record)
+    private async ValueTask<CallerNode> AuthenticateAsync(
+        HttpContext http, RestRoute route, LutraNode local, ClientAccount client, AccessRecord? record)
     {
         if (Authenticator.IsOpen(local))
             return local.As(Caller.Nobody);
-        var client = Accounts.Of(http);
         client.LatestRequest = route.Name;
         CallerNode? caller = null;
         try

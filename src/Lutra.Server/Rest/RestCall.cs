@@ -20,7 +20,7 @@ namespace Lutra.Server.Rest;
 /// <param name="node">The store, limited to the caller's permissions.</param>
 internal sealed class RestCall(
     HttpContext http, RestApi api, RestRoute route, PathValues path, ReadOnlyMemory<char> query, ILutraClient node,
-    AccessRecord? record = null)
+    ClientAccount client, AccessRecord? record = null)
 {
     private ClientLoad? load;
     private RequestedKeys keys;
@@ -31,12 +31,12 @@ internal sealed class RestCall(
 
     public PathValues Path { get; } = path;
 
-    public ILutraClient Node { get; } = node is CallerNode local ? local.On(api.Accounts.Of(http), record) : node;
+    public ILutraClient Node { get; } = node is CallerNode local ? local.On(client, record) : node;
 
     public AccessRecord? Record { get; } = record;
 
     /// <summary>The account of the caller's connection.</summary>
-    public ClientAccount Client => Api.Accounts.Of(Http);
+    public ClientAccount Client { get; } = client;
 
     /// <summary>Holds the memory of the request's body, if it was read.</summary>
     public ClientBodyReader? Body { get; set; }
@@ -176,8 +176,11 @@ internal sealed class RestCall(
     {
         Count(LoadKind.FirstRangeOf(operation));
 
+        // A range only waits for its read index, which cancelling would not withdraw, and a cancellable wait costs two more tasks.
+        var abandoned = operation is RangeOperation ? CancellationToken.None : Aborted;
+
         // A store in another process returns its keys as a whole.
-        var reader = Node is CallerNode local ? await local.RunAsync(operation, read, write, Aborted) : null;
+        var reader = Node is CallerNode local ? await local.RunAsync(operation, read, write, abandoned) : null;
         var result = reader?.Result ?? (operation is RangeOperation range
             ? await Node.RangeAsync(range, read, Aborted)
             : await Node.TransactAsync((TransactionOperation)operation, write, Aborted));

@@ -79,6 +79,25 @@ public sealed class ClientSocketTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Long_requests_and_the_end_arrive_after_many_short_requests()
+    {
+        await using var input = Input.AsStream(leaveOpen: true);
+        int[] shortOnes = [.. Enumerable.Range(100, 20)];
+        int[] sizes = [.. shortOnes, 511, 512, .. shortOnes, 513, .. shortOnes, 10_000, .. shortOnes];
+        foreach (var size in sizes)
+        {
+            var sent = Incompressible.Bytes(size);
+            var received = new byte[size];
+            await client.SendAsync(sent.AsMemory());
+            await input.ReadExactlyAsync(received);
+            Assert.Equal(sent, received);
+        }
+
+        client.Shutdown(SocketShutdown.Send);
+        Assert.Equal(0, await input.ReadAsync(new byte[1]));
+    }
+
+    [Fact]
     public async Task Receiving_pauses_at_the_limit_and_loses_nothing()
     {
         var bytes = Incompressible.Bytes(1024 * 1024);

@@ -10,12 +10,16 @@ namespace Lutra.Server.Transport.Sockets;
 
 /// <summary>
 /// A client's connection, as Kestrel's layers expect it. Unlike Kestrel's own, it handles a request on the thread that has received it, and
-/// receives large requests in large pieces. It holds no buffer while it is idle.
+/// receives large requests in large pieces. While it is idle, it holds no buffer of the pool.
 /// </summary>
 internal sealed class ClientSocket : DefaultConnectionContext, IDuplexPipe, IMemoryPoolFeature
 {
     // Half a block of Kestrel's pool, so that a block is used again until that much of it is filled.
     private const int SmallReadBytes = 2 * 1024;
+
+    // After so many short reads in a row, the connection waits with a buffer of its own. A longer request would be split by that.
+    private const int ShortReadsMin = 8;
+    private const int ShortRequestBytes = 512;
 
     private static long lastId;
 
@@ -56,6 +60,8 @@ internal sealed class ClientSocket : DefaultConnectionContext, IDuplexPipe, IMem
 
     PipeWriter IDuplexPipe.Output => writer;
 
+    private byte[] ShortRequest => field ??= new byte[ShortRequestBytes];
+
     /// <summary>Drops what was not sent. Runs no code of the connection's users, so the caller may hold a lock.</summary>
     /// <param name="abortReason">Kestrel passes null if the client has closed its side. Otherwise the connection is reset.</param>
     public override void Abort(ConnectionAbortedException? abortReason)
@@ -81,19 +87,26 @@ internal sealed class ClientSocket : DefaultConnectionContext, IDuplexPipe, IMem
         Exception? failure = null;
         try
         {
+            var shortReads = 0L;
             for (var wantedBytes = SmallReadBytes; closedBy is null;)
             {
-                await socket.ReceiveAsync(Memory<byte>.Empty);
+                // An empty read waits without a buffer, but costs another system call.
+                var expectsShort = shortReads >= ShortReadsMin;
+                var count = await socket.ReceiveAsync(expectsShort ? ShortRequest.AsMemory() : Memory<byte>.Empty);
 
                 // Other work goes first. The runtime reports ready sockets for only 15 ms in each round of the thread pool's queue, so
                 // handling requests in that time would delay all other sockets by many rounds.
                 if (ThreadPool.PendingWorkItemCount > 0)
                     await Task.Yield();
                 var buffer = received.Writer.GetMemory(wantedBytes);
-                var count = await socket.ReceiveAsync(buffer[..Math.Min(buffer.Length, largeReadBytes)]);
+                if (expectsShort)
+                    ShortRequest.AsMemory(0, count).CopyTo(buffer);
+                else
+                    count = await socket.ReceiveAsync(buffer[..Math.Min(buffer.Length, largeReadBytes)]);
                 if (count == 0)
                     break;
                 received.Writer.Advance(count);
+                shortReads = count < ShortRequestBytes ? shortReads + 1 : 0;
                 wantedBytes = count < SmallReadBytes ? SmallReadBytes : largeReadBytes;
                 if (await receiver.FlushAsync(received.Writer) is { IsCompleted: true } or { IsCanceled: true })
                     break;
