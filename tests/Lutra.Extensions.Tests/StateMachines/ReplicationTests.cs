@@ -135,6 +135,18 @@ public sealed class ReplicationTests(RunningStore running) : JournalTest(running
     }
 
     [Fact]
+    public async Task An_append_is_no_larger_than_in_0_7_0_so_the_same_commands_fit()
+    {
+        var copy = await OpenAsync();
+        await copy.SubmitAsync("a");
+        var name = (await Store.Node.GetAsync(Prefix + "log/tail"))!.Value;
+        var note = new LogRecord(Note: new(NoteKind.ReportedThrough, Value: 1_000_000_000_000)).Encode();
+
+        // The name is in the comparison, the batch's key and the tail.
+        Assert.InRange((3 * name.Length) + note.Length, 0, 3 * $"{Guid.Empty:N}-1".Length);
+    }
+
+    [Fact]
     public async Task A_state_of_several_chunks_is_stored_by_a_process_that_exits_at_once()
     {
         for (var run = 0; run < 4; run++)
@@ -215,6 +227,6 @@ public sealed class ReplicationTests(RunningStore running) : JournalTest(running
         ];
         var checksum = Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData("""{"Entries":[]}"""u8));
         Assert.Equal(expected, keys.Select(key => System.Text.RegularExpressions.Regex.Replace(
-            key.Replace(checksum, "SHA").Replace(JsonFingerprint.Of("""{"Entries":[]}"""u8), "FINGERPRINT"), "[0-9a-f]{32}", "ID")));
+            key.Replace(checksum, "SHA").Replace(JsonFingerprint.Of("""{"Entries":[]}"""u8), "FINGERPRINT"), "[0-9a-f]{20,32}", "ID")));
     }
 }
