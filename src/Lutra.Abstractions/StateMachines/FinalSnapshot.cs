@@ -12,14 +12,14 @@ internal sealed class FinalSnapshot(
     private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Whether the host's time to stop ran out first, so that disposing the copy must not wait either.</summary>
+    /// <summary>Whether it timed out, so that disposing the copy must not wait either.</summary>
     public bool IsOutOfTime { get; private set; }
 
     /// <summary>Returns within a bounded time, and reports a failure as a warning.</summary>
     public async Task TakeAsync(CancellationToken cancellationToken)
     {
         var failure = await TryTakeAsync(cancellationToken).ConfigureAwait(false);
-        IsOutOfTime = cancellationToken.IsCancellationRequested;
+        IsOutOfTime = cancellationToken.IsCancellationRequested || failure is OperationCanceledException;
 
         // A process that may only read leaves snapshots to the others.
         if (status.Current.HasUnsavedCommands && failure is not (null or LutraException { Error: LutraError.Denied }))
