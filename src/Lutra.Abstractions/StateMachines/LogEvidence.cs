@@ -23,12 +23,15 @@ internal sealed class LogEvidence(string self, OwnExceptions own, long headPosit
     // Until here, the commands of a writer that was in doubt were not compared.
     private long uncompared;
     private long invitedAt;
+    private bool isInvitedByHeavier;
+
+    private bool IsContested => doubters.Any(doubter => Contests(doubter.Key, doubter.Value));
 
     public Standing Weigh() => new()
     {
         Weight = weights.Of(self),
         IsMainWriter = weights.Of(self) == weights.Max,
-        IsContested = doubters.Any(doubter => Contests(doubter.Key, doubter.Value)),
+        IsContested = IsContested,
         HasReplayed = replayed > headPosition,
         HasMissedException = missedException > headPosition,
         HasOlderWriter = olderWriter > headPosition,
@@ -42,6 +45,10 @@ internal sealed class LogEvidence(string self, OwnExceptions own, long headPosit
         doubters.Remove(batch.Writer);
         foreach (var note in batch.Notes)
             Read(note, batch);
+
+        // Otherwise one canary could get another to replace the results of the writer that they have put in doubt.
+        if (!isInvitedByHeavier && IsContested)
+            invitedAt = 0;
         if (batch.Commands == 0)
             return;
         weights.Add(batch.Writer, batch.Position, batch.Commands);
@@ -107,6 +114,7 @@ internal sealed class LogEvidence(string self, OwnExceptions own, long headPosit
                 break;
             case NoteKind.Invitation when batch.Writer != self && weights.Of(self) > note.Value:
                 invitedAt = batch.Position;
+                isInvitedByHeavier = weights.Of(batch.Writer) > Standing.FarMore * weights.Of(self);
                 break;
             case NoteKind.InDoubt when batch.Writer != self && !batch.IsReplayed:
                 doubters[batch.Writer] = (WriterDoubt)note.Value;

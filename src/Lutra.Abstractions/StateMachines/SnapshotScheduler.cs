@@ -52,7 +52,7 @@ internal sealed class SnapshotScheduler(
         followedInvitation = seen.Standing.InvitedAt;
         if (!seen.Standing.IsMainWriter)
             await status.WaitAsync(now => now.HasSnapshotSince(seen), options.ResponseTime / 4, ending).ConfigureAwait(false);
-        if (status.Current.HasSnapshotSince(seen))
+        if (status.Current.HasSnapshotSince(seen) || status.Current.Standing.InvitedAt == 0)
             return;
         if (status.DoubtOf(status.Current) is null)
             await RequestAsync(seen, ignoresDoubt: false, ending).ConfigureAwait(false);

@@ -42,7 +42,7 @@ internal sealed record Standing
     /// <summary>An exception that its command's caller did not get; otherwise the oldest for which that is still unknown.</summary>
     public SuspectException? Suspect { get; init; }
 
-    /// <summary>The position of the last invitation that includes this process.</summary>
+    /// <summary>The position of the last invitation that includes this process; 0 if there is none that it may follow.</summary>
     public long InvitedAt { get; init; }
 }
 
