@@ -61,7 +61,7 @@ public sealed class LutraClient : ILutraClient, ITokenClient, IDisposable
         keepAlives = new CallLoop(endpoints, options with { AttemptTimeout = options.AttemptTimeout / KeepAlivesPerAttempt }, health, life, session);
         this.session = session;
         Users = new ClientUsers(calls);
-        History = new ClientHistory(calls);
+        History = new ClientHistory(calls, this);
     }
 
     /// <summary>Creates a client of the servers in a comma-separated list such as <c>localhost:2379,localhost:2381</c>.</summary>

@@ -17,23 +17,25 @@ internal sealed class RevertWriter(ILutraClient store, bool dropsEndedLeases)
     {
         var found = new List<KeyValue?>();
         foreach (var batch in keys.Chunk(LutraLimits.TransactionOperationsMax))
-            found.AddRange(await ReadBatchAsync(batch, keysOnly, cancellationToken).ConfigureAwait(false));
+            found.AddRange(await ReadBatchAsync(batch, Revision.None, keysOnly, cancellationToken).ConfigureAwait(false));
         return found;
     }
 
-    private async Task<KeyValue?[]> ReadBatchAsync(ReadOnlyMemory<byte>[] keys, bool keysOnly, CancellationToken cancellationToken)
+    /// <summary>Reads at a revision, and at most as many keys as a transaction has operations.</summary>
+    public async Task<KeyValue?[]> ReadBatchAsync(
+        ReadOnlyMemory<byte>[] keys, Revision at, bool keysOnly, CancellationToken cancellationToken)
     {
         try
         {
-            var ranges = keys.Select(key => new RangeOperation(KeyRange.Single(key), KeysOnly: keysOnly));
+            var ranges = keys.Select(key => new RangeOperation(KeyRange.Single(key), Revision: at, KeysOnly: keysOnly));
             var reads = new TransactionOperation([], [.. ranges], []);
             var read = await store.TransactAsync(reads, default, cancellationToken).ConfigureAwait(false);
             return [.. read.Results.Select(static result => ((RangeResult)result).KeyValues.FirstOrDefault())];
         }
         catch (LutraException refused) when (refused.Error == LutraError.TooLarge && keys.Length > 1)
         {
-            var first = await ReadBatchAsync(keys[..(keys.Length / 2)], keysOnly, cancellationToken).ConfigureAwait(false);
-            return [.. first, .. await ReadBatchAsync(keys[first.Length..], keysOnly, cancellationToken).ConfigureAwait(false)];
+            var first = await ReadBatchAsync(keys[..(keys.Length / 2)], at, keysOnly, cancellationToken).ConfigureAwait(false);
+            return [.. first, .. await ReadBatchAsync(keys[first.Length..], at, keysOnly, cancellationToken).ConfigureAwait(false)];
         }
     }
 
