@@ -31,6 +31,18 @@ async function follow(context) {
   return { node, connection, ended, poll };
 }
 
+test('a view shows a failure in place only until it has something else to show', async context => {
+  const { node, connection, ended, poll } = await follow(context);
+  const shown = new Set();
+  node.denial = 'denied';
+  const read = async () => node.denial && assert.fail(node.denial);
+  connection.follow({ signal: ended.signal, read, showFault: text => shown.add(text) });
+  assert.deepEqual(await poll(), [0, undefined]);
+  await poll({ denial: undefined });
+  assert.deepEqual(await poll({ revision: 2, denial: 'revoked' }), [1, 'revoked']);
+  assert.deepEqual([...shown], ['denied']);
+});
+
 test('a view reads after a change or a reconnection, and every failure is reported until then', async context => {
   const { poll, ended } = await follow(context);
   assert.deepEqual(await poll(), [0, undefined]);

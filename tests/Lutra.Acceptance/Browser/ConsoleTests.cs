@@ -305,6 +305,14 @@ public sealed class ConsoleTests
             }
             """);
         Assert.Equal(Enumerable.Repeat("denied", 5), codes);
+
+        foreach (var link in (string[])[Convert.ToBase64String("third/c"u8), $"{Convert.ToBase64String("third/"u8)}/folder"])
+        {
+            await console.Page.EvaluateAsync("link => { location.hash = `data/${link}`; }", link);
+            var state = console.Page.Locator(link.EndsWith("/folder", StringComparison.Ordinal) ? ".tools .soft" : ".about");
+            await Expect(state).ToHaveTextAsync("This user may not read these keys.");
+            await Expect(console.Page.Locator("#stale")).ToBeEmptyAsync();
+        }
     }
 
     [Fact]

@@ -15,6 +15,7 @@ import { messageOf } from './format.js';
  * @typedef {object} View
  * @property {() => Promise<unknown>} read Reads and shows the current state. It is not called again before it has finished.
  * @property {AbortSignal} signal Ends the following.
+ * @property {(message: string) => void} [showFault] Replaces "Reading" with the error, as long as no read has succeeded.
  * @property {Query} [keys] The keys to watch.
  * @property {boolean} [isTimed] Whether it can change without a new revision, as leases do.
  * @property {number} [restMillis] The least pause between two reads.
@@ -51,7 +52,7 @@ export class Connection {
 
   /** Why the page may be out of date; undefined if it is current. */
   get fault() {
-    const faults = [...this.#followers].map(follower => this.#fault ?? follower.fault);
+    const faults = [...this.#followers].map(follower => this.#fault ?? (follower.showFault ? undefined : follower.fault));
     return faults.find(Boolean);
   }
 
@@ -138,8 +139,11 @@ export class Connection {
         await follower.read();
         restMillis += Math.min(restMillisMax, restFactor * (Date.now() - began));
         follower.fault = undefined;
+        follower.showFault = undefined;
       } catch (fault) {
         follower.fault = messageOf(fault);
+        if (!follower.signal.aborted)
+          follower.showFault?.(follower.fault);
       }
       this.#onChange();
       await new Promise(resolve => setTimeout(resolve, restMillis));

@@ -64,7 +64,7 @@ export class FolderPane {
           caller.may_write && fileButton('Import', file => this.#import(file))),
         this.value)),
       this.fault, this.buttons);
-    connection.follow({ signal: this.#ended.signal, read: () => this.#refresh() });
+    connection.follow({ signal: this.#ended.signal, read: () => this.#refresh(), showFault: message => update(this.state, message) });
   }
 
   close() {

@@ -103,7 +103,7 @@ export class KeyPane {
         h('span', { class: 'group' }, text !== null && copyButton(text, 'Copy the name'), copyButtons(caller, key, false, this))),
       this.about, this.notice, this.content, this.buttons, this.drawer);
     const { signal } = this.#ended;
-    connection.follow({ signal, keys: this.range, read: () => this.#read() });
+    connection.follow({ signal, keys: this.range, read: () => this.#read(), showFault: message => update(this.about, message) });
     connection.follow({ signal, isTimed: true, read: () => this.#readLease() });
   }
 

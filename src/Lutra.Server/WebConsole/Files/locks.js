@@ -20,7 +20,7 @@ export class LocksPage {
   constructor(place, caller) {
     Object.assign(this, { place, caller, ended: new AbortController() });
     this.render([], 'Reading …');
-    connection.follow({ signal: this.ended.signal, restMillis: 2000, read: () => this.read() });
+    connection.follow({ signal: this.ended.signal, restMillis: 2000, read: () => this.read(), showFault: text => this.render([], text) });
   }
 
   leave() {
