@@ -175,6 +175,7 @@ public sealed class GatewayTests(EtcdNode node) : IClassFixture<EtcdNode>
         };
         using var response = await node.Client.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        Assert.Equal(["no"], response.Headers.GetValues("X-Accel-Buffering"));
         using var lines = new StreamReader(await response.Content.ReadAsStreamAsync());
         var created = await LineAsync(lines);
         Assert.True(created.GetProperty("created").GetBoolean());

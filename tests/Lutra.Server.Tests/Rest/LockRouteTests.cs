@@ -36,6 +36,17 @@ public sealed class LockRouteTests(EtcdNode node) : IClassFixture<EtcdNode>
     }
 
     [Theory]
+    [InlineData("", 200)]
+    [InlineData("""{"ttl":5}""", 400)]
+    public async Task A_chunked_body_is_refused_unless_it_is_empty(string body, int status)
+    {
+        using var http = new HttpClient { DefaultRequestHeaders = { TransferEncodingChunked = true } };
+        using var content = new StringContent(body);
+        using var response = await http.PostAsync($"http://{node.Served.Address}/locks/{name}?ttl=600", content);
+        Assert.Equal(status, (int)response.StatusCode);
+    }
+
+    [Theory]
     [InlineData(0)]
     [InlineData(1)]
     public async Task A_refusal_names_the_holder_and_leaves_nothing(int wait)

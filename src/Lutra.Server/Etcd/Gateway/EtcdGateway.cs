@@ -104,6 +104,8 @@ internal sealed class EtcdGateway(EtcdApi api, ILogger logger)
             await requests.ReadOnlyMessageAsync(http.RequestAborted);
         http.Response.ContentType = "application/json";
         http.Response.Headers["Grpc-Metadata-Content-Type"] = "application/grpc";
+        if (route.IsStream)
+            http.Response.Headers["X-Accel-Buffering"] = "no"; // Otherwise nginx holds the messages back.
         using var reply = new GatewayMessageWriter(http.Response, route.Method.OutputType, route.IsStream, counters);
         try
         {

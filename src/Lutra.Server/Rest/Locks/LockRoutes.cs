@@ -29,6 +29,11 @@ internal static class LockRoutes
     {
         var query = call.ParseQuery(["ttl", "wait", "value", "value_base64", LeaderRequirement.Parameter]);
         var (attempt, wait) = ReadRequest(call, query);
+
+        // Some libraries send an empty body in chunks, so the headers do not tell whether there is one.
+        if (call.Http.Request.ContentLength > 0 || (call.Http.Request.Headers.TransferEncoding.Count > 0
+            && await RequestBody.ReadAsync(call, ValueBytesMax, static (body, _) => !body.IsEmpty)))
+            throw new RefusedException(Problem.Malformed("This route takes no body. Pass 'ttl', 'wait' and 'value' in the query."));
         using var leaderless = await LeaderRequirement.StartAsync(call, query);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Api.Stopping, leaderless?.Token ?? default);
         try
@@ -86,8 +91,6 @@ internal static class LockRoutes
     private static (LockAttempt Attempt, TimeSpan Wait) ReadRequest(RestCall call, QueryParameters query)
     {
         CrossSite.Refuse(call.Http.Request);
-        if (call.Http.Request.ContentLength > 0 || call.Http.Request.Headers.TransferEncoding.Count > 0)
-            throw new RefusedException(Problem.Malformed("This route takes no body. Pass 'ttl', 'wait' and 'value' in the query."));
         var seconds = query.Number("wait");
         if (seconds > WaitSecondsMax)
             throw new RefusedException(Problem.Malformed($"'wait' must be at most {WaitSecondsMax} seconds. Omit it to wait forever."));
