@@ -11,7 +11,7 @@ internal sealed class FakeCheckout : IDisposable
     private static readonly string[] Utilities =
     [
         "awk", "basename", "bash", "cat", "chmod", "cp", "diff", "dirname", "env", "git", "grep", "head", "mkdir", "mktemp", "nproc",
-        "paste", "rm", "sed", "sha256sum", "sleep", "sort", "tee", "tr", "wc", "xargs",
+        "paste", "realpath", "rm", "sed", "sha256sum", "sleep", "sort", "tail", "tee", "tr", "wc", "xargs",
     ];
 
     private readonly ProcessFolder folder = new();

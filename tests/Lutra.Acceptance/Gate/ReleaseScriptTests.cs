@@ -9,6 +9,7 @@ public sealed class ReleaseScriptTests : IDisposable
     {
         checkout.Fake("bin/dotnet", "echo 1.1.0");
         checkout.Fake("bin/apt-get");
+        checkout.Fake("build/system-packages", "echo libssl-dev libzstd-dev");
         checkout.Fake("bin/tar", ": >$2");
         checkout.Fake("pack", "mkdir -p $2/lutra-lab-1.1.0; : >$2/SHA256SUMS; : >$2/Lutra.nupkg");
         Tag("# Changes\n\n## 1.1.0\nNew.\n\n## 1.0.0\nOld.\n");
@@ -20,6 +21,7 @@ public sealed class ReleaseScriptTests : IDisposable
     public async Task A_tag_gives_files_with_checksums_and_the_notes_of_its_version()
     {
         Assert.Equal((0, ""), await checkout.RunAsync("build/release", "v1.1.0"));
+        Assert.Contains("apt-get install --simulate libssl-dev libzstd-dev", checkout.Calls);
         Assert.Contains("pack --strict artifacts/release", checkout.Calls);
         Assert.Equal("New.\n", File.ReadAllText(checkout.PathOf("artifacts/release-notes.md")));
         Assert.Equal(
