@@ -12,4 +12,4 @@ WORKDIR /data
 EXPOSE 2379
 ENV LUTRA_DIR=/data
 ENTRYPOINT ["/usr/bin/lutra"]
-CMD ["serve", "--addr", "localhost:2379"]
+CMD ["serve"]

@@ -1,3 +1,4 @@
+using Lutra.Cli.Settings;
 using Lutra.Hosting;
 using Lutra.Node;
 using Lutra.Node.Hosting;
@@ -31,22 +32,30 @@ internal static class DataFolder
     }
 
     /// <summary>
-    /// Why a start without an id and an address would move a member to the default address, where its peers may not reach it; or null.
+    /// Why a start without an id would move a member to a loopback address, where its peers may not reach it; or null. An address in a
+    /// flag or a variable shows that the move is intended. One in the file does not, because the Debian package's own file has one.
     /// </summary>
     /// <param name="given">The options as the user has set them. Those of <paramref name="node"/> always have an address.</param>
-    public static string? FindAccidentalMove(OptionValues given, LutraNodeOptions node, string label)
+    public static string? FindAccidentalMove(OptionValues given, SettingsFile? file, LutraNodeOptions node, string label)
     {
-        OptionInfo[] intended = [OptionTable.Id, OptionTable.Addr, OptionTable.Port, OptionTable.PeerAddr, OptionTable.RaftAddr];
-        if (intended.Any(given.Has) || StoredNodes.Find(node.Directory, label) is not { IsInUse: false, AwaitsFirstStart: false })
+        OptionInfo[] intended = [OptionTable.Id, OptionTable.Port, OptionTable.PeerAddr, OptionTable.RaftAddr];
+        var line = file?.Find(OptionTable.Addr.Key)?.Origin;
+        if (intended.Any(given.Has) || given.OriginOf(OptionTable.Addr) != line || !PeerSecurity.IsLoopback(node.Address))
             return null;
-        string[] defaults = [node.Address, node.Address.Replace("localhost", "127.0.0.1", StringComparison.Ordinal)];
-        if (FolderTools.FindMemberElsewhere(Path.Combine(node.Directory, label), defaults) is not { } member)
+        if (StoredNodes.Find(node.Directory, label) is not { IsInUse: false, AwaitsFirstStart: false })
             return null;
+        string[] spellings = [node.Address, node.Address.Replace("localhost", "127.0.0.1", StringComparison.Ordinal)];
+        if (FolderTools.FindMemberElsewhere(Path.Combine(node.Directory, label), spellings) is not { } member)
+            return null;
+        if (node.Address != OptionTable.Addr.Default && PeerSecurity.IsLoopback(member.PeerAddress))
+            return null; // Somebody has chosen another port in a cluster on one machine.
         var addresses = member.ClientAddress is "" || member.ClientAddress == member.PeerAddress
             ? $"--addr {member.PeerAddress}"
             : $"--addr {member.ClientAddress} --peer-addr {member.PeerAddress}";
-        return $"{node.Directory} holds member {label} of a cluster, which would move from {member.PeerAddress} to the default address. "
-            + $"Start it with its usual options, including: --id {label} {addresses}. To move it, add --addr {node.Address}.";
+        var target = line is null ? "the default address" : $"{node.Address} ({line})";
+        var consent = line is null ? $"--addr {node.Address}" : $"\"id = {label}\" to the file";
+        return $"{node.Directory} holds member {label} of a cluster, which would move from {member.PeerAddress} to {target}. "
+            + $"Start it with its usual options, including: --id {label} {addresses}. To move it, add {consent}.";
     }
 
     /// <summary>A note for a node that starts empty although the user may have meant another node in the folder; otherwise null.</summary>

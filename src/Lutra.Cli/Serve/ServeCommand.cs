@@ -54,7 +54,7 @@ internal static class ServeCommand
         if (errors.Count > 0)
             return options;
         var stored = node.LabelGiven ? null : StoredNodes.FindOnlyNode(node.Directory, node.Label);
-        if (DataFolder.FindAccidentalMove(source.Read(OptionTable.All), node, stored?.Label ?? node.Label) is { } move)
+        if (DataFolder.FindAccidentalMove(source.Read(OptionTable.All), file, node, stored?.Label ?? node.Label) is { } move)
             errors.Add(move);
         if (stored is not null)
         {

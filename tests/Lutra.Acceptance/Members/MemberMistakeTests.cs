@@ -18,6 +18,12 @@ public sealed class MemberMistakeTests
             var (code, start) = await LutraProcess.RunAsync("serve", $"--dir={cluster.Folder}", $"--listen={cluster.Address(node)}");
             Assert.Equal(2, code);
             Assert.Contains($"--id {node + 1} --addr {cluster.Address(node)}.", start, StringComparison.Ordinal);
+
+            var packaged = Path.Combine(Repository.Root(), "deploy", "debian", "lutra.conf");
+            (code, start) = await LutraProcess.RunAsync(
+                "serve", $"--config={packaged}", $"--dir={cluster.Folder}", $"--listen={cluster.Address(node)}", "--until-input-ends");
+            Assert.Equal(2, code);
+            Assert.Contains($"to localhost:2379 ({packaged} line 7).", start, StringComparison.Ordinal);
             Directory.Delete(cluster.DataDirectory(node), recursive: true);
         }
     }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Packages;
@@ -17,6 +18,15 @@ public sealed class DebianPackageTests
         File.WriteAllText(unit, shipped.Replace("/usr/bin/lutra", "/bin/true", StringComparison.Ordinal));
         var (exitCode, output) = Tool.Run("systemd-analyze", "verify", "--man=no", unit);
         Assert.True(exitCode == 0 && !output.Contains("lutra.service:", StringComparison.Ordinal), output);
+    }
+
+    /// <summary>dpkg asks if both the package and the administrator have changed the file. New examples belong in the manual.</summary>
+    [Fact]
+    public void The_settings_are_those_of_0_7_0_so_that_an_upgrade_asks_nothing()
+    {
+        var shipped = File.ReadAllBytes(Path.Combine(Repository.Root(), "deploy", "debian", "lutra.conf"));
+        Assert.Equal(
+            "0259ed70d0b6cd87c1b1d9ef10e891f9d206dd82fe27b07f43d3335e4d9dd6bb", Convert.ToHexStringLower(SHA256.HashData(shipped)));
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Lutra.Keyspace.Snapshots.Etcd;
 using Lutra.Node.Formation;
 using Lutra.Node.Identity;
 using Lutra.Node.Platform;
+using Lutra.Node.Repair;
 using Lutra.Node.Restore;
 using Lutra.Raft;
 using Lutra.Storage.Files;
@@ -125,9 +126,12 @@ public static class FolderTools
         {
             var files = new OsFiles(folder);
             var identity = IdentityFile.Read(files);
+            if (identity.Formation is not Begun begun)
+                return null;
 
-            // The current members are in the log, which the usual start should not have to read twice.
-            if (identity.Formation is not Begun begun || addresses.Contains(begun.ClusterProposal.MemberOf(identity.Node)?.PeerAddress))
+            // The current members are in the log, which a node that has always been alone should not have to read twice.
+            var knowsPeers = new EvidenceFile(files, identity.Node, new IdleScheduler(), warn: _ => { }).Load() is { Members.Count: > 0 };
+            if (!knowsPeers && addresses.Contains(begun.ClusterProposal.MemberOf(identity.Node)?.PeerAddress))
                 return null;
             using var node = Survivor.Open(files);
             return node.Configuration.MemberOf(identity.Node) is { } own && !addresses.Contains(own.PeerAddress)
