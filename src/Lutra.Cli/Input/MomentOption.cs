@@ -20,7 +20,7 @@ internal sealed class MomentOption : Option<string?>
     {
         var moment = AsTyped(parsed);
         if (moment.IsFuture)
-            ErrorOutput.Hint($"Warning: {Name} is in the future ({moment.Time:u}), so it means the current state. Check the time zone.");
+            ErrorOutput.Warn($"{Name} is in the future ({moment.Time:u}), so it means the current state. Check the time zone.");
         return moment;
     }
 

@@ -1,8 +1,10 @@
+using Lutra.Server.Logging;
+using Microsoft.Extensions.Logging;
 using Spectre.Console;
 
 namespace Lutra.Cli.Output;
 
-/// <summary>Writes errors and hints to standard error, with colours on a terminal.</summary>
+/// <summary>Writes errors and hints to standard error, with colours on a terminal and with priorities in the journal.</summary>
 internal static class ErrorOutput
 {
     public static readonly IAnsiConsole Styled = AnsiConsole.Create(new() { Out = new AnsiConsoleOutput(StandardStreams.RawError) });
@@ -10,21 +12,17 @@ internal static class ErrorOutput
     public static void Write(string message)
     {
         if (Console.IsErrorRedirected)
-            Console.Error.WriteLine($"Error: {message}");
+            Console.Error.WriteLine(JournalStream.Error.WithPriority(LogLevel.Error, $"Error: {message}"));
         else
             Styled.MarkupLineInterpolated($"[red]Error:[/] {PrintableText.Of(message, keepsLines: true)}");
     }
 
-    /// <summary>Writes a warning.</summary>
-    public static void Note(string message) => Hint($"Note: {message}");
+    public static void Warn(string message) => WriteGrey(LogLevel.Warning, $"Warning: {message}");
 
-    public static void Hint(string message)
-    {
-        if (Console.IsErrorRedirected)
-            Console.Error.WriteLine(message);
-        else
-            Styled.MarkupLineInterpolated($"[grey]{PrintableText.Of(message, keepsLines: true)}[/]");
-    }
+    /// <summary>Writes a milder warning.</summary>
+    public static void Note(string message) => WriteGrey(LogLevel.Warning, $"Note: {message}");
+
+    public static void Hint(string message) => WriteGrey(LogLevel.Information, message);
 
     /// <summary>Writes the error and returns its exit code.</summary>
     public static ExitCode Report(LutraException refusal)
@@ -55,4 +53,12 @@ internal static class ErrorOutput
         LutraError.OutcomeUnknown => ExitCode.UnknownOutcome,
         _ => ExitCode.Error,
     };
+
+    private static void WriteGrey(LogLevel level, string message)
+    {
+        if (Console.IsErrorRedirected)
+            Console.Error.WriteLine(JournalStream.Error.WithPriority(level, message));
+        else
+            Styled.MarkupLineInterpolated($"[grey]{PrintableText.Of(message, keepsLines: true)}[/]");
+    }
 }

@@ -52,7 +52,7 @@ internal sealed class BackupRevert : IDisposable
                 ? request with { To = reached, Until = last!.Value }
                 : request with { To = await to.ResolveAsync(past, default, cancellationToken), Until = reached };
             if (request.Until < last && !isComplete)
-                ErrorOutput.Hint($"Warning: the backup ends before revision {last}. Changes after revision {reached} are not reverted.");
+                ErrorOutput.Warn($"the backup ends before revision {last}. Changes after revision {reached} are not reverted.");
             return request.Until < request.To && until != default
                 ? throw new LutraException(LutraError.InvalidArgument, "--until must not be before --to.")
                 : new BackupRevert(cluster, past, request, comparesWithCluster);

@@ -1,5 +1,6 @@
 using System.Text;
 using Lutra.Node.Api;
+using Lutra.Server.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Cli.Serve;
@@ -27,6 +28,9 @@ internal sealed class FileLog : ILoggerProvider
     /// <summary>Writes to a stream instead, and takes ownership of it.</summary>
     public FileLog(Stream stream, JsonLog? json) => (append, output, this.json) = (Stream.Synchronized(stream).Write, stream, json);
 
+    /// <summary>Set if the output is a standard stream.</summary>
+    public JournalStream? Journal { get; init; }
+
     public ILogger CreateLogger(string categoryName) => new Lines(this, categoryName);
 
     public void Dispose() => output.Dispose();
@@ -35,9 +39,10 @@ internal sealed class FileLog : ILoggerProvider
     {
         var line = json?.Line(level, source, message, failure)
             ?? $"{JsonLog.Now()} {level}: {source}: {message}{(failure is null ? "" : $" {failure}")}";
+        line = PrintableText.Of(line.ReplaceLineEndings(" ")) + Environment.NewLine;
         try
         {
-            append(Encoding.UTF8.GetBytes(PrintableText.Of(line.ReplaceLineEndings(" ")) + Environment.NewLine));
+            append(Encoding.UTF8.GetBytes(Journal?.WithPriority(level, line) ?? line));
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {

@@ -42,7 +42,7 @@ internal sealed record ServeLog(LogLevel Level, bool IsJson, IReadOnlyList<strin
 
         // The console's logger writes to only one of the two streams.
         if (toError && toOutput)
-            builder.AddProvider(new FileLog(Console.OpenStandardOutput(), json));
+            builder.AddProvider(new FileLog(Console.OpenStandardOutput(), json) { Journal = JournalStream.Output });
         else if (toOutput)
             builder.AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.None);
     });

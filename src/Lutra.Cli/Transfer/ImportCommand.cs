@@ -59,9 +59,10 @@ internal sealed class ImportCommand : ClientCommand
                 await new Import(store, reader, first, () => moved(input.CanSeek ? input.Position : 0)).RunAsync(cancellationToken));
             ErrorOutput.Hint(Summary(count, store, isOnlyMissing, isDryRun));
             if (reader.IsPartial)
-                ErrorOutput.Hint("Warning: the input is a partial result (\"more\":true), so keys are missing. Export it again without a limit.");
+                ErrorOutput.Warn("the input is a partial result (\"more\":true), so keys are missing. Export it again without a limit.");
             if (count > 0 && !isDryRun && !reader.HasValues)
-                ErrorOutput.Hint("Warning: the input has no values, so all its keys are now empty. If you exported it with --keys-only, repeat without that option.");
+                ErrorOutput.Warn("the input has no values, so all its keys are now empty. "
+                    + "If you exported it with --keys-only, repeat without that option.");
             return ExitCode.Ok;
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)

@@ -68,8 +68,8 @@ internal sealed class ImportWriter(ILutraClient client, bool onlyMissing, bool i
         var leased = overwritten.Count(found => found.Lease != 0);
         if (Detached == 0 && leased > 0)
         {
-            ErrorOutput.Hint(
-                "Warning: some of these keys have a lease, as locks do. The import detaches them from it, so they never expire. "
+            ErrorOutput.Warn(
+                "some of these keys have a lease, as locks do. The import detaches them from it, so they never expire. "
                 + "--only-missing leaves existing keys alone.");
         }
 

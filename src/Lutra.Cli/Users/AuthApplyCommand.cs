@@ -47,7 +47,7 @@ internal sealed class AuthApplyCommand : ClientCommand
         }
 
         foreach (var warning in plan.Warnings ?? [])
-            ErrorOutput.Hint($"Warning: {ResultWriter.Text(warning)}");
+            ErrorOutput.Warn(ResultWriter.Text(warning));
         if (plan.Changes.Length > 0 && !confirmation.IsDryRun(parsed))
         {
             if (!await confirmation.GetAsync(parsed, $"Apply {Plural.Of(plan.Changes.Length, "change")}?", cancellationToken))

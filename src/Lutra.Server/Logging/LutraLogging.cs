@@ -1,4 +1,5 @@
 using Lutra.Node.Api;
+using Lutra.Server.Logging;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 
@@ -18,7 +19,7 @@ public static class LutraLogging
 {
     private const string Timestamp = "yyyy-MM-dd'T'HH:mm:ss.fff'Z '";
 
-    /// <summary>Sets up logging for a server process; its host and its node share it.</summary>
+    /// <summary>Sets up logging for a server process; its host and its node share it. The journal gets each line's priority.</summary>
     public static ILoggingBuilder AddLutraConsole(this ILoggingBuilder logging, LogFormat format, LogLevel minimum = LogLevel.Information)
     {
         logging.SetLevels(minimum);
@@ -41,6 +42,8 @@ public static class LutraLogging
             });
         }
 
+        if (JournalStream.Error.IsConnected || JournalStream.Output.IsConnected)
+            JournalFormatter.WrapAll(logging.Services);
         return logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
     }
 
