@@ -10,24 +10,41 @@ permissions:
   contents: read
 
 jobs:
-  # The steps that the full tier runs in an emulated guest, here with the runner's own Docker and systemd.
-  hosts:
+  # Releases are built on Debian 12. The static program needs further libraries on Debian 13.
+  packages:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { debian: 12, libraries: libicu72 }
+          - { debian: 13, libraries: libicu76 libzstd-dev }
     runs-on: ubuntu-latest
     timeout-minutes: 60
+    container: debian:${{ matrix.debian }}
     steps:
+      - name: Install the tools
+        run: >
+          apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git
+          gcc libc6-dev zlib1g-dev make cmake libssl-dev busybox-static ${{ matrix.libraries }}
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - name: Install the tools
-        run: |
-          sudo apt-get update -qq
-          sudo apt-get install -y -qq --no-install-recommends make cmake libssl-dev busybox-static etcd-client etcd-server
-          sudo systemctl disable --now etcd
-      - run: ./pack artifacts binary deb image
-      - run: for step in load docker compose copy-from etcd-compose deb; do sudo "tests/hosts/steps/$step"; done
+      - run: ./pack artifacts/release binary deb image
+      - run: build/try-program artifacts/release/lutra-*-linux-x64-static
+      - uses: actions/upload-artifact@v4
+        with:
+          name: debian-${{ matrix.debian }}
+          path: artifacts
+          retention-days: 1
+
+  hosts:
+    needs: packages
+    uses: ./.github/workflows/hosts.yml
+    with:
+      artifact: debian-12
 
   readme:
     strategy:

@@ -1,4 +1,4 @@
-# A tag makes a draft release, which a maintainer reads and publishes.
+# A tag makes a draft release, once its programs have run on their systems. A maintainer reads and publishes it.
 name: release
 
 on:
@@ -36,8 +36,38 @@ jobs:
           name: release
           path: artifacts
 
-  draft:
+  hosts:
     needs: build
+    uses: ./.github/workflows/hosts.yml
+    with:
+      artifact: release
+
+  start:
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { system: ubuntu-latest, file: linux-x64 }
+          - { system: ubuntu-latest, file: linux-x64-static }
+          - { system: ubuntu-24.04-arm, file: linux-arm64-static }
+          - { system: ubuntu-24.04-arm, file: linux-arm64.tar.gz }
+          - { system: windows-latest, file: win-x64.tar.gz }
+          - { system: macos-latest, file: osx-arm64-untested.tar.gz }
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v5
+        with:
+          name: release
+      - run: build/try-program release/lutra-*-${{ matrix.file }}
+        shell: bash
+
+  draft:
+    needs: [hosts, start]
     runs-on: ubuntu-latest
     permissions:
       attestations: write
