@@ -37,13 +37,14 @@ public sealed class AlarmState
     {
         if (All.IsEmpty)
             return null;
-        if (IsCorrupt && Changes(command))
+        var traits = CommandTraits.Of(command);
+        if (IsCorrupt && traits.IsRefusedWhenFrozen)
         {
             return Replaced ?? new Refusal(
                 LutraError.Corrupt, "The alarm CORRUPT is active: the members' data may differ, and writes are refused. Nothing was changed. Run 'lutra doctor'.");
         }
 
-        return IsFull && Growth.Needs(command)
+        return IsFull && traits.Grows
             ? new Refusal(LutraError.NoSpace, "The alarm NOSPACE is active: only reads and deletes are accepted. Nothing was changed. Free space, then run 'etcdctl alarm disarm'.")
             : null;
     }
@@ -63,15 +64,4 @@ public sealed class AlarmState
     internal static int Compare(Alarm left, Alarm right) => (left.Kind, left.Member).CompareTo((right.Kind, right.Member));
 
     private int PlaceOf(in Alarm alarm) => All.BinarySearch(alarm, Comparer<Alarm>.Create(Compare));
-
-    // Like etcd: only transactions that consist of reads are allowed, and a nested transaction counts as a change.
-    private static bool Changes(Command command) => command switch
-    {
-        WriteCommand { Operation: RangeOperation } => false,
-        WriteCommand { Operation: TransactionOperation transaction } => !(HasOnlyReads(transaction.Then) && HasOnlyReads(transaction.Else)),
-        WriteCommand or CompactCommand or GrantLeaseCommand or RevokeLeaseCommand => true,
-        _ => false,
-    };
-
-    private static bool HasOnlyReads(ImmutableArray<Operation> operations) => operations.All(operation => operation is RangeOperation);
 }

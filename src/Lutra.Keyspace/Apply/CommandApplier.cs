@@ -111,7 +111,8 @@ internal sealed class CommandApplier
         {
             RevokeLeaseCommand revoke => Revoked(leases.ContinueRevoke(revoke, keys, ref state, position.Index.Value)),
             FollowCommand follow => Following.Apply(follow, ref state, position.Index.Value),
-            _ => Written(written ?? execution.Continue(), ref state, position.Index.Value),
+            WriteCommand => Written(written ?? execution.Continue(), ref state, position.Index.Value),
+            _ => throw CommandTraits.Undeclared(command.Command, nameof(Continue)),
         };
         if (outcome is not { } done)
             return null;

@@ -1,4 +1,3 @@
-using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Snapshots;
@@ -34,15 +33,7 @@ internal sealed class FollowApplier(
 
     /// <summary>Null unless the cluster is read-only, and the command would change what it copies from its source.</summary>
     public Refusal? CheckWritable(Command command) =>
-        State is { IsReadOnly: true } following && ChangesCopy(command) ? FollowState.RefusalOfWrites(following.Source) : null;
-
-    /// <summary>
-    /// Whether a follower refuses the command. It cannot be frozen by an alarm, because its own source would stay writable after a takeover
-    /// from it.
-    /// </summary>
-    public static bool ChangesCopy(Command command) =>
-        command is WriteCommand or CompactCommand or GrantLeaseCommand or RevokeLeaseCommand or CheckpointLeasesCommand
-            or (AuthCommand and not GrantTokenCommand) or AlarmCommand { Raises: true };
+        State is { IsReadOnly: true } && CommandTraits.Of(command).IsRefusedOnStandby ? FollowState.RefusalOfWrites(State.Source) : null;
 
     /// <returns>Null if the slice is full: call it again with the same command.</returns>
     public Outcome? Apply(FollowCommand command, ref StateRecord state, ulong index)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Lutra.Keyspace.Commands;
 using static Lutra.Keyspace.Auth.AccountRules;
 
 namespace Lutra.Keyspace.Auth;
@@ -30,7 +31,8 @@ public static class AuthRules
                 : Invalid("A token must consist of 8 to 64 letters and digits.")),
         ReplaceAccountsCommand replace => CheckAll(replace.Users, AccountRules.Check) ?? CheckAll(replace.Roles, AccountRules.Check)
             ?? CheckAll(replace.Issuers, IssuerRules.Check) ?? CheckAll(replace.Quotas, PrefixQuota.Check),
-        _ => null,
+        EnableAuthCommand or DisableAuthCommand => null,
+        _ => throw CommandTraits.Undeclared(command, nameof(AuthRules)),
     };
 
     /// <summary>Whether the text is a valid name of a user or role.</summary>

@@ -207,16 +207,16 @@ public static class CommandCodec
         _ => throw new ArgumentException($"No encoding for {command.GetType().Name}.", nameof(command)),
     };
 
-    private static ushort FeatureLevelOf(EnvelopeParts parts, Command command) =>
-        command is ReplaceAccountsCommand { HasSubjectOrNestedClaim: true } ? (ushort)KeyspaceLimits.IssuerClaimsFeatureLevel
-        : command is ReplaceAccountsCommand { Quotas.IsEmpty: false } ? (ushort)KeyspaceLimits.QuotasFeatureLevel
-        : command is GrantTokenCommand { IsHashed: true } ? (ushort)KeyspaceLimits.HashedTokensFeatureLevel
-        : command is ReplaceAccountsCommand || parts.HasFlag(EnvelopeParts.External) ? (ushort)KeyspaceLimits.IssuersFeatureLevel
-        : command is GrantLeaseCommand { IsBound: true } ? (ushort)KeyspaceLimits.BoundLeasesFeatureLevel
-        : command is FollowCommand ? (ushort)KeyspaceLimits.FollowingFeatureLevel
-        : command is AlarmCommand ? (ushort)KeyspaceLimits.AlarmFeatureLevel
-        : command is AuthCommand || (parts & EnvelopeParts.Callers) != 0 ? (ushort)KeyspaceLimits.AuthFeatureLevel
-        : (ushort)1;
+    private static ushort FeatureLevelOf(EnvelopeParts parts, Command command)
+    {
+        var ofCaller = (parts & EnvelopeParts.Callers) switch
+        {
+            EnvelopeParts.None => Feature.Basic.Level,
+            EnvelopeParts.External => KeyspaceLimits.IssuersFeatureLevel,
+            _ => KeyspaceLimits.AuthFeatureLevel,
+        };
+        return (ushort)Math.Max(ofCaller, CommandTraits.Of(command).Feature.Level);
+    }
 
     // Exact for a plain put, so that a large value that does not compress is copied only once. Other buffers may grow.
     private static int EstimateSizeBytes(in CommandEnvelope envelope, Command command) => command switch

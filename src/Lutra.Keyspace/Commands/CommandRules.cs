@@ -41,7 +41,9 @@ public static class CommandRules
         FollowCommand follow => FollowRules.Check(follow),
         AuthCommand auth => AuthRules.Check(auth),
         AlarmCommand { Alarm.Kind: not (AlarmKind.NoSpace or AlarmKind.Corrupt) } alarm => Invalid($"Unknown alarm type {(int)alarm.Alarm.Kind}."),
-        _ => null,
+        CompactCommand or SetFeatureLevelCommand or GrantLeaseCommand or RevokeLeaseCommand or CheckpointLeasesCommand or AlarmCommand
+            or RetiredCommand => null,
+        _ => throw CommandTraits.Undeclared(command, nameof(CommandRules)),
     };
 
     private static Refusal? CheckEnvelope(in CommandEnvelope envelope, Command command)

@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Snapshots;
 
 namespace Lutra.Keyspace.Following;
@@ -28,7 +29,8 @@ internal static class FollowRules
             "a lease has an invalid ID or time to live"),
         AccountsCommand accounts => Require(
             accounts.AuthRevision >= 1 && accounts.Users.Length + accounts.Roles.Length <= ItemsMax, "the users or roles are invalid"),
-        _ => null,
+        RequestComparisonCommand or ComparedCommand or TakeoverCommand or SourceCompactedCommand or ThawedCommand or PromoteCommand => null,
+        _ => throw CommandTraits.Undeclared(command, nameof(FollowRules)),
     };
 
     private static Refusal? Check(ChangesCommand command)

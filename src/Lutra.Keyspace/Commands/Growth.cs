@@ -1,5 +1,3 @@
-using Lutra.Keyspace.Following;
-
 namespace Lutra.Keyspace.Commands;
 
 /// <summary>
@@ -9,9 +7,5 @@ namespace Lutra.Keyspace.Commands;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Growth
 {
-    public static bool Needs(Command command) =>
-        command is GrantLeaseCommand or ChangesCommand || (command is WriteCommand write && Puts(write.Operation));
-
-    private static bool Puts(Operation operation) =>
-        operation is PutOperation || (operation is TransactionOperation transaction && (transaction.Then.Any(Puts) || transaction.Else.Any(Puts)));
+    public static bool Needs(Command command) => CommandTraits.Of(command).Grows;
 }

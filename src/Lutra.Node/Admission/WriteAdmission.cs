@@ -30,7 +30,7 @@ internal sealed class WriteAdmission(NodeLoop loop, NodeClock clock, LutraNodeOp
     public AdmittedWrite Admit(Command command, string? idempotencyKey, in Caller caller)
     {
         // Only an empty cluster can begin to follow. Once it has, the applier refuses writes.
-        if (options.Follower is { } follower && FollowApplier.ChangesCopy(command)
+        if (options.Follower is { } follower && CommandTraits.Of(command).IsRefusedOnStandby
             && loop.Replica?.Keyspace is null or { Revision.Value: 1, Following: null })
         {
             Refusal.ThrowIf(FollowState.RefusalOfWrites(follower.Source));

@@ -26,9 +26,9 @@ internal sealed class PrefixQuotas(QuotaMeter meter, GrowthLookups lookups)
         if (accounts.Length == 0)
             return null;
         var decoded = CommandCodec.DecodeWithBody(command, verifiesValues: false);
-        if (decoded.Command is not WriteCommand write)
+        if (CommandTraits.Of(decoded.Command).Operation is not { } operation)
             return null;
-        Collect(write.Operation, accounts);
+        Collect(operation, accounts);
         var refusal = RefusalOfPuts(decoded.Envelope.Proposal);
         if (refusal is null)
             puts.ForEach(static put => put.Account.AcceptedBytes += KeyUsage.OfPut(put.Key.Length, put.StoredBytes));
