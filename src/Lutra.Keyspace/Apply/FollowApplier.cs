@@ -2,6 +2,7 @@ using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Storage.Bytes;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Following;
@@ -106,7 +107,8 @@ internal sealed class FollowApplier(
         if (following.Staged is not null)
         {
             leases.BeginRequest();
-            if (!(rollback ??= new StagedRollback(tables, keys, state.Revision, first - 1)).Step(index))
+            rollback ??= new StagedRollback(tables, keys, state.Revision, first - 1);
+            if (rollback.Advance(index) == Work.Unfinished)
                 return null;
             rollback = null;
             counter.Invalidate(index);

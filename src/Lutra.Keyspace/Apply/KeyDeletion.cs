@@ -1,3 +1,5 @@
+using Lutra.Storage.Scheduling;
+
 namespace Lutra.Keyspace;
 
 /// <summary>Executes one delete operation after another. A range is deleted in slices, and nothing stays pinned between them.</summary>
@@ -18,15 +20,15 @@ internal sealed class KeyDeletion(KeyTable keys)
 
     public void Begin(KeyRange range) => (remaining, Deleted, Before, IsRunning) = (range, 0, keys.Now, true);
 
-    /// <summary>Deletes keys until the slice is full; true if none remain.</summary>
-    public bool Step()
+    /// <summary>Deletes keys until the slice is full or none remain.</summary>
+    public Work Advance()
     {
         if (remaining.IsSingleKey)
             DeleteKey(remaining.From.Span);
         else if (!DeleteSlice())
-            return false;
+            return Work.Unfinished;
         IsRunning = false;
-        return true;
+        return Work.Finished;
     }
 
     private void DeleteKey(ReadOnlySpan<byte> key)

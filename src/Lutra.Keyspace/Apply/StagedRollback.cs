@@ -1,3 +1,4 @@
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace.Following;
@@ -15,8 +16,8 @@ internal sealed class StagedRollback(TableStore tables, ForeignKeys keys, long p
     private byte[] next = [TableKeys.User];
     private uint sub;
 
-    /// <summary>True once all keys are done.</summary>
-    public bool Step(ulong index)
+    /// <summary>Rolls back keys until the slice is full or none remain.</summary>
+    public Work Advance(ulong index)
     {
         using var view = tables.PinUnpublished();
         var cursor = view.OpenKeys();
@@ -25,7 +26,7 @@ internal sealed class StagedRollback(TableStore tables, ForeignKeys keys, long p
             if (left-- == 0 || (left < SliceKeys - 1 && tables.IsSliceFull))
             {
                 next = cursor.Key.ToArray();
-                return false;
+                return Work.Unfinished;
             }
 
             if (!view.TryGetVersion(cursor.Key, ulong.MaxValue, out var newest) || newest <= (ulong)published)
@@ -36,6 +37,6 @@ internal sealed class StagedRollback(TableStore tables, ForeignKeys keys, long p
             keys.Put(cursor.Key[1..], version, version.Value, isIndexed: false, index);
         }
 
-        return true;
+        return Work.Finished;
     }
 }

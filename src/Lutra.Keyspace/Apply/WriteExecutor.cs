@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Lutra.Keyspace.Commands;
+using Lutra.Storage.Scheduling;
 
 namespace Lutra.Keyspace;
 
@@ -119,7 +120,7 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
             deletion.Begin(delete.Range);
         }
 
-        var isDone = deletion.Step();
+        var isDone = deletion.Advance() == Work.Finished;
         result = isDone && buildsResult ? new DeleteResult(new Revision(keys.Revision), deletion.Deleted, []) : null;
         if (result is not null && delete.ReturnPrevious && deletion.Deleted > 0)
             result = WithKeys(result, new RangeOperation(delete.Range), deletion.Before);

@@ -2,6 +2,7 @@ using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Following;
 using Lutra.Raft;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace;
@@ -173,7 +174,7 @@ public sealed class KeyspaceView : IDisposable
         var hasher = OpenHasher(revision, KeyspaceLimits.ResponseBytesMax);
         while (true)
         {
-            if (hasher.Step(tables))
+            if (hasher.Advance(tables) == Work.Finished)
                 return hasher.Hash;
         }
     }

@@ -1,6 +1,7 @@
 using Lutra.Keyspace.Snapshots.Etcd;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Checksums;
+using Lutra.Storage.Scheduling;
 using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace;
@@ -51,23 +52,22 @@ internal sealed class RevisionHasher(long upTo, long floor, long memoryBytes, in
     /// <summary>The memory that it may hold between slices.</summary>
     public long MemoryBytes => floor > 0 ? memoryBytes : 0;
 
-    /// <summary>Complete once <see cref="Step"/> has returned true.</summary>
+    /// <summary>Complete once <see cref="Advance"/> has finished.</summary>
     public uint Hash { get; private set; } = Crc32C.Compute("key"u8);
 
     // Like etcd: it hashes the old versions that a compaction at upTo would keep, or, if no key is alive then, those kept at the floor.
     private bool KeepsAtFloor { get; set; }
 
     /// <param name="view">Any view that still has the history from the floor on.</param>
-    /// <returns>True at the end.</returns>
-    public bool Step(TableView view)
+    public Work Advance(TableView view)
     {
         if (phase == Phase.Changes)
-            return HashChanges(view);
+            return HashChanges(view) ? Work.Finished : Work.Unfinished;
         if (phase == Phase.Scan)
             Scan(view);
         else
             Combine();
-        return false;
+        return Work.Unfinished;
     }
 
     private void Scan(TableView view)

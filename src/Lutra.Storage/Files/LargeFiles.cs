@@ -1,3 +1,5 @@
+using Lutra.Storage.Scheduling;
+
 namespace Lutra.Storage.Files;
 
 /// <summary>
@@ -9,8 +11,8 @@ internal static class LargeFiles
     private const long PieceBytes = 1 << 20;
     private const int PiecesPerStep = 4;
 
-    /// <summary>Removes the last few pieces. Returns true if that has deleted the file.</summary>
-    public static bool StepDeletion(this IFiles files, string path)
+    /// <summary>Removes the last few pieces, and the file once nothing else is left.</summary>
+    public static Work AdvanceDeletion(this IFiles files, string path)
     {
         using (var file = files.Open(path, writable: true))
         {
@@ -18,16 +20,16 @@ internal static class LargeFiles
             {
                 file.SetLength(left);
                 if (pieces == PiecesPerStep)
-                    return false;
+                    return Work.Unfinished;
             }
         }
         files.Delete(path);
-        return true;
+        return Work.Finished;
     }
 
     public static void DeleteInPieces(this IFiles files, string path)
     {
-        while (!files.StepDeletion(path))
+        while (files.AdvanceDeletion(path) == Work.Unfinished)
         {
         }
     }

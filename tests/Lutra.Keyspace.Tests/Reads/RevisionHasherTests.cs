@@ -1,6 +1,7 @@
 using Lutra.Keyspace.Snapshots.Etcd;
 using Lutra.Storage.Bytes;
 using Lutra.Storage.Checksums;
+using Lutra.Storage.Scheduling;
 
 namespace Lutra.Keyspace.Tests;
 
@@ -35,7 +36,7 @@ public sealed class RevisionHasherTests
         {
             store.Compact(store.Put($"b{random.Next(20)}").Revision.Value);
             using var view = history.Pin();
-            isDone = hasher.Step(view);
+            isDone = hasher.Advance(view) == Work.Finished;
         }
 
         Assert.Equal(expected, hasher.Hash);

@@ -1,5 +1,6 @@
 using Lutra.Keyspace;
 using Lutra.Node.Admission;
+using Lutra.Storage.Scheduling;
 
 namespace Lutra.Node.Api;
 
@@ -57,7 +58,7 @@ internal sealed class HashRequest : IDisposable
         var isDone = damage.Read(this, static request =>
         {
             using var view = request.history.Pin();
-            return request.hasher.Step(view);
+            return request.hasher.Advance(view) == Work.Finished;
         });
         return isDone ? result with { Hash = hasher.Hash } : null;
     }

@@ -177,7 +177,8 @@ internal sealed class SpareSegments : IStage
             return false;
         if (surplusPath is not null)
         {
-            surplusPath = files.StepDeletion(surplusPath) ? null : surplusPath;
+            if (files.AdvanceDeletion(surplusPath) == Work.Finished)
+                surplusPath = null;
             return true;
         }
         filledBytes = FillStep(filling!, filledBytes, filling!.SizeBytes);

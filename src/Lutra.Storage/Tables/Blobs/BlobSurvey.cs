@@ -1,3 +1,5 @@
+using Lutra.Storage.Scheduling;
+
 namespace Lutra.Storage.Tables;
 
 /// <summary>
@@ -21,21 +23,21 @@ internal sealed class BlobSurvey(
 
     public override bool IsMerge => true;
 
-    public override bool Prepare()
+    public override Work Prepare()
     {
         if (!Measure(tables[passed]))
-            return false;
+            return Work.Unfinished;
         var isWorth = space.DeadBytes > space.LiveBytes * deadShareMax;
         if (chosen > 0 && (!isWorth || chosenSpace.LiveBytes + space.LiveBytes > tableBytesMax))
-            return true;
+            return Work.Finished;
         passed++;
         if (!isWorth)
-            return true;
+            return Work.Finished;
         chosen++;
         chosenSpace = new RunSpace(chosenSpace.LiveBytes + space.LiveBytes, chosenSpace.DeadBytes + space.DeadBytes);
         (cursor, space) = (null, default);
         // Where most is dead, the space should not wait for a full table.
-        return passed == tables.Count || chosenSpace.DeadBytes / 4 >= tableBytesMax;
+        return passed == tables.Count || chosenSpace.DeadBytes / 4 >= tableBytesMax ? Work.Finished : Work.Unfinished;
     }
 
     public override Manifest Apply(Manifest manifest) => manifest;

@@ -1,4 +1,5 @@
 using Lutra.Storage.Measures;
+using Lutra.Storage.Scheduling;
 
 namespace Lutra.Storage.Tables;
 
@@ -35,7 +36,7 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
 
     private long LooksMax => Math.Clamp(Math.Min(LengthBytes / BlockBytes, entryCount / EntriesPerLook), BlocksMin, BlocksMax);
 
-    /// <summary>Newest first. Valid after <see cref="Step"/> returned true.</summary>
+    /// <summary>Newest first. Valid once <see cref="Advance"/> has finished.</summary>
     public RunSpace[] Runs
     {
         get
@@ -54,12 +55,12 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
     /// <summary>The part that can be read, but is not current.</summary>
     public HistoryEstimate History => new(history.Select(entry => entry with { Bytes = entry.Bytes * LengthBytes / blocks }));
 
-    /// <summary>Checks the entries of one block; true after the last.</summary>
-    public bool Step()
+    /// <summary>Checks the entries of one block.</summary>
+    public Work Advance()
     {
         if (LengthBytes > 0)
             LookAt((long)((looks++ + 0.5) * LengthBytes / LooksMax));
-        return looks == LooksMax || LengthBytes == 0;
+        return looks == LooksMax || LengthBytes == 0 ? Work.Finished : Work.Unfinished;
     }
 
     public void Close() => view.Dispose();

@@ -1,3 +1,5 @@
+using Lutra.Storage.Scheduling;
+
 namespace Lutra.Storage.Tables;
 
 /// <summary>Writes the oldest waiting memtable to a table. <paramref name="build"/> is null if the memtable is empty.</summary>
@@ -14,7 +16,12 @@ internal sealed class FlushJob(
     /// <summary>The size of its tables, once they are prepared.</summary>
     public long LengthBytes => (build?.Result?.LengthBytes ?? 0) + (blobs?.Result?.LengthBytes ?? 0);
 
-    public override bool Prepare() => (blobs is null || blobs.Step()) && (build is null || build.Step());
+    public override Work Prepare()
+    {
+        if (blobs?.Advance() == Work.Unfinished || build?.Advance() == Work.Unfinished)
+            return Work.Unfinished;
+        return Work.Finished;
+    }
 
     public override Manifest Apply(Manifest manifest)
     {

@@ -1,5 +1,6 @@
 using Lutra.Raft;
 using Lutra.Storage.Files;
+using Lutra.Storage.Scheduling;
 
 namespace Lutra.Storage.Tables;
 
@@ -12,12 +13,12 @@ internal sealed class InstallJob(
     private readonly ReceivedTables incoming = new(files, received);
     private IReadOnlyList<ManifestTable> moved = [];
 
-    public override bool Prepare()
+    public override Work Prepare()
     {
         if (!incoming.Verify())
-            return false;
+            return Work.Unfinished;
         moved = incoming.Move(nextNumber);
-        return true;
+        return Work.Finished;
     }
 
     public override Manifest Apply(Manifest manifest) => manifest with { Applied = applied, Tables = moved };

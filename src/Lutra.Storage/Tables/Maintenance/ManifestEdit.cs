@@ -1,4 +1,5 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Scheduling;
 
 namespace Lutra.Storage.Tables;
 
@@ -26,8 +27,8 @@ internal sealed class ManifestEdit(IFiles files, Action wake, Manifest manifest)
     /// <summary>Nothing was synced yet, so after a failure the edit can begin again.</summary>
     public bool MayBeginAgain => state != State.Syncing;
 
-    /// <summary>True once the edit is durable. After an exception call <see cref="BeginAgain"/> or give up.</summary>
-    public bool Step()
+    /// <summary>Finished once the edit is durable. After an exception call <see cref="BeginAgain"/> or give up.</summary>
+    public Work Advance()
     {
         disk.ThrowIfFailed();
         switch (state)
@@ -36,17 +37,17 @@ internal sealed class ManifestEdit(IFiles files, Action wake, Manifest manifest)
                 file = files.Create(ManifestFile.NewPath);
                 state = State.Writing;
                 disk.Submit(file, manifest.ToBytes(), 0, sync: false);
-                return false;
+                return Work.Unfinished;
             case State.Writing:
                 state = State.Syncing;
                 disk.Submit(file!, ReadOnlyMemory<byte>.Empty, 0, sync: true);
-                return false;
+                return Work.Unfinished;
             default:
                 file!.Dispose();
                 files.Rename(ManifestFile.NewPath, ManifestFile.Path);
                 files.SyncDirectory(ManifestFile.Folder);
                 ManifestFile.SaveCopy(files, manifest);
-                return true;
+                return Work.Finished;
         }
     }
 

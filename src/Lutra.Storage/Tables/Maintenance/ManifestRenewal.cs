@@ -1,9 +1,11 @@
+using Lutra.Storage.Scheduling;
+
 namespace Lutra.Storage.Tables;
 
 /// <summary>Writes an unchanged manifest again, because its file is damaged.</summary>
 internal sealed class ManifestRenewal : TableJob
 {
-    public override bool Prepare() => true;
+    public override Work Prepare() => Work.Finished;
 
     // A new object, so that it counts as an edit.
     public override Manifest Apply(Manifest manifest) => manifest with { Tables = [.. manifest.Tables] };

@@ -1,3 +1,5 @@
+using Lutra.Storage.Scheduling;
+
 namespace Lutra.Storage.Tables;
 
 /// <summary>Writes the next table of a merge.</summary>
@@ -11,12 +13,13 @@ internal sealed class MergeJob(Merge merge, Func<TableBuild> begin, Func<Manifes
 
     public override bool IsMerge => true;
 
-    public override bool Prepare()
+    public override Work Prepare()
     {
-        if (!(build ??= begin()).Step())
-            return false;
+        build ??= begin();
+        if (build.Advance() == Work.Unfinished)
+            return Work.Unfinished;
         passed = merge.PassedAt(build.NextKey);
-        return true;
+        return Work.Finished;
     }
 
     public override Manifest Apply(Manifest manifest)

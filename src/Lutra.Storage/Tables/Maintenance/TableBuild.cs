@@ -1,4 +1,5 @@
 using Lutra.Storage.Files;
+using Lutra.Storage.Scheduling;
 
 namespace Lutra.Storage.Tables;
 
@@ -47,26 +48,26 @@ internal sealed class TableBuild(
         return value.Length;
     };
 
-    /// <summary>True once the table is written and synced; the folder is not. After an exception call <see cref="Discard"/>.</summary>
-    public bool Step()
+    /// <summary>Finished once the table is synced; the folder is not. After an exception call <see cref="Discard"/>.</summary>
+    public Work Advance()
     {
         disk.ThrowIfFailed();
         writer.ClearPending();
         if (isComplete)
         {
             file?.Dispose();
-            return true;
+            return Work.Finished;
         }
         if (Fill())
         {
             isComplete = true;
             if (writer.EntryCount == 0)
-                return true;
+                return Work.Finished;
             Result = ManifestTable.From(number, writer.Finish());
         }
         var bytes = writer.Pending;
         if (bytes.IsEmpty)
-            return false;
+            return Work.Unfinished;
         file ??= files.Create(path);
         unsyncedBytes += bytes.Length;
         var sync = isComplete || unsyncedBytes >= DiskRequest.UnsyncedBytesMax;
@@ -74,7 +75,7 @@ internal sealed class TableBuild(
         writtenBytes += bytes.Length;
         if (sync)
             unsyncedBytes = 0;
-        return false;
+        return Work.Unfinished;
     }
 
     public void Close() => file?.Dispose();

@@ -1,3 +1,5 @@
+using Lutra.Storage.Scheduling;
+
 namespace Lutra.Storage.Tables;
 
 /// <summary>
@@ -12,8 +14,8 @@ internal abstract class TableJob
     /// <summary>No write waits for it, so it is given up if it finds damage or no space.</summary>
     public virtual bool IsMerge => false;
 
-    /// <summary>Does a bounded part of the work; true once every new file is synced. The folder is not.</summary>
-    public abstract bool Prepare();
+    /// <summary>Does a bounded part of the work, which is finished once every new file is synced. The folder is not.</summary>
+    public abstract Work Prepare();
 
     /// <summary>The manifest after the change; the same object if no edit is necessary. The caller sets the next number.</summary>
     public abstract Manifest Apply(Manifest manifest);

@@ -190,7 +190,7 @@ internal sealed class TableMaintenance : IStage
     {
         if (job is null)
             return false;
-        if (!Prepare(job))
+        if (Prepare(job) == Work.Unfinished)
             return true;
         var next = job.Apply(manifest);
         if (next == manifest)
@@ -217,7 +217,7 @@ internal sealed class TableMaintenance : IStage
         }
         try
         {
-            if (!edit.Step())
+            if (edit.Advance() == Work.Unfinished)
                 return true;
         }
         catch (DiskFullException full) when (edit.MayBeginAgain)
@@ -290,7 +290,7 @@ internal sealed class TableMaintenance : IStage
         return Step(job) || StepSample();
     }
 
-    private bool Prepare(TableJob job)
+    private Work Prepare(TableJob job)
     {
         try
         {
@@ -301,7 +301,7 @@ internal sealed class TableMaintenance : IStage
             CoveragePoints.MergeFoundDamage.Hit();
             isDamaged = !merges.Avoid(damage);
             report(damage);
-            return false;
+            return Work.Unfinished;
         }
         catch (DiskException failure) when (job != install && failure is not DamagedFileException)
         {
@@ -313,7 +313,7 @@ internal sealed class TableMaintenance : IStage
             else
                 retries.Failed(failure);
             Forget(job, hasFailed: true);
-            return false;
+            return Work.Unfinished;
         }
     }
 
@@ -390,7 +390,7 @@ internal sealed class TableMaintenance : IStage
         stepsOwedToMerges++;
         try
         {
-            if (!sample.Step())
+            if (sample.Advance() == Work.Unfinished)
                 return true;
             history = sample.History;
             var runs = sample.Runs;
@@ -459,7 +459,7 @@ internal sealed class TableMaintenance : IStage
             return false;
         try
         {
-            if (!files.StepDeletion(table.Path))
+            if (files.AdvanceDeletion(table.Path) == Work.Unfinished)
                 return true;
             retries.RoomWasMade();
         }

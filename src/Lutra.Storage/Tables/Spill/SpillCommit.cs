@@ -1,11 +1,12 @@
 using Lutra.Raft;
+using Lutra.Storage.Scheduling;
 
 namespace Lutra.Storage.Tables;
 
 /// <summary>Adds all tables of a spilled batch to the manifest. The applier then publishes them.</summary>
 internal sealed class SpillCommit(SpilledBatch batch, LogPosition applied, TableEvents events) : TableJob
 {
-    public override bool Prepare() => true;
+    public override Work Prepare() => Work.Finished;
 
     public override Manifest Apply(Manifest manifest) =>
         manifest with { Applied = applied, Tables = [.. batch.Tables().Select(table => table.Record), .. manifest.Tables] };

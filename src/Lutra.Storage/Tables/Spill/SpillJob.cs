@@ -1,3 +1,5 @@
+using Lutra.Storage.Scheduling;
+
 namespace Lutra.Storage.Tables;
 
 /// <summary>Writes the next memtable of a spilled batch to a table. The manifest does not change.</summary>
@@ -5,7 +7,7 @@ internal sealed class SpillJob(SpilledBatch batch, TableBuild build, Func<Manife
 {
     public override bool IsBusy => build.IsBusy;
 
-    public override bool Prepare() => build.Step();
+    public override Work Prepare() => build.Advance();
 
     public override Manifest Apply(Manifest manifest) => manifest;
 
