@@ -10,43 +10,49 @@ namespace Lutra.Storage.Tables;
 /// The stage that flushes, merges, installs and deletes. The manifest changes by one edit at a time, and readers see a change once it is
 /// durable.
 /// </summary>
+/// <remarks>
+/// Each change is a <see cref="TableJob"/>. An installation goes first, because it replaces the results of all others. A renewal of the
+/// manifest and a flush follow, and then deletions, samples and merges. Only <see cref="Step"/> and <see cref="Stop"/> touch jobs and
+/// files. The other public members are thread-safe: they leave a request and wake the stage.
+/// </remarks>
 internal sealed class TableMaintenance : IStage
 {
     private readonly IFiles files;
     private readonly IScheduler scheduler;
     private readonly TableOptions options;
-    private readonly IMergeRule rule;
     private readonly TableEvents events;
     private readonly CurrentTableVersion current;
-    private readonly Func<TableView> pin;
     private readonly Func<ManifestTable, Table> open;
 
     // Tables that have no reader and are not in the manifest, passed on by the thread that released them last.
     private readonly ConcurrentQueue<Table> retired;
     private readonly WriteRetries retries;
     private readonly MergeScheduler merges;
+    private readonly FlushScheduler flushes;
+    private readonly SampleScheduler samples;
 
+    // Requests of other threads. That for an installation stays until its job has ended.
+    private volatile Func<InstallJob>? installRequest;
+    private volatile bool manifestIsToBeChecked;
+    private long skippedEntries;
+
+    // The stage owns the rest. Invariant: there is an edit while Editing, and none while Preparing.
+    private volatile Phase phase;
+    private (TableJob Job, ManifestEdit Edit)? editing;
+
+    // The durable manifest, and a number above those of all tables, including unfinished ones.
     private Manifest manifest;
     private ulong nextNumber;
+
+    // The urgent jobs that have begun. Invariant: no flush, merge or sample runs during an installation.
     private TableJob? flush;
     private TableJob? install;
-    private (TableJob Job, ManifestEdit Edit)? editing;
+
     // Steps of deletions, samples and merges since the last one of an urgent job.
     private long stepsSinceFlush;
-    // Merges pause during a sample, whose view would keep their old tables. They get as many steps before the next one begins.
-    private int stepsOwedToMerges;
+
     // Merges cannot avoid a damaged table, so none runs until the state was replaced or the scrubber has ended a round.
     private bool isDamaged;
-    private Func<InstallJob>? installRequest;
-    private DeadSpaceSample? sample;
-    private long flushedSinceSample;
-    private volatile HistoryEstimate history = new([]);
-    private long skippedEntries;
-    private ulong logged = ulong.MaxValue;
-    private bool awaitsLog;
-    private volatile bool sampleIsWanted = true;
-    private volatile bool manifestIsToBeChecked;
-    private volatile bool hasStopped;
 
     public TableMaintenance(
         IFiles files, IScheduler scheduler, TableOptions options, IMergeRule rule, TableEvents events,
@@ -56,16 +62,28 @@ internal sealed class TableMaintenance : IStage
         this.files = files;
         this.scheduler = scheduler;
         this.options = options;
-        this.rule = rule;
         this.events = events;
         this.manifest = manifest;
         this.nextNumber = nextNumber;
         this.current = current;
-        this.pin = pin;
         this.open = open;
         this.retired = retired;
         retries = new WriteRetries(events with { OutOfSpace = OutOfSpace });
         merges = new MergeScheduler(files, Wake, options, rule, current, TakeNumber, open, pin);
+        flushes = new FlushScheduler(files, Wake, options, rule, current, TakeNumber, open, events);
+        samples = new SampleScheduler(merges, rule, pin, ReclaimIfWorthwhile);
+    }
+
+    private enum Phase
+    {
+        /// <summary>Jobs take turns to write their files. The first that is ready begins an edit.</summary>
+        Preparing,
+
+        /// <summary>One job's change of the manifest is being written. All other jobs wait until it is durable or given up.</summary>
+        Editing,
+
+        /// <summary>The store was closed, or the disk failed where no retry is safe. This is final.</summary>
+        Stopped,
     }
 
     public string Name => "tables";
@@ -79,16 +97,9 @@ internal sealed class TableMaintenance : IStage
     public bool IsReclaiming => merges.IsRequested || !retired.IsEmpty;
 
     /// <inheritdoc cref="TableStore.Logged"/>
-    public LogIndex Logged
-    {
-        get => new(Math.Max(Volatile.Read(ref logged), current.Latest.TableVersion.Durable.Index.Value));
-        set
-        {
-            Volatile.Write(ref logged, value.Value);
-            if (Interlocked.Exchange(ref awaitsLog, false))
-                Wake();
-        }
-    }
+    public LogIndex Logged { get => flushes.Logged; set => flushes.Logged = value; }
+
+    private bool IsInstallRequested => installRequest is not null;
 
     private bool IsDiskBusy => flush is { IsBusy: true } || merges.IsBusy;
 
@@ -107,7 +118,7 @@ internal sealed class TableMaintenance : IStage
     /// <inheritdoc cref="TableStore.Reclaim"/>
     public void Reclaim()
     {
-        sampleIsWanted = true;
+        samples.Request();
         Wake();
     }
 
@@ -122,7 +133,7 @@ internal sealed class TableMaintenance : IStage
     }
 
     /// <inheritdoc cref="TableStore.History"/>
-    public HistoryEstimate History => history;
+    public HistoryEstimate History => samples.History;
 
     /// <inheritdoc cref="TableStore.ReportDamage"/>
     public void ReportDamage(DamagedFileException damage) => (events.Damaged ?? events.Failed)(damage);
@@ -138,24 +149,24 @@ internal sealed class TableMaintenance : IStage
     {
         InstallJob Create() => new(files, received, applied, installed, TakeNumber, open, current, events);
 
-        Volatile.Write(ref installRequest, Create);
+        installRequest = Create;
         Wake();
     }
 
     public bool Step()
     {
-        if (hasStopped)
+        if (phase == Phase.Stopped)
             return false;
         retries.TakeRequest();
         try
         {
             // An edit may be waiting for the space that a deletion frees.
-            return editing is { } edit ? StepEdit(edit.Job, edit.Edit) || DeleteRetired() : StepInTurn();
+            return phase == Phase.Editing ? StepEdit() || StepDeletion() : StepInTurn();
         }
         catch (DiskException failure)
         {
             CoveragePoints.TablesFailed.Hit();
-            hasStopped = true;
+            phase = Phase.Stopped;
             events.Failed(failure);
             return false;
         }
@@ -164,8 +175,8 @@ internal sealed class TableMaintenance : IStage
     /// <summary>Called when no step runs any more. Closes unfinished files, which are not in the manifest, and leaves them.</summary>
     public void Stop()
     {
-        hasStopped = true;
-        sample?.Close();
+        phase = Phase.Stopped;
+        samples.End();
         flush?.Close();
         merges.Close();
         install?.Close();
@@ -177,43 +188,58 @@ internal sealed class TableMaintenance : IStage
     {
         var urgent = NextUrgentJob();
         var mayWait = urgent is null || (urgent == flush && stepsSinceFlush < merges.StepsBeforeFlush);
-        if (mayWait && (DeleteRetired() || StepSample() || StepMerge()))
+        if (mayWait && (StepDeletion() || StepSample() || StepMerge()))
         {
             stepsSinceFlush++;
             return true;
         }
-        stepsSinceFlush = urgent is null ? stepsSinceFlush : 0;
-        return Step(urgent);
-    }
-
-    private bool Step(TableJob? job)
-    {
-        if (job is null)
+        if (urgent is null)
             return false;
-        if (Prepare(job) == Work.Unfinished)
-            return true;
-        var next = job.Apply(manifest);
-        if (next == manifest)
-        {
-            Finish(job);
-            return true;
-        }
-        // The names of the tables must be durable before the manifest has them (pitfalls D07, S02).
-        files.SyncDirectory(ManifestFile.Folder);
-        editing = (job, new ManifestEdit(files, Wake, next with { NextNumber = nextNumber }));
+        stepsSinceFlush = 0;
+        GiveTurn(urgent);
         return true;
     }
 
-    private bool StepEdit(TableJob job, ManifestEdit edit)
+    private void GiveTurn(TableJob job)
     {
+        if (Prepare(job) == Work.Unfinished)
+            return;
+        var next = job.Apply(manifest);
+        if (next == manifest)
+            Finish(job);
+        else
+            BeginEdit(job, next);
+    }
+
+    private void BeginEdit(TableJob job, Manifest next)
+    {
+        // The names of the tables must be durable before the manifest has them (pitfalls D07, S02).
+        files.SyncDirectory(ManifestFile.Folder);
+        editing = (job, new ManifestEdit(files, Wake, next with { NextNumber = nextNumber }));
+        MoveUnlessStopped(from: Phase.Preparing, to: Phase.Editing);
+    }
+
+    private void EndEdit()
+    {
+        editing = null;
+        MoveUnlessStopped(from: Phase.Editing, to: Phase.Preparing);
+    }
+
+    private void MoveUnlessStopped(Phase from, Phase to) => Interlocked.CompareExchange(ref phase, to, from);
+
+    private bool StepEdit()
+    {
+        var (job, edit) = editing!.Value;
         if (edit.IsBusy)
             return false;
         if (retries.MustWait)
         {
             // An edit that waits for space must not block an installation, which replaces it anyway.
-            var isReplaced = job != install && Volatile.Read(ref installRequest) is not null;
+            var isReplaced = job != install && IsInstallRequested;
             CoveragePoints.ManifestEditAbandonedForInstall.HitIf(isReplaced);
-            return isReplaced && GiveUp(job);
+            if (isReplaced)
+                GiveUp(job);
+            return isReplaced;
         }
         try
         {
@@ -232,10 +258,11 @@ internal sealed class TableMaintenance : IStage
 
             // Its own table may have taken the last space, and flushes would wait behind the edit for ever.
             retries.MergeFailed(full);
-            return GiveUp(job);
+            GiveUp(job);
+            return true;
         }
         manifest = edit.Manifest;
-        editing = null;
+        EndEdit();
         retries.Succeeded();
         Finish(job);
         return true;
@@ -246,23 +273,23 @@ internal sealed class TableMaintenance : IStage
         if (job is SpillJob)
             retries.Succeeded();
         if (job is FlushJob flushed)
-            flushedSinceSample += flushed.LengthBytes;
+            samples.Flushed(flushed.LengthBytes);
         if (job == install || job is FlushJob { ReplacesAll: true })
         {
             merges.Abandon();
-            (sampleIsWanted, isDamaged) = (true, false);
+            samples.Request();
+            isDamaged = false;
         }
         Forget(job, hasFailed: false);
         job.Finish();
         merges.RemoveEnded();
     }
 
-    private bool GiveUp(TableJob job)
+    private void GiveUp(TableJob job)
     {
-        editing = null;
+        EndEdit();
         Forget(job, hasFailed: true);
         job.Abandon();
-        return true;
     }
 
     /// <summary>An installation, a renewal of the manifest or a flush; null if there is none, or if it must wait for the disk or for space.</summary>
@@ -270,13 +297,16 @@ internal sealed class TableMaintenance : IStage
     {
         if (IsDiskBusy)
             return null;
-        if (install is null && Volatile.Read(ref installRequest) is { } requested)
+        if (install is null && installRequest is { } requested)
             BeginInstall(requested);
         if (install is not null)
             return install;
         if (retries.MustWait)
             return null;
-        return TakeManifestCheck() ? new ManifestRenewal() : flush ??= BeginFlush();
+        if (TakeManifestCheck())
+            return new ManifestRenewal();
+        flush ??= flushes.Next();
+        return flush;
     }
 
     private bool StepMerge()
@@ -286,10 +316,14 @@ internal sealed class TableMaintenance : IStage
         if (!retries.MergeIsPaused && !isDamaged)
             merges.Begin(manifest.Applied.Index.Value);
         var job = merges.Next();
-        stepsOwedToMerges = job is null ? 0 : Math.Max(0, stepsOwedToMerges - 1);
-        return Step(job) || StepSample();
+        samples.MergesHadTurn(hadWork: job is not null);
+        if (job is null)
+            return StepSample();
+        GiveTurn(job);
+        return true;
     }
 
+    /// <summary>A job that fails is dropped, and so never finishes. Its scheduler begins a new one later.</summary>
     private Work Prepare(TableJob job)
     {
         try
@@ -336,81 +370,25 @@ internal sealed class TableMaintenance : IStage
 
     private ulong TakeNumber() => nextNumber++;
 
-    private TableJob? BeginFlush()
-    {
-        // Read first: no memtable begins to wait during a spill, so those that are older than the batch are found below.
-        var spilled = current.Spilled;
-        if (current.Latest.TableVersion.Waiting is [.., var oldest])
-            return IsLogged(oldest.Applied) ? BeginFlush(oldest) : null;
-        if (spilled?.Unwritten is { } unwritten)
-            return new SpillJob(spilled, BeginBuild(unwritten, TableBuild.Keeping(null)), open, events);
-        return spilled?.Uncommitted is { } applied && IsLogged(applied) ? new SpillCommit(spilled, applied, events) : null;
-    }
-
-    private bool IsLogged(LogPosition applied)
-    {
-        // Set first, so that no wakeup is missed.
-        Interlocked.Exchange(ref awaitsLog, true);
-        return applied.Index <= Logged;
-    }
-
-    private FlushJob BeginFlush(Memtable memtable)
-    {
-        if (current.Format < TableFormat.Version4 || memtable.LongestValueBytes <= options.InlineValueBytesMax)
-        {
-            var build = memtable.Count == 0 ? null : BeginBuild(memtable, TableBuild.Keeping(null));
-            return new FlushJob(memtable, build, blobs: null, open, current, events);
-        }
-        var separation = new BlobSeparation(current.Latest.TableVersion.Blobs.NextGroup, options.InlineValueBytesMax, rule, current.Format);
-        var blobs = BeginBuild(memtable, separation.CopyBlob, TableWriter.ForBlobs(options.BlockBytes));
-        var entries = BeginBuild(memtable, separation.CopyEntry);
-        return new FlushJob(memtable, entries, blobs, open, current, events);
-    }
-
-    private TableBuild BeginBuild(Memtable memtable, EntryCopy copy, TableWriter? writer = null)
-    {
-        var source = new TableCursor([new MemtableCursor(memtable, uint.MaxValue)]);
-        writer ??= new TableWriter(options.BlockBytes, memtable.Count, current.Format);
-        return new TableBuild(files, Wake, TakeNumber(), source, copy, writer, options.StepBytes);
-    }
-
-    /// <summary>Estimates the dead space, and requests a merge if that is worthwhile. False if there is nothing to check.</summary>
     private bool StepSample()
     {
-        if (sample is null)
+        if (samples.IsDue(manifest) && !IsInstallRequested)
+            samples.Begin();
+        return samples.Step();
+    }
+
+    private void ReclaimIfWorthwhile(DeadSpaceSample sample)
+    {
+        var runs = sample.Runs;
+        if (MergePolicy.ChooseForSpace(runs, options.MemtableBytes) is > 0 and var count)
         {
-            // After a compaction it does not wait for a merge that began before and may take minutes.
-            var isWanted = sampleIsWanted
-                ? !merges.IsRequested : merges.IsIdle && flushedSinceSample > manifest.Tables.Sum(table => table.LengthBytes) / 8;
-            if (!isWanted || stepsOwedToMerges > 0 || Volatile.Read(ref installRequest) is not null)
-                return false;
-            (sampleIsWanted, flushedSinceSample) = (false, 0);
-            sample = new DeadSpaceSample(pin(), rule, isMerging: !merges.IsIdle);
+            CoveragePoints.DeadSpaceFound.Hit();
+            RequestMerge(keptRuns: runs.Length - count);
         }
-        stepsOwedToMerges++;
-        try
+        else if (MergePolicy.IsWorthSweeping(sample.Blobs, options.MemtableBytes))
         {
-            if (sample.Advance() == Work.Unfinished)
-                return true;
-            history = sample.History;
-            var runs = sample.Runs;
-            if (MergePolicy.ChooseForSpace(runs, options.MemtableBytes) is > 0 and var count)
-            {
-                CoveragePoints.DeadSpaceFound.Hit();
-                RequestMerge(keptRuns: runs.Length - count);
-            }
-            else if (MergePolicy.IsWorthSweeping(sample.Blobs, options.MemtableBytes))
-            {
-                merges.RequestSweep(MergePolicy.DeadShareMax);
-            }
+            merges.RequestSweep(MergePolicy.DeadShareMax);
         }
-        catch (DiskException)
-        {
-            // The next reader of the damaged data will report it.
-        }
-        sample.Close();
-        sample = null;
-        return true;
     }
 
     /// <summary>Whether a check of the manifest was requested and found damage.</summary>
@@ -418,7 +396,8 @@ internal sealed class TableMaintenance : IStage
     {
         if (!manifestIsToBeChecked)
             return false;
-        (manifestIsToBeChecked, isDamaged) = (false, false);
+        manifestIsToBeChecked = false;
+        isDamaged = false;
         merges.ForgetDamage();
         try
         {
@@ -438,8 +417,8 @@ internal sealed class TableMaintenance : IStage
         CoveragePoints.FlushAbandonedForInstall.HitIf(flush is not null || !merges.IsIdle);
         flush?.Abandon();
         merges.Abandon();
-        sample?.Close();
-        (flush, sample) = (null, null);
+        samples.End();
+        flush = null;
         install = requested();
     }
 
@@ -450,10 +429,13 @@ internal sealed class TableMaintenance : IStage
         else if (job.IsMerge)
             merges.Forget(job, hasFailed);
         else if (job == install)
-            (install, installRequest) = (null, null);
+        {
+            install = null;
+            installRequest = null;
+        }
     }
 
-    private bool DeleteRetired()
+    private bool StepDeletion()
     {
         if (!retired.TryPeek(out var table))
             return false;
