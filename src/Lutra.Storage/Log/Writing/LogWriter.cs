@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Lutra.Raft;
 using Lutra.Storage.Files;
 using Lutra.Storage.Log.Format;
@@ -10,88 +11,104 @@ namespace Lutra.Storage.Log.Writing;
 
 /// <summary>
 /// Writes the queue to disk, one request at a time: a hard state first, then a reset or a cut, then as many entries as one write takes.
-/// Entries that arrive meanwhile
-/// share the next write (group commit). After the first failure it writes nothing more, because a failed sync may have lost data silently.
+/// Entries that arrive meanwhile share the next write (group commit). After the first failure it writes nothing more, because a failed sync
+/// may have lost data silently.
 /// </summary>
-internal sealed class LogWriter
+/// <remarks>
+/// The log's stage owns the state while nothing is being written. <see cref="Submit"/> passes it to the request, and
+/// <see cref="OnWritten"/> passes it back, so there is no lock. Only <see cref="Fail"/> and <see cref="RoomInCurrentBytes"/> are for other
+/// threads.
+/// </remarks>
+/// <param name="wake">Schedules the writer's stage.</param>
+/// <param name="termAt">The term of a durable entry, or null if that epoch is over.</param>
+/// <param name="cutDone">Called when a cut of this epoch is durable.</param>
+internal sealed class LogWriter(
+    AppendQueue queue, DurableLog durable, SpareSegments spares, IFiles files, LogIdentity identity, LogOptions options, LogEvents events,
+    LogMeasures? measures, RecoveredLog recovered, Action wake, Func<LogIndex, int, Term?> termAt, Action<LogStart, int> cutDone)
 {
-    private readonly AppendQueue queue;
-    private readonly DurableLog durable;
-    private readonly SpareSegments spares;
-    private readonly IFiles files;
-    private readonly LogOptions options;
-    private readonly LogEvents events;
-    private readonly LogMeasures? measures;
-    private readonly Action wake;
-    private readonly Action<LogStart, int> cutDone;
-    private readonly Func<LogIndex, int, Term?> termAt;
-    private readonly SlotFile hardStateFile;
-    private readonly SlotFile startFile;
-    private readonly ConfirmedBatches confirmed;
-    private readonly BatchBuffer batch;
+    private readonly SlotFile hardStateFile = recovered.HardState;
+    private readonly SlotFile startFile = recovered.StartFile;
+    private readonly ConfirmedBatches confirmed = recovered.Confirmed;
+    private readonly BatchBuffer batch = new(identity);
     private readonly ZerosAhead zerosAhead = new();
 
-    private Segment? current;
-    private int offset;
-    private ulong lastBatch;
-    private uint link;
-    private LogPosition last;
-    private int epoch;
-    private HardState pendingHardState;
-    private LogStart pendingStart;
-    private AppendQueue.QueuedReset? pendingReset;
-    private bool isSubmitting;
-    private long batchBegan;
-    private volatile bool isBusy;
-    private volatile bool hasFailed;
-    private long roomInCurrent;
+    // Where the next batch goes. There is no segment before the first batch of a new or reset log.
+    private Segment? current = recovered.Segments is [.., var newest] ? newest : null;
+    private int offset = recovered.EndOffset;
+    private long roomInCurrent = recovered.Segments is [.., var newest] ? newest.SizeBytes - recovered.EndOffset : 0;
 
-    /// <param name="wake">Schedules the writer's stage.</param>
-    /// <param name="termAt">The term of a durable entry, or null if that epoch is over.</param>
-    /// <param name="cutDone">Called when a cut of this epoch is durable.</param>
-    public LogWriter(
-        AppendQueue queue, DurableLog durable, SpareSegments spares, IFiles files, LogIdentity identity, LogOptions options, LogEvents events,
-        LogMeasures? measures, RecoveredLog recovered, Action wake, Func<LogIndex, int, Term?> termAt, Action<LogStart, int> cutDone)
+    // The durable end of the log, to which the next batch is chained. Invariant: these change only when a request has succeeded.
+    private ulong lastBatch = recovered.LastBatch;
+    private uint lastChecksum = recovered.Link;
+    private LogPosition last = recovered.Terms.Last;
+
+    // That of the last durable reset. It lags DurableLog.Epoch while another reset waits, and what completes meanwhile is not reported.
+    private int epoch;
+
+    // The request in progress. Each of its values names the field that has the details.
+    private volatile Writing writing;
+    private HardState pendingHardState;
+    private AppendQueue.QueuedReset? pendingReset;
+    private LogStart pendingCut;
+    private long batchBegan;
+
+    // A real disk completes a request inside Submit, and the simulated one later. Only then must the stage be woken.
+    private bool isInsideSubmit;
+
+    // Set by a failure or by Close, and never cleared. It is apart from "writing", because any thread may fail the log at any time.
+    private volatile bool hasStopped;
+
+    private enum Writing
     {
-        (this.queue, this.durable, this.spares, this.files, this.options, this.events) = (queue, durable, spares, files, options, events);
-        (this.measures, this.wake, this.termAt, this.cutDone) = (measures, wake, termAt, cutDone);
-        (hardStateFile, startFile, confirmed) = (recovered.HardState, recovered.StartFile, recovered.Confirmed);
-        (current, offset, lastBatch, link) = (recovered.Segments.Count > 0 ? recovered.Segments[^1] : null, recovered.EndOffset, recovered.LastBatch, recovered.Link);
-        last = recovered.Terms.Last;
-        batch = new BatchBuffer(identity);
-        NoteRoom();
+        Nothing,
+
+        /// <summary>The term and vote in <see cref="pendingHardState"/>.</summary>
+        HardState,
+
+        /// <summary>The start of an empty log that replaces this one: <see cref="pendingReset"/>.</summary>
+        Reset,
+
+        /// <summary>A later start, which drops the oldest entries: <see cref="pendingCut"/>.</summary>
+        Cut,
+
+        /// <summary>The entries in <see cref="batch"/>, since <see cref="batchBegan"/>.</summary>
+        Batch,
     }
 
     /// <summary>Free bytes in the current segment.</summary>
     public long RoomInCurrentBytes => Interlocked.Read(ref roomInCurrent);
 
+    private bool CanWrite => writing == Writing.Nothing && !hasStopped;
+
+    /// <inheritdoc cref="Scheduling.IStage.Step"/>
     public bool Step()
     {
-        if (isBusy || hasFailed)
+        if (!CanWrite)
             return false;
         var submitted = TrySubmitHardState() || TrySubmitReset() || TrySubmitCut() || TrySubmitEntries();
-        return submitted && !isBusy && !hasFailed && queue.HasWork;
+        return submitted && CanWrite && queue.HasWork;
     }
 
     /// <summary>Stops all writes and reports the failure once. Also called if a segment could not be created.</summary>
     public void Fail(DiskException failure)
     {
-        if (!Interlocked.Exchange(ref hasFailed, true))
+        if (!Interlocked.Exchange(ref hasStopped, true))
         {
             CoveragePoints.LogWriteFailed.Hit();
             events.Failed(failure);
         }
     }
 
+    /// <summary>Called when no step runs any more.</summary>
     public void Close()
     {
-        if (!hasFailed && !isBusy)
+        if (CanWrite)
             confirmed.Write(lastBatch, sync: true);
         hardStateFile.Dispose();
         startFile.Dispose();
         confirmed.Dispose();
         current?.File.Dispose();
-        hasFailed = true;
+        hasStopped = true;
     }
 
     private bool TrySubmitHardState()
@@ -101,7 +118,7 @@ internal sealed class LogWriter
         pendingHardState = hardState;
         Span<byte> value = stackalloc byte[HardStateFile.ValueBytes];
         HardStateFile.Write(value, hardState);
-        Submit(hardStateFile.Change(value, sync: true, OnHardStateWritten));
+        Submit(Writing.HardState, hardStateFile.Change(value, sync: true, OnWritten));
         return true;
     }
 
@@ -110,7 +127,7 @@ internal sealed class LogWriter
         if (queue.TakeReset() is not { } reset)
             return false;
         pendingReset = reset;
-        SubmitStart(new LogStart(spares.LastTaken + 1, 0, reset.Start, lastBatch), OnResetWritten);
+        SubmitStart(Writing.Reset, new LogStart(spares.LastTaken + 1, 0, reset.Start, lastBatch));
         return true;
     }
 
@@ -118,46 +135,17 @@ internal sealed class LogWriter
     {
         if (queue.TakeCut() is not { } upTo || durable.FindCut(upTo) is not { } cut || termAt(cut.Start, epoch) is not { } term)
             return false;
-        SubmitStart(
-            new LogStart(cut.First.Number, cut.FirstEntry?.Offset ?? 0, new LogPosition(cut.Start, term), cut.First.FirstBatch - 1), OnCutWritten);
+        var start = new LogPosition(cut.Start, term);
+        pendingCut = new LogStart(cut.First.Number, cut.FirstEntry?.Offset ?? 0, start, cut.First.FirstBatch - 1);
+        SubmitStart(Writing.Cut, pendingCut);
         return true;
     }
 
     private bool TrySubmitEntries()
     {
-        if (!queue.TryPeek(out var entry))
+        if (!queue.TryPeek(out var first) || !TryMakeRoom(RecordBytes(first)))
             return false;
-        var size = RecordHeader.RecordBytes(entry.Payload.Length);
-        if (current is { Damage: not null } && spares.TryTake(SegmentHeader.SizeBytes + size, out var intact))
-        {
-            (current, offset) = (intact, 0);
-        }
-        else if (current is null || offset + size > current.SizeBytes)
-        {
-            // SpareSegments wakes this stage when a segment is ready.
-            if (!spares.TryTake(SegmentHeader.SizeBytes + size, out var next))
-            {
-                CoveragePoints.WriterWaitsForSegment.Hit();
-                return false;
-            }
-            CoveragePoints.SegmentBegun.Hit();
-            (current, offset) = (next, 0);
-        }
-        batch.Begin(lastBatch + 1, current, offset, link, last);
-        if (offset == 0)
-            batch.AddSegmentHeader(entry.Position);
-        var first = entry.Index;
-        do
-        {
-            batch.Add(entry);
-            queue.RemovePeeked(size);
-            if (!queue.TryPeek(out entry))
-                break;
-            size = RecordHeader.RecordBytes(entry.Payload.Length);
-        }
-        while (offset + batch.Length + size <= current.SizeBytes && batch.Length + size <= options.WriteBytesMax);
-        CoveragePoints.GroupCommit.HitIf(batch.Last.Index != first);
-        batch.End();
+        FillBatch(current!, first);
         batchBegan = measures?.Sync.Start() ?? 0;
         try
         {
@@ -168,82 +156,136 @@ internal sealed class LogWriter
             Fail(failure);
             return false;
         }
-        Submit(new DiskRequest(current.File, batch.Bytes, offset, Sync: true, OnBatchWritten));
+        Submit(Writing.Batch, new DiskRequest(batch.Segment.File, batch.Bytes, offset, Sync: true, OnWritten));
         return true;
     }
 
-    private void SubmitStart(LogStart start, Action<DiskException?> completed)
+    /// <summary>Leaves a segment that is full, or one that is damaged if a spare is ready. False if the record must wait.</summary>
+    private bool TryMakeRoom(int recordBytes)
     {
-        pendingStart = start;
-        Span<byte> value = stackalloc byte[LogStart.ValueBytes];
-        start.Write(value);
-        Submit(startFile.Change(value, sync: true, completed));
+        if (current is { Damage: not null } && TryBeginSegment(recordBytes))
+            return true;
+        if (current is not null && offset + recordBytes <= current.SizeBytes)
+            return true;
+        if (!TryBeginSegment(recordBytes))
+        {
+            // SpareSegments wakes this stage when a segment is ready.
+            CoveragePoints.WriterWaitsForSegment.Hit();
+            return false;
+        }
+        CoveragePoints.SegmentBegun.Hit();
+        return true;
     }
 
-    private void Submit(DiskRequest request)
+    private bool TryBeginSegment(int recordBytes)
     {
-        isBusy = true;
-        isSubmitting = true;
+        if (!spares.TryTake(SegmentHeader.SizeBytes + recordBytes, out var next))
+            return false;
+        current = next;
+        offset = 0;
+        return true;
+    }
+
+    /// <summary>Takes the first entry from the queue, however large it is, and as many more as fit.</summary>
+    private void FillBatch(Segment segment, in Entry first)
+    {
+        batch.Begin(lastBatch + 1, segment, offset, lastChecksum, last);
+        if (offset == 0)
+            batch.AddSegmentHeader(first.Position);
+        var bytesMax = Math.Min(segment.SizeBytes - offset, options.WriteBytesMax);
+        var entry = first;
+        do
+        {
+            batch.Add(entry);
+            queue.RemovePeeked(RecordBytes(entry));
+        }
+        while (queue.TryPeek(out entry) && batch.Length + RecordBytes(entry) <= bytesMax);
+        CoveragePoints.GroupCommit.HitIf(batch.Last.Index != first.Index);
+        batch.End();
+    }
+
+    private static int RecordBytes(in Entry entry) => RecordHeader.RecordBytes(entry.Payload.Length);
+
+    private void SubmitStart(Writing what, LogStart start)
+    {
+        Span<byte> value = stackalloc byte[LogStart.ValueBytes];
+        start.Write(value);
+        Submit(what, startFile.Change(value, sync: true, OnWritten));
+    }
+
+    private void Submit(Writing what, DiskRequest request)
+    {
+        writing = what;
+        isInsideSubmit = true;
         try
         {
             files.Submit(request);
         }
         finally
         {
-            isSubmitting = false;
+            isInsideSubmit = false;
         }
     }
 
-    private void OnHardStateWritten(DiskException? failure)
+    private void OnWritten(DiskException? failure)
     {
-        if (TryGoOn(failure))
-            events.HardStatePersisted(pendingHardState);
-        Done();
+        if (failure is not null)
+            Fail(failure);
+        if (!hasStopped)
+            OnDurable();
+        writing = Writing.Nothing;
+        if (!isInsideSubmit && !hasStopped)
+            wake();
     }
 
-    private void OnResetWritten(DiskException? failure)
+    private void OnDurable()
     {
-        if (TryGoOn(failure))
+        switch (writing)
         {
-            var reset = pendingReset!;
-            CoveragePoints.LogReset.Hit();
-            IEnumerable<Segment> gone = current is null || reset.Gone.Contains(current) ? reset.Gone : [.. reset.Gone, current];
-            (pendingReset, current, offset, last, epoch) = (null, null, 0, reset.Start, reset.Epoch);
-            NoteRoom();
-            durable.DropAll(gone);
-            events.StartMoved(reset.Start);
+            case Writing.HardState: events.HardStatePersisted(pendingHardState); break;
+            case Writing.Reset: OnResetDurable(pendingReset!); break;
+            case Writing.Cut: OnCutDurable(); break;
+            case Writing.Batch: OnBatchDurable(); break;
+            default: throw new UnreachableException("A request of the log completed twice.");
         }
-        Done();
     }
 
-    private void OnCutWritten(DiskException? failure)
+    private void OnResetDurable(AppendQueue.QueuedReset reset)
     {
-        if (TryGoOn(failure))
-        {
-            CoveragePoints.LogCut.Hit();
-            cutDone(pendingStart, epoch);
-        }
-        Done();
+        CoveragePoints.LogReset.Hit();
+        IEnumerable<Segment> gone = current is null || reset.Gone.Contains(current) ? reset.Gone : [.. reset.Gone, current];
+        pendingReset = null;
+        current = null;
+        offset = 0;
+        last = reset.Start;
+        epoch = reset.Epoch;
+        NoteRoom();
+        durable.DropAll(gone);
+        events.StartMoved(reset.Start);
     }
 
-    private void OnBatchWritten(DiskException? failure)
+    private void OnCutDurable()
     {
-        if (TryGoOn(failure))
-        {
-            Measure();
-            offset += batch.Length;
-            (lastBatch, link, last) = (batch.Batch, batch.Link, batch.Last);
-            NoteRoom();
-            CoveragePoints.EntriesReplacedOnDisk.HitIf(batch.Replacements > 0);
-            if (durable.Extend(epoch, batch.Segment, batch.Points, last.Index, batch.Replacements))
-                events.Persisted(last);
-            else
-                CoveragePoints.BatchOfEarlierEpochDropped.Hit();
-            // If more is queued, the next batch itself will prove that this one was durable.
-            if (!queue.HasWork)
-                Confirm();
-        }
-        Done();
+        CoveragePoints.LogCut.Hit();
+        cutDone(pendingCut, epoch);
+    }
+
+    private void OnBatchDurable()
+    {
+        Measure();
+        offset += batch.Length;
+        lastBatch = batch.Batch;
+        lastChecksum = batch.Link;
+        last = batch.Last;
+        NoteRoom();
+        CoveragePoints.EntriesReplacedOnDisk.HitIf(batch.Replacements > 0);
+        if (durable.Extend(epoch, batch.Segment, batch.Points, last.Index, batch.Replacements))
+            events.Persisted(last);
+        else
+            CoveragePoints.BatchOfEarlierEpochDropped.Hit();
+        // If more is queued, the next batch itself will prove that this one was durable.
+        if (!queue.HasWork)
+            Confirm();
     }
 
     private void Measure()
@@ -265,21 +307,6 @@ internal sealed class LogWriter
         {
             Fail(failure);
         }
-    }
-
-    private bool TryGoOn(DiskException? failure)
-    {
-        if (failure is not null)
-            Fail(failure);
-        return !hasFailed;
-    }
-
-    private void Done()
-    {
-        isBusy = false;
-        // If the request completed inside Submit, Step continues.
-        if (!isSubmitting && !hasFailed)
-            wake();
     }
 
     private void NoteRoom() => Interlocked.Exchange(ref roomInCurrent, current is null ? 0 : current.SizeBytes - offset);
