@@ -32,7 +32,7 @@ public sealed class RecentElectionsTests
         var cluster = Started(2, 3);
         Assert.True(cluster.Converge(Long));
         var leader = cluster.Leader!;
-        leader.Loop!.Post(() => leader.Loop.HandOver(() => { }));
+        leader.Loop!.Post(() => leader.Loop.Shutdown.HandOver(() => { }));
         cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
         Assert.NotSame(leader, cluster.Leader);
         leader.Kill();

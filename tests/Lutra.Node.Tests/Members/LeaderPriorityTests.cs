@@ -44,7 +44,7 @@ public sealed class LeaderPriorityTests
     {
         var before = Term;
         var loop = Preferred.Loop!;
-        loop.Post(() => loop.HandOver(() => { }));
+        loop.Post(() => loop.Shutdown.HandOver(() => { }));
         RequireLeader(Ordinary);
         Assert.Equal(before + 1, Term);
     }

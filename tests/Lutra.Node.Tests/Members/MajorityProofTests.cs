@@ -73,7 +73,7 @@ public sealed class MajorityProofTests
             case "killed": node.Kill(); break;
             case "without power": node.PowerCut(); break;
             case "paused": node.Pause(); break;
-            case "stopping": node.Loop!.HandOver(() => { }); break;
+            case "stopping": node.Loop!.Shutdown.HandOver(() => { }); break;
             default: node.Disk.Faults.StallSyncs = true; break;
         }
     }

@@ -143,7 +143,7 @@ internal sealed class StatefulSet
     private void Stop(SimulatedNode pod, bool kills)
     {
         if (!kills)
-            pod.Loop?.Post(() => pod.Loop!.Drain(NodeHost.DrainMillis, () => Cluster.Scheduler.After(TimeSpan.Zero, pod.Kill)));
+            pod.Loop?.Post(() => pod.Loop!.Shutdown.Drain(NodeHost.DrainMillis, () => Cluster.Scheduler.After(TimeSpan.Zero, pod.Kill)));
         else if (pod.IsUp)
             pod.Kill();
     }

@@ -261,7 +261,7 @@ internal sealed class NodeHost : IDisposable
     public async Task HandOverAsync(CancellationToken cancellationToken)
     {
         var idle = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        loop.Post(() => loop.HandOver(idle.SetResult));
+        loop.Post(() => loop.Shutdown.HandOver(idle.SetResult));
         await idle.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -274,7 +274,7 @@ internal sealed class NodeHost : IDisposable
         }
 
         var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        loop.Post(() => loop.Drain(drainMillis, () => drained.TrySetResult()));
+        loop.Post(() => loop.Shutdown.Drain(drainMillis, () => drained.TrySetResult()));
         using var deadline = new CancellationTokenSource(TimeSpan.FromMilliseconds(drainMillis + 500));
         await drained.Task.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Backup is not null)
@@ -357,7 +357,7 @@ internal sealed class NodeHost : IDisposable
     {
         network.CloseAll();
         using var ended = new ManualResetEventSlim();
-        loop.Post(() => loop.Drain(0, ended.Set));
+        loop.Post(() => loop.Shutdown.Drain(0, ended.Set));
         ended.Wait(TimeSpan.FromMilliseconds(DrainMillis));
         stopped.TrySetException(reason);
     }
