@@ -2,7 +2,6 @@ using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Admission;
-using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Api;
 
@@ -11,7 +10,10 @@ namespace Lutra.Node.Api;
 internal readonly record struct OperationRequest(
     Operation Operation, ClientAccount Client, ReadOptions Read = default, WriteOptions Write = default, IKeyReceiver? Receiver = null);
 
-/// <summary>Admits and executes operations on keys.</summary>
+/// <summary>
+/// Admits and executes operations on keys. It has no state, and runs on the caller's thread or the pool. A <see cref="ResultReader"/> holds
+/// back compacted history, so each one is either returned or disposed.
+/// </summary>
 internal static class OperationRunner
 {
     /// <summary>Executes an operation up to the point where the keys of its result can be read in slices. Dispose the result.</summary>
@@ -31,22 +33,12 @@ internal static class OperationRunner
     }
 
     /// <summary>Executes a put, deletion or transaction and collects the keys that it returns.</summary>
+    /// <remarks>A write that returns no keys and waits for nothing takes the fast path, without a reader.</remarks>
     public static ValueTask<OperationResult> WriteAsync(
         NodeHost host, Caller caller, OperationRequest request, CancellationToken cancellationToken) =>
-        ReturnsKeys(request.Operation) || WriteWindow.Limits(request.Client, request.Operation) || AwaitsLevel(host, request.Operation)
-            || ColdChecksOf(host, request) is not null
+        ReturnsKeys(request.Operation) || WriteRoute.Next(host, request) != WritePhase.Propose
             ? CollectAsync(host, caller, request, cancellationToken)
             : ProposeAsync(host, caller, request).WaitAsync(cancellationToken);
-
-    // A new cluster sets its feature level a tick after its first election. Before that, it would refuse what exceeds the default limits.
-    private static bool AwaitsLevel(NodeHost host, Operation operation) =>
-        (host.Options.RequestSizeBytesMax > LutraLimits.RequestSizeBytesMax || host.Options.OperationsMax > KeyspaceLimits.OperationsMax)
-        && (host.Standing is null || host.Keyspace.FeatureLevel == 0)
-        && (OperationRules.Check(operation) is not null || WriteWindow.SizeOf(operation) > LutraLimits.RequestSizeBytesMax);
-
-    // A single member reads the keys of a write before it accepts it. Writes of the embedding program must keep their order.
-    private static ReadAhead? ColdChecksOf(NodeHost host, in OperationRequest request) =>
-        host.ColdReads is { } ahead && host.Writes.ChecksKeys && WriteWindow.Limits(request.Client) ? ahead : null;
 
     private static bool ReturnsKeys(Operation operation) => operation switch
     {
@@ -100,17 +92,26 @@ internal static class OperationRunner
         // There is no history to hold before there is a cluster. Like a write, a read waits for one or says why there is none.
         if (host.Standing is null)
             await host.UpToDateAsync(cancellationToken).ConfigureAwait(false);
-        if (AwaitsLevel(host, request.Operation))
+        var phase = WriteRoute.Next(host, request);
+        if (phase == WritePhase.AwaitLevel)
+        {
             await host.Writes.WaitForFeatureLevelAsync(1, cancellationToken).ConfigureAwait(false);
-        if (ColdChecksOf(host, request) is { } ahead && OperationRules.Check(request.Operation, host.Options.OperationsMax) is null)
-            await ahead.LoadAsync(CacheProbes.OfCheck(request.Operation)).ConfigureAwait(false);
+            phase = WriteRoute.Next(host, request, from: WritePhase.LoadKeys);
+        }
+
+        if (phase == WritePhase.LoadKeys)
+        {
+            // An invalid operation is refused when it is proposed, and must not cost any reads.
+            if (host.ColdReads is { } ahead && OperationRules.Check(request.Operation, host.Options.OperationsMax) is null)
+                await ahead.LoadAsync(CacheProbes.OfCheck(request.Operation)).ConfigureAwait(false);
+            phase = WriteRoute.Next(host, request, from: WritePhase.EnterWindow);
+        }
 
         // Held before the write, because the next entry may compact what it returns.
         var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, request.Client, host.ColdReads);
         try
         {
-            var bypassesWindow = host.Writes.AwaitsSpace && !Growth.Needs(new WriteCommand(request.Operation));
-            reader.Result = !bypassesWindow && WriteWindow.Limits(request.Client, request.Operation, request.Write)
+            reader.Result = phase == WritePhase.EnterWindow && !WriteRoute.BypassesWindow(host, request.Operation)
                 ? await WriteInWindowAsync(host, caller, request, reader, cancellationToken).ConfigureAwait(false)
                 : await ProposeAsync(host, caller, request).WaitAsync(cancellationToken).ConfigureAwait(false);
             reader.HasWritten = true;
@@ -126,7 +127,9 @@ internal static class OperationRunner
     private static async ValueTask<OperationResult> WriteInWindowAsync(
         NodeHost host, Caller caller, OperationRequest request, ResultReader reader, CancellationToken cancellationToken)
     {
-        var (window, readsResult, scanCost) = (request.Client.Accounts.Writes, request.Write.IdempotencyKey is not null, 0L);
+        var window = request.Client.Accounts.Writes;
+        var readsResult = request.Write.IdempotencyKey is not null;
+        var scanCost = 0L;
         if (ScanEstimate.IsNeeded(request.Operation, readsResult))
         {
             var scans = new ScanEstimate(request.Operation, readsResult, host.Revision.Value, window.ScanCostMax);
