@@ -10,13 +10,34 @@ internal sealed record PendingChange(SettingsVersion Settings, RolloutState Stat
     public bool IsRecovery => State.Failure is not null;
 }
 
-/// <summary>Decides which settings a replica should have, by comparing the current ones with the last good and the failed ones.</summary>
-internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, Registration registration, FallbackFile? fallback)
+/// <summary>The rollout and the current settings at one revision, and the replica's program just after they were read.</summary>
+/// <param name="HasCurrent">Whether the program runs with the current settings.</param>
+internal sealed record Observation(RolloutState State, SettingsVersion Current, bool HasCurrent, bool IsReady)
+{
+    public bool CurrentWorks => HasCurrent && IsReady;
+
+    /// <summary>The state to report, as in <c>docs/decisions/rollouts.md</c>.</summary>
+    public string ReplicaState(PendingChange? change)
+    {
+        if (change is not null)
+            return ReplicaReport.Waiting;
+        if (!HasCurrent)
+            return ReplicaReport.Halted;
+        return IsReady ? ReplicaReport.Ready : ReplicaReport.Unready;
+    }
+}
+
+/// <summary>
+/// Decides which settings a replica should have, by comparing the current ones with the last good and the failed ones. It only reads the
+/// store; <see cref="ReplicaReview"/> acts on its answers. The replica makes one call at a time.
+/// </summary>
+internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, Registration registration)
 {
     // The settings from which this replica had to go back. While a failure stands, they are not tried again.
     private readonly List<SettingsVersion> unusable = [];
+
+    // Set by the first successful read, and so before there is any observation.
     private SettingsVersion? currentAtStart;
-    private ProgramRun? lastReady;
 
     // This replica's settings at the revision of the recorded failure. They are kept because that revision may be compacted.
     // If it already was, the settings that were current when the replica first saw the failure are presumed to be those.
@@ -24,9 +45,6 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
 
     /// <summary>Whether the program has its settings because the earlier ones did not work here, or could not be read.</summary>
     public bool HadNoChoice { get; set; }
-
-    /// <summary>Whether this replica serves with failed settings, and ends the failure once no other has earlier ones.</summary>
-    public bool DisputesFailure { get; private set; }
 
     /// <summary>Returns the last good settings if possible, and a change to try before them if the whole service is stopped.</summary>
     public async Task<(SettingsVersion Settings, PendingChange? Change)> FirstSettingsAsync(CancellationToken cancellationToken)
@@ -55,41 +73,54 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
         return (current, null);
     }
 
-    /// <summary>Reports the replica's state, and returns the settings that it should try, if any.</summary>
-    public async Task<PendingChange?> FindAsync(ProgramRun program, CancellationToken cancellationToken)
+    public async Task<Observation> ObserveAsync(ProgramRun program, CancellationToken cancellationToken)
     {
         var (state, current) = await ReadAsync(cancellationToken);
-        var (isCurrent, isReady) = (current.IsSameAs(program.Settings), program.IsReady);
-        if (isCurrent)
-            program.Settings = program.Settings.IsFromFile ? current : current with { Revision = program.Settings.Revision };
-        if (isReady)
-            fallback?.Save(program.Settings.Layers);
-        state = await ReviewFailureAsync(state, current, isCurrent && isReady, cancellationToken);
-        if (isCurrent && isReady)
-            await ConfirmAsync(program.Settings.Revision, current, state, cancellationToken);
+        return new Observation(state, current, current.IsSameAs(program.Settings), program.IsReady);
+    }
 
-        // A program that has just become ready takes the place of one that is down.
-        if (isReady && lastReady != program && state.Down is not null)
-            await store.ClearDownAsync(cancellationToken);
-        lastReady = isReady ? program : null;
+    /// <summary>Whether the replica had to take the current settings despite a failure, and they work.</summary>
+    public bool Disputes(Observation seen) => seen.State.Failure is not null && seen.CurrentWorks && HadNoChoice;
 
-        var next = isCurrent ? null : current;
-        if (state.Failure is null)
-            unusable.Clear();
-        else
-            next = await FindRecoveryAsync(program, state, current, cancellationToken);
-        var ownState = next is not null ? ReplicaReport.Waiting
-            : !isCurrent ? ReplicaReport.Halted
-            : isReady ? ReplicaReport.Ready : ReplicaReport.Unready;
-        if (!program.Exit.IsCompleted)
-        {
-            if (ownState == ReplicaReport.Halted && registration.Report.State != ownState)
-                ErrorOutput.Note($"The program keeps its settings until the next change. {ResultWriter.Text($"{state.Failure}")}");
-            registration.Report = new(registration.Report.Name, ownState, program.Settings.Revision, state.Request, isReady);
-            await registration.PublishAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+    /// <summary>A failure ends when the settings have changed, or when they work after all and it protects no replica any more.</summary>
+    public async Task<RolloutFailure?> FindEndedFailureAsync(Observation seen, CancellationToken cancellationToken)
+    {
+        if (seen.State.Failure is not { } failure)
+            return null;
+        if (Disputes(seen) && !(await registration.ReadOthersAsync(cancellationToken)).Any(IsProtected))
+            return failure;
+        return await HasFailedAsync(seen.Current, failure, cancellationToken) ? null : failure;
 
-        return next is null ? null : new PendingChange(next, state, next.IsSameAs(currentAtStart!));
+        bool IsProtected(ReplicaReport other) => other.State == ReplicaReport.Starting
+            ? other.Revision < failure.Revision
+            : other.State is not (ReplicaReport.Ready or ReplicaReport.Unready);
+    }
+
+    /// <summary>Returns the revision that should become the last good one, if any.</summary>
+    /// <param name="since">The revision since which the program has had its settings.</param>
+    public async Task<long?> FindGoodRevisionAsync(Observation seen, long since, CancellationToken cancellationToken)
+    {
+        if (!seen.CurrentWorks || seen.State.Good == since)
+            return null;
+        if (seen.State.Good < since)
+            return Math.Min(since, seen.Current.Revision);
+        if (seen.State.Failure is not null)
+            return null;
+
+        // Other settings may have become the good ones meanwhile, on a canary, and been withdrawn before this replica took them.
+        var good = await history.ReadAsync(seen.State.Good, cancellationToken);
+        if (good.IsGone)
+            return null;
+        return (await history.ChangesAsync(good, seen.Current, cancellationToken)).Changes is [.., var withdrawal] ? withdrawal : null;
+    }
+
+    /// <summary>Returns the settings that the replica should try, if any.</summary>
+    public async Task<PendingChange?> FindChangeAsync(Observation seen, ProgramRun program, CancellationToken cancellationToken)
+    {
+        var next = seen.HasCurrent ? null : seen.Current;
+        if (seen.State.Failure is not null)
+            next = await FindRecoveryAsync(program, seen.State, seen.Current, cancellationToken);
+        return next is null ? null : new PendingChange(next, seen.State, next.IsSameAs(currentAtStart!));
     }
 
     /// <summary>Returns the settings at the newest revision if they are still current and another replica has yet to accept them.</summary>
@@ -112,6 +143,8 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
 
     public void RememberUnusable(SettingsVersion settings) => unusable.Add(settings);
 
+    public void ForgetUnusable() => unusable.Clear();
+
     private async Task<(RolloutState State, SettingsVersion Current)> ReadAsync(CancellationToken cancellationToken)
     {
         var state = await store.ReadAsync(cancellationToken);
@@ -120,22 +153,6 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
             throw current.Fault!;
         currentAtStart ??= current;
         return (state, current);
-    }
-
-    // Records that the current settings work. The program has had them since the given revision.
-    private async Task ConfirmAsync(long since, SettingsVersion current, RolloutState state, CancellationToken cancellationToken)
-    {
-        if (state.Good < since)
-        {
-            await store.RecordGoodAsync(Math.Min(since, current.Revision), cancellationToken);
-        }
-        else if (state.Good > since && state.Failure is null)
-        {
-            // Other settings may have become the good ones meanwhile, on a canary, and been withdrawn before this replica took them.
-            var good = await history.ReadAsync(state.Good, cancellationToken);
-            if (!good.IsGone && (await history.ChangesAsync(good, current, cancellationToken)).Changes is [.., var withdrawal])
-                await store.RecordGoodAsync(withdrawal, cancellationToken);
-        }
     }
 
     // A failure does not bind a replica that serves nothing. One that serves from its file still catches up with the last good settings.
@@ -148,24 +165,6 @@ internal sealed class ChangeFinder(RolloutStore store, SettingsHistory history, 
         if (!program.IsReady)
             choices.Add(current);
         return choices.Find(choice => choice.Fault is null && !choice.IsSameAs(program.Settings) && !unusable.Any(choice.IsSameAs));
-    }
-
-    // A failure ends when the settings have changed, or when they work after all and it protects no replica any more.
-    private async Task<RolloutState> ReviewFailureAsync(
-        RolloutState state, SettingsVersion current, bool currentWorks, CancellationToken cancellationToken)
-    {
-        DisputesFailure = state.Failure is not null && currentWorks && HadNoChoice;
-        if (state.Failure is not { } failure)
-            return state;
-        var isRefuted = DisputesFailure && !(await registration.ReadOthersAsync(cancellationToken)).Any(IsProtected);
-        if (!isRefuted && await HasFailedAsync(current, failure, cancellationToken))
-            return state;
-        await store.ClearAsync(failure, cancellationToken);
-        return state with { Failure = null };
-
-        bool IsProtected(ReplicaReport other) => other.State == ReplicaReport.Starting
-            ? other.Revision < failure.Revision
-            : other.State is not (ReplicaReport.Ready or ReplicaReport.Unready);
     }
 
     private async Task<bool> HasFailedAsync(SettingsVersion current, RolloutFailure failure, CancellationToken cancellationToken)

@@ -14,6 +14,7 @@ internal sealed class Replica : IAsyncDisposable
     private readonly RolloutStore store;
     private readonly Registration registration;
     private readonly ChangeFinder finder;
+    private readonly ReplicaReview review;
     private readonly TurnQueue turns;
     private readonly FallbackFile? fallback;
     private readonly RolloutOptions options;
@@ -27,8 +28,9 @@ internal sealed class Replica : IAsyncDisposable
     {
         (this.store, this.fallback, this.options, this.supervisor) = (store, fallback, options, supervisor);
         registration = new Registration(store);
-        finder = new ChangeFinder(store, history, registration, fallback);
-        turns = new TurnQueue(store, history, finder, registration, options);
+        finder = new ChangeFinder(store, history, registration);
+        review = new ReplicaReview(finder, store, registration, fallback);
+        turns = new TurnQueue(store, history, review, registration, options);
     }
 
     public static async Task<ExitCode> RunAsync(
@@ -124,7 +126,7 @@ internal sealed class Replica : IAsyncDisposable
         }
 
         // No watch announces that the program has become ready, or that other replicas have left.
-        bool IsAtRest() => registration.Report.Serving && !finder.DisputesFailure;
+        bool IsAtRest() => registration.Report.Serving && !review.DisputesFailure;
     }
 
     private async Task TakeAsync(Turn turn)

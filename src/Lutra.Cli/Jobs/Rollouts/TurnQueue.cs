@@ -27,7 +27,7 @@ internal sealed record Turn(SettingsVersion Settings, SettingsVersion Previous, 
 /// nothing goes first. It also does all that needs the store before a program is stopped.
 /// </summary>
 internal sealed class TurnQueue(
-    RolloutStore store, SettingsHistory history, ChangeFinder finder, Registration registration, RolloutOptions options)
+    RolloutStore store, SettingsHistory history, ReplicaReview review, Registration registration, RolloutOptions options)
 {
     private const int InterruptionsMax = 2;
     private const string InterruptedReason =
@@ -37,7 +37,7 @@ internal sealed class TurnQueue(
     public async Task<Turn?> NextAsync(ProgramRun program, CancellationToken cancellationToken)
     {
         var name = TextFormat.ToBytes(registration.Report.Name);
-        while (await finder.FindAsync(program, cancellationToken) is { } change)
+        while (await review.RunAsync(program, cancellationToken) is { } change)
         {
             if (program.Exit.IsCompleted && !program.IsReady)
                 return await PrepareAsync(change, program.Settings, isServing: false, cancellationToken);
@@ -87,7 +87,7 @@ internal sealed class TurnQueue(
         {
             // A replica records that it is down before it withdraws its report, so the reports are read first.
             var others = await registration.ReadOthersAsync(cancellationToken);
-            var change = await finder.FindAsync(program, cancellationToken);
+            var change = await review.RunAsync(program, cancellationToken);
             if (change is null || !program.IsReady || change.Settings.Fault is not null)
                 return change;
             if (change.State.Down is not null || others.Any(other => other.IsOutOfService()))

@@ -1,0 +1,57 @@
+using Lutra.Cli.Output;
+
+namespace Lutra.Cli.Jobs.Rollouts;
+
+/// <summary>
+/// Records what <see cref="ChangeFinder"/> concludes about a running program: in the fallback file, in the rollout's keys and in the
+/// replica's report. A review may fail at any point, because the next one starts from the store again. The replica runs one at a time.
+/// </summary>
+internal sealed class ReplicaReview(ChangeFinder finder, RolloutStore store, Registration registration, FallbackFile? fallback)
+{
+    // The program that was ready at the previous review, if any.
+    private ProgramRun? lastReady;
+
+    /// <summary>Whether this replica serves with failed settings, and ends the failure once no other has earlier ones.</summary>
+    public bool DisputesFailure { get; private set; }
+
+    /// <summary>Reports the replica's state, and returns the settings that it should try, if any.</summary>
+    public async Task<PendingChange?> RunAsync(ProgramRun program, CancellationToken cancellationToken)
+    {
+        var seen = await finder.ObserveAsync(program, cancellationToken);
+        if (seen.HasCurrent)
+            program.Settings = program.Settings.IsFromFile ? seen.Current : seen.Current with { Revision = program.Settings.Revision };
+        if (seen.IsReady)
+            fallback?.Save(program.Settings.Layers);
+
+        DisputesFailure = finder.Disputes(seen);
+        if (await finder.FindEndedFailureAsync(seen, cancellationToken) is { } ended)
+        {
+            await store.ClearAsync(ended, cancellationToken);
+            seen = seen with { State = seen.State with { Failure = null } };
+        }
+
+        // Before the report: a starting replica that sees this one serve must also see the good revision.
+        if (await finder.FindGoodRevisionAsync(seen, program.Settings.Revision, cancellationToken) is { } good)
+            await store.RecordGoodAsync(good, cancellationToken);
+
+        // A program that has just become ready takes the place of one that is down.
+        if (seen.IsReady && lastReady != program && seen.State.Down is not null)
+            await store.ClearDownAsync(cancellationToken);
+        lastReady = seen.IsReady ? program : null;
+
+        if (seen.State.Failure is null)
+            finder.ForgetUnusable();
+        var change = await finder.FindChangeAsync(seen, program, cancellationToken);
+        if (!program.Exit.IsCompleted)
+            await ReportAsync(seen, seen.ReplicaState(change), program.Settings.Revision, cancellationToken);
+        return change;
+    }
+
+    private async Task ReportAsync(Observation seen, string state, long revision, CancellationToken cancellationToken)
+    {
+        if (state == ReplicaReport.Halted && registration.Report.State != state)
+            ErrorOutput.Note($"The program keeps its settings until the next change. {ResultWriter.Text($"{seen.State.Failure}")}");
+        registration.Report = new(registration.Report.Name, state, revision, seen.State.Request, seen.IsReady);
+        await registration.PublishAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}
