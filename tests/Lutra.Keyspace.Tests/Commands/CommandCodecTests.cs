@@ -126,7 +126,7 @@ public sealed class CommandCodecTests
     [InlineData("02", "01", "01", "command format 2")]
     [InlineData("00", "01", "01", "command format 0")]
     [InlineData("01", "00", "01", "command kind 0")]
-    [InlineData("01", "0d", "01", "command kind 13")]
+    [InlineData("01", "ff", "01", "command kind 255")]
     [InlineData("01", "01", "00", "feature level 1")]
     [InlineData("01", "01", "63", "requires feature level 99")]
     [InlineData("02", "0b", "63", "requires feature level 99")]
