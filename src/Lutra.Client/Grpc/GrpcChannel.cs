@@ -22,6 +22,7 @@ public sealed class GrpcChannel : IDisposable
     private readonly bool sendsLutraHeaders;
     private readonly Func<string?>? token;
     private int serverKind;
+    private volatile bool hasResponded;
 
     /// <summary>Creates a channel with its own connection that sends no headers of Lutra.</summary>
     /// <param name="token">Returns the access token for each call; null: no token.</param>
@@ -146,6 +147,7 @@ public sealed class GrpcChannel : IDisposable
         {
             // HttpMessageInvoker returns when the headers arrive, unlike HttpClient by default.
             var response = await http.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            hasResponded = true;
             if (sendsLutraHeaders)
                 Volatile.Write(ref serverKind, GrpcStatus.IsLutra(response) ? 1 : -1);
             IsDegraded = response.Headers.Contains(LutraHeaders.Degraded);
@@ -166,7 +168,8 @@ public sealed class GrpcChannel : IDisposable
         }
     }
 
+    // A stream that the server resets is a protocol error too.
     private bool IsOtherProtocol(HttpRequestException failure) =>
-        address.StartsWith("http://", StringComparison.Ordinal)
+        !hasResponded && address.StartsWith("http://", StringComparison.Ordinal)
         && failure.HttpRequestError is HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse;
 }

@@ -67,11 +67,25 @@ public sealed class GrpcChannelTests
         Assert.Equal(("otter closed it", isTlsRefusal), (failure.Message, HttpConnections.IsTlsRefusal(failure)));
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public async Task A_protocol_error_suggests_TLS_only_before_the_first_response(int responses, bool suggests)
+    {
+        var handler = new FailingHandler(new HttpRequestException(HttpRequestError.HttpProtocolError), responses);
+        using var channel = new GrpcChannel(handler, new Uri("http://otter"), sendsLutraHeaders: false);
+        await Assert.ThrowsAsync<GrpcException>(PutAsync);
+        var failure = await Assert.ThrowsAsync<GrpcException>(PutAsync);
+        Assert.Equal(suggests, failure.Message.Contains("https://", StringComparison.Ordinal));
+
+        Task PutAsync() => channel.CallAsync("etcdserverpb.KV/Put", new PutRequest(), PutResponse.Parser, CancellationToken.None).AsTask();
+    }
+
     private static GrpcChannel Channel(Exception failure) => new(new HttpMessageInvoker(new FailingHandler(failure)), new Uri("http://otter"), sendsLutraHeaders: true);
 
-    private sealed class FailingHandler(Exception failure) : HttpMessageHandler
+    private sealed class FailingHandler(Exception failure, int responses = 0) : HttpMessageHandler
     {
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-            Task.FromException<HttpResponseMessage>(failure);
+            responses-- > 0 ? Task.FromResult(new HttpResponseMessage()) : Task.FromException<HttpResponseMessage>(failure);
     }
 }
