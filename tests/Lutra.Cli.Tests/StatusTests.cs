@@ -65,6 +65,28 @@ public sealed class StatusTests : IAsyncLifetime
         Assert.True(run.Exit == 0, run.Errors);
     }
 
+    [Fact]
+    public async Task Endpoints_of_different_clusters_are_a_problem_but_status_keeps_its_exit_code()
+    {
+        nodes.AddRange([await ServedNode.StartAsync(), await ServedNode.StartAsync()]);
+        string[] options = ["-s", $"{nodes[0].Address},{nodes[1].Address}", "-o", "json", "--timeout", "50"];
+        var status = await CommandRun.OfAsync(["status", .. options]);
+        Assert.Equal((0, 2), (status.Exit, JsonNode.Parse(status.Output)!.AsArray().Count));
+        Assert.Matches($"2 different clusters: {nodes[0].Address} to .*; {nodes[1].Address} to ", status.Errors);
+        await Poll.UntilAsync(async () => await CommandRun.OfAsync(["doctor", .. options]) is { Exit: 1 } doctor
+            && (string?)JsonNode.Parse(doctor.Output)!["findings"]![0]!["code"] == "separate_clusters");
+    }
+
+    [Fact]
+    public async Task A_second_name_and_an_absent_endpoint_are_no_other_cluster()
+    {
+        nodes.Add(await ServedNode.StartAsync());
+        var down = UnusedAddress();
+        var doctor = await CommandRun.OfAsync(["doctor", "-s", $"{nodes[0].Address},http://{nodes[0].Address},{down}", "--timeout", "50"]);
+        Assert.DoesNotContain("different clusters", doctor.Output, StringComparison.Ordinal);
+        Assert.Contains($"{down} did not say which cluster", doctor.Errors, StringComparison.Ordinal);
+    }
+
     private static string UnusedAddress() => $"127.0.0.1:{LoopbackPorts.Next()}";
 
     private static Task<string> RowsAsync(params ServedNode[] given) => RowsAsync(string.Join(',', given.Select(node => node.Address)));

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Output;
+using Lutra.Client;
 using Lutra.Protocol;
 
 namespace Lutra.Cli.Client;
@@ -8,6 +10,9 @@ namespace Lutra.Cli.Client;
 /// <summary>Asks a node to check the whole cluster, and prints what is wrong, why it matters and what helps.</summary>
 internal sealed class DoctorCommand : ClientCommand
 {
+    // One node has responded by then, and another that hangs must not hold back its findings.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
     private DoctorCommand()
         : base("doctor", "Checks the cluster for current and upcoming problems, and suggests fixes") => HasNoTransport();
 
@@ -19,10 +24,15 @@ internal sealed class DoctorCommand : ClientCommand
         var endpoints = EndpointsOf(parsed);
         var (_, reply, json) = await reports.FindingsAsync(
             endpoints, endpoints.Count > 1 ? failure => ErrorOutput.Hint(failure.Message) : null, cancellationToken);
-        var findings = reply.Findings;
+        var clusters = endpoints.Count > 1 ? await Task.WhenAll(endpoints.Select(each => AskAsync(reports, each, cancellationToken))) : [];
+        Finding[] separate = [.. SeparateClusters.Among(clusters)];
+        Finding[] findings = [.. separate, .. reply.Findings];
         if (writer.IsJson)
         {
-            ResultWriter.Json(JsonObject.Create(json)!);
+            var report = JsonObject.Create(json)!;
+            foreach (var finding in separate)
+                report["findings"]!.AsArray().Insert(0, JsonSerializer.SerializeToNode(finding, OperatorJson.Default.Finding));
+            ResultWriter.Json(report);
         }
         else
         {
@@ -34,5 +44,22 @@ internal sealed class DoctorCommand : ClientCommand
         }
 
         return findings.Any(finding => finding.Level == FindingLevel.Problem) ? ExitCode.Error : ExitCode.Ok;
+    }
+
+    private static async Task<(string Address, string? Cluster)> AskAsync(
+        OperatorClient reports, string address, CancellationToken cancellationToken)
+    {
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        late.CancelAfter(Patience);
+        try
+        {
+            return (address, (await reports.StatusAsync(address, late.Token)).Reply.Cluster);
+        }
+        catch (Exception failure) when (failure is LutraException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            ErrorOutput.Note($"{address} did not say which cluster it belongs to.");
+            return (address, null);
+        }
     }
 }

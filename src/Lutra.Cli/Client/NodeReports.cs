@@ -15,6 +15,10 @@ internal static class NodeReports
         this OperatorClient client, IEnumerable<string> endpoints, CancellationToken cancellationToken) =>
         client.CallAsync(endpoints, HttpMethod.Get, OperatorPaths.DoctorCluster, ClusterReply.Read, failed: null, cancellationToken);
 
+    public static Task<Received<StatusReply>> StatusAsync(this OperatorClient client, string endpoint, CancellationToken stop) =>
+        client.CallAsync(
+            [endpoint], HttpMethod.Get, "/status", json => json.Deserialize(LutraJson.Lenient.StatusReply), failed: null, stop);
+
     public static Task<Received<UsageReply>> UsageAsync(
         this OperatorClient client, IEnumerable<string> endpoints, byte[] prefix, int entriesMax, CancellationToken cancellationToken)
     {

@@ -36,8 +36,9 @@ internal sealed class StatusCommand : ClientCommand
             writer.CompactRows(StatusRow.Headings, rows.Select(row => row.Cells()));
         foreach (var line in NotesOf(rows).SelectMany(text => TextLayout.Wrap(text, writer.Width)))
             ErrorOutput.Hint(line);
-        if (fault is null && reporting is not null && await reporting is { } report)
-            WriteReport(report, writer);
+        var report = fault is null && reporting is not null ? await reporting : null;
+        var findings = SeparateClusters.Among(rows.Select(row => (row.Address, row.Status?.Cluster))).Concat(report?.Findings ?? []);
+        WriteReport([.. findings.SelectMany(finding => finding.Lines(writer.Width)), .. report?.Facts.Lines(writer.Width) ?? []], writer);
         return fault is null ? ExitCode.Ok : ErrorOutput.ExitCodeOf(fault);
     }
 
@@ -66,12 +67,11 @@ internal sealed class StatusCommand : ClientCommand
     }
 
     // Scripts read the rows, so in a pipe nothing else goes to standard output.
-    private static void WriteReport(ClusterReply report, ResultWriter writer)
+    private static void WriteReport(string[] lines, ResultWriter writer)
     {
-        if (writer.IsTable)
+        if (writer.IsTable && lines.Length > 0)
             Console.Out.WriteLine();
-        var width = writer.Width;
-        foreach (var line in report.Findings.SelectMany(finding => finding.Lines(width)).Concat(report.Facts.Lines(width)))
+        foreach (var line in lines)
         {
             if (writer.IsTable)
                 Console.Out.WriteLine(line);

@@ -10,6 +10,7 @@ public sealed partial class FindingCodeTests
     {
         var manual = File.ReadAllText(Path.Combine(Repository.Root(), "docs/reference/doctor.md"));
         var inSource = Directory.EnumerateFiles(Path.Combine(Repository.Root(), "src/Lutra.Server/Doctor/Checks"))
+            .Append(Path.Combine(Repository.Root(), "src/Lutra.Cli/Client/SeparateClusters.cs"))
             .SelectMany(file => Codes(Creation(), File.ReadAllText(file))).ToHashSet();
 
         Assert.NotEmpty(inSource);

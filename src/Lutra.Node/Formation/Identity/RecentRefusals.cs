@@ -10,7 +10,7 @@ namespace Lutra.Node.Identity;
 internal sealed class RecentRefusals(ClusterMembers members, OptionNames names)
 {
     private const int CountMax = 16;
-    // A refused node dials again several times a second. A clone stops, so it is reported for longer.
+    // A refused node dials again within five seconds. A clone stops, so it is reported for longer.
     private const long KeptMs = 15_000;
     private const long CloneKeptMs = 60_000;
 
@@ -33,8 +33,13 @@ internal sealed class RecentRefusals(ClusterMembers members, OptionNames names)
         refusals.Add((peer.Node, report, nowMs, isElsewhere ? address : null));
     }
 
-    /// <summary>A member that has moved to where a clone ran is no clone, and nobody must be told to delete its directory.</summary>
-    public void Accepted(Hello peer) => refusals.RemoveAll(each => each.Node == peer.Node && each.CloneElsewhere == peer.Location);
+    /// <summary>Once a member runs where a clone or another cluster ran, nobody must be told to delete the directory there.</summary>
+    public void Accepted(Hello peer)
+    {
+        refusals.RemoveAll(each => each.Node == peer.Node && each.CloneElsewhere == peer.Location);
+        if (peer.Cluster == members.Cluster)
+            refusals.RemoveAll(each => each.Report.Kind == RefusalKind.ForeignCluster && each.Report.PeerAddress == peer.PeerAddress);
+    }
 
     /// <param name="isAccepted">Whether a node is connected as part of this cluster.</param>
     public void Tick(long nowMs, Func<NodeId, bool> isAccepted)

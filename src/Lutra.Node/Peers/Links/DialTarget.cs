@@ -5,7 +5,13 @@ namespace Lutra.Node.Peers.Links;
 /// <summary>The state of dialling one address.</summary>
 internal sealed class DialTarget(PeerTarget target)
 {
+    // Unanswered probes become rare, because an empty node with other credentials creates no cluster while they keep arriving.
+    private const long ProbeIntervalMs = 5_000;
+    private const long ProbeIntervalMaxMs = 60_000;
+
     public string Address => target.Address;
+
+    public bool IsProbe => target.IsProbe;
 
     /// <summary>The node that must answer; null: any.</summary>
     public NodeId? Expected => target.Node;
@@ -19,7 +25,7 @@ internal sealed class DialTarget(PeerTarget target)
     /// <summary>The current attempt or the resulting connection.</summary>
     public PeerLink? Link { get; set; }
 
-    /// <summary>Attempts since the last stable connection.</summary>
+    /// <summary>Attempts since the last stable connection, or the last answer to a probe.</summary>
     public int Attempts { get; set; }
 
     public long NextDialMs { get; set; }
@@ -38,6 +44,8 @@ internal sealed class DialTarget(PeerTarget target)
     /// <summary>Doubles with each attempt up to the maximum. The random part keeps many nodes from dialling at the same time.</summary>
     public long BackoffMs(PeerOptions options, Random random)
     {
+        if (IsProbe)
+            return Math.Clamp(Attempts * ProbeIntervalMs, ProbeIntervalMs, ProbeIntervalMaxMs);
         if (Attempts == 0)
             return 0;
 

@@ -31,7 +31,7 @@ internal sealed class Dialler(INetwork network, PeerOptions options, Random rand
 
     /// <summary>Whether a dialled connection to <paramref name="node"/> at <paramref name="address"/> is still needed.</summary>
     public bool IsWanted(NodeId node, string address) =>
-        targets.Exists(target => target.Node == node || (target.Expected is null && target.Address == address));
+        targets.Exists(target => !target.IsProbe && (target.Node == node || (target.Expected is null && target.Address == address)));
 
     /// <summary>Whether <paramref name="node"/> was the last to answer at <paramref name="address"/>.</summary>
     public bool Answered(NodeId node, string address) => targets.Exists(target => target.Node == node && target.Address == address);

@@ -21,12 +21,12 @@ internal static class Handshake
         if (theirs.ClusterName != own.ClusterName && !IsSameCluster(own, theirs) && !own.JoinsUnderAnyName && !theirs.JoinsUnderAnyName)
             return new(RefusalCause.OtherCluster, $"{OtherClusterName} '{own.ClusterName}', not '{theirs.ClusterName}'.");
         // A node in an unused cluster of its own may be about to join the other cluster. Until then only formation messages pass.
-        if (own.Cluster is { } ownCluster && theirs.Cluster is { } theirCluster && ownCluster != theirCluster
-            && own.Stage == FormationStage.Alone == (theirs.Stage == FormationStage.Alone))
+        var mayJoin = own.Stage == FormationStage.Alone != (theirs.Stage == FormationStage.Alone) && !IsProbe(theirs);
+        if (IsOtherCluster(own, theirs) && !mayJoin)
         {
             return new(
                 RefusalCause.OtherCluster,
-                $"This node belongs to the cluster {ownCluster}, not {theirCluster}. Separate clusters cannot be merged; "
+                $"This node belongs to the cluster {own.Cluster}, not {theirs.Cluster}. Separate clusters cannot be merged; "
                 + "to move a node, start it with an empty data directory.");
         }
 
@@ -53,6 +53,16 @@ internal static class Handshake
 
     /// <summary>Whether frames other than formation messages may pass.</summary>
     public static bool IsSameCluster(Hello own, Hello theirs) => own.Cluster is { } cluster && theirs.Cluster == cluster;
+
+    public static bool IsOtherCluster(Hello own, Hello theirs) => own.Cluster is { } one && theirs.Cluster is { } other && one != other;
+
+    /// <summary>
+    /// A hello that only asks who is there. It expects its own sender, so every release refuses it, and a refusal carries a hello.
+    /// It does not have the stage of a member, because an empty node that a member has dialled no longer creates a cluster.
+    /// </summary>
+    public static Hello ProbeOf(Hello own) => own with { Expected = own.Node, Stage = FormationStage.Alone };
+
+    public static bool IsProbe(Hello hello) => hello.Expected == hello.Node;
 
     private static PeerRefusal OtherNode(Hello found, Raft.NodeId wanted) =>
         new(RefusalCause.OtherNode, $"Node {found.Node} (label {found.Label}) is listening at this address, not node {wanted}.");

@@ -202,6 +202,13 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
         var reason = $"refused by the peer: {refusal.Text}";
         // A dialled link has checked the certificate of the other end. An accepted one checks it with the first hello.
         Report(link, refusal, link.IsDialled || link.Hello is not null ? peer : null, byPeer: true, reason);
+        if (link.Target is { IsProbe: true } probed && peer is not null)
+        {
+            probed.Attempts = 0;
+            // This may be a second address of a member, which needs no probes while it is connected.
+            probed.Node = Handshake.IsSameCluster(Own, peer) ? peer.Node : null;
+        }
+
         Drop(link, reason);
     }
 
@@ -213,7 +220,8 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
 
     public void Reject(PeerLink link, string reason)
     {
-        events.Rejected(link.Remote, reason);
+        if (link.Target is not { IsProbe: true })
+            events.Rejected(link.Remote, reason);
         Drop(link, reason);
     }
 
@@ -272,6 +280,10 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
     private void Report(PeerLink link, PeerRefusal refusal, Hello? peer, bool byPeer, string reason)
     {
         if (refusal.Cause == RefusalCause.Deferred)
+            return;
+        // Every probe is refused. That shows a mistake only between two clusters.
+        var isProbe = link.Target is { IsProbe: true } || (peer is not null && Handshake.IsProbe(peer));
+        if (isProbe && (peer is null || !Handshake.IsOtherCluster(Own, peer)))
             return;
         rejected++;
         logged.RemoveAll(each => NowMs - each.AtMs >= options.RefusalLogIntervalMs);
@@ -365,7 +377,10 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
     /// </summary>
     private void SendHello(PeerLink link)
     {
-        if (link.Said != Own && link.Outgoing.TryAddHello(Own with { Expected = link.Target?.Expected, Evidence = events.Evidence }))
+        if (link.Said == Own)
+            return;
+        var said = Own with { Expected = link.Target?.Expected, Evidence = events.Evidence };
+        if (link.Outgoing.TryAddHello(link.Target is { IsProbe: true } ? Handshake.ProbeOf(said) : said))
             link.Said = Own;
     }
 

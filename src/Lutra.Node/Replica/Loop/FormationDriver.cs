@@ -242,6 +242,10 @@ internal sealed class FormationDriver : IDisposable
 
         targets.AddRange(newcomers.Select(address => new PeerTarget(address, null)));
         targets.AddRange(dialledSurveyed);
+
+        // A listed address that is no member's is usually just outdated, but a node of another cluster there must be reported.
+        string[] undialled = [.. formation.Targets.Except(targets.Select(target => target.Address), StringComparer.Ordinal)];
+        targets.AddRange(undialled.Select(address => new PeerTarget(address, null, IsProbe: true)));
         peers.SetTargets(targets);
     }
 

@@ -78,8 +78,8 @@ internal static class RefusalCheck
         RefusalKind.ForeignCluster => new Finding(
             "foreign_cluster", refusal.Address, FindingLevel.Problem,
             $"Node {refusal.Name} at {refusal.Address} belongs to another cluster, but one of the two calls the other.",
-            $"{refusal.Message} If they are meant to be one cluster, keep clients away from the newer one; 'lutra doctor' at the "
-            + "older one says how to go on. Otherwise correct the member or peer list that has the reused address.")
+            $"{refusal.Message} If they are meant to be one cluster, keep clients away from the newer one, and see "
+            + "docs/operating/troubleshooting.md#separate-clusters. Otherwise correct the member or peer list that has the reused address.")
         {
             Over = $"The node of another cluster at {refusal.Address} is gone.",
         },
