@@ -4,7 +4,7 @@ FROM debian:trixie-slim
 RUN apt-get update && apt-get install -y --no-install-recommends libssl3t64 ca-certificates && rm -rf /var/lib/apt/lists/* \
     && useradd --system --uid 10001 --home-dir /data --shell /usr/sbin/nologin lutra && install -d -o 10001 -g 10001 -m 700 /data
 COPY lutra-*-linux-x64 /usr/bin/lutra
-RUN ln -s /usr/bin/lutra /usr/local/bin/etcd
+RUN ln -s /usr/bin/lutra /usr/local/bin/etcd && ln -s /usr/bin/lutra /usr/local/bin/etcdctl
 USER 10001:10001
 # The only folder that is written to: the root file system may be read-only.
 VOLUME /data

@@ -10,8 +10,9 @@ x-node: &node
   tmpfs: [/tmp]
   restart: unless-stopped
   # A node is ready once the cluster serves requests. "docker compose up --wait" waits for that.
+  # "-Y off" ignores the proxy that Docker may pass to every container.
   healthcheck:
-    test: [CMD, wget, -qO-, "http://127.0.0.1:2379/readyz"]
+    test: [CMD, wget, -Y, "off", -qO-, "http://127.0.0.1:2379/readyz"]
     interval: 5s
     start_period: 1m
 

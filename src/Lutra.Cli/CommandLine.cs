@@ -40,9 +40,17 @@ internal static class CommandLine
 
     public static async Task<int> RunAsync(string[] args)
     {
+        if (args is ["etcdctl", .. var etcdctl])
+            return (int)await EtcdctlCommand.RunAsync(etcdctl, words => Suggestions.ForEtcdctl(Root(), words));
+        if (args is ["etcd", "snapshot", "restore", ..])
+            return await RunAsync(RootOf([new("snapshot") { new SnapshotRestoreCommand(EtcdCommand.ReadService) }]), args[1..]);
         if (args is ["etcd", .. var etcd] && etcd is not (["--help"] or ["-h"] or ["-help"]))
             return await EtcdCommand.RunAsync(etcd, CancellationToken.None);
-        var root = RootFor(args);
+        return await RunAsync(RootFor(args), args);
+    }
+
+    private static async Task<int> RunAsync(RootCommand root, string[] args)
+    {
         if (args.Length == 0)
         {
             HelpAction.Show(root, Console.Error);

@@ -14,7 +14,7 @@ if (!OperatingSystem.IsWindows() && string.IsNullOrEmpty(Environment.GetEnvironm
     Environment.SetEnvironmentVariable("HOME", Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify));
 
 KubernetesCommand.PrepareProcess(args);
-string[] words = ProgramName.IsEtcd ? ["etcd", .. args] : args;
+var words = ProgramName.ApplyTo(args);
 if (words is ["serve" or "etcd", ..])
     InterruptSignal.StopIgnoring();
 if (words is ["serve" or "etcd" or "bench" or "backup" or "snapshot" or "recover", ..])

@@ -86,20 +86,17 @@ public sealed class EtcdFlagTests : IDisposable
     }
 
     [Fact]
-    public void The_table_in_the_docs_matches_the_program()
-    {
-        var file = Path.Combine(Repository.Root(), "docs", "etcd", "options.md");
-        var text = File.ReadAllText(file);
-        const string begin = "<!-- flags: written by LUTRA_REWRITE=1 dotnet test tests/Lutra.Cli.Tests --filter EtcdFlag -->\n", end = "<!-- end of flags -->";
-        var rows = EtcdFlags.All.GroupBy(flag => flag.Meaning, flag => $"`--{flag.Name}`").Select(same => $"| {string.Join(", ", same)} | {same.Key} |\n");
-        var table = "| option | here |\n| --- | --- |\n" + string.Concat(rows);
-        var (from, to) = (text.IndexOf(begin, StringComparison.Ordinal) + begin.Length, text.IndexOf(end, StringComparison.Ordinal));
-        Assert.True(from <= to);
-        if (Environment.GetEnvironmentVariable("LUTRA_REWRITE") == "1")
-            File.WriteAllText(file, text[..from] + table + text[to..]);
-        else
-            Assert.Equal(table, text[from..to]);
-    }
+    public void The_table_in_the_docs_matches_the_program() => RequireTable(
+        "flags", "| option | here |\n| --- | --- |",
+        EtcdFlags.All.GroupBy(flag => flag.Meaning, flag => $"`--{flag.Name}`")
+            .Select(same => $"| {string.Join(", ", same)} | {same.Key} |"));
+
+    [Fact]
+    public void The_docs_list_the_options_that_etcd_lacks() => RequireTable(
+        "own options", "| option | variable |\n| --- | --- |",
+        from option in EtcdFlags.Own
+        let variable = option.ExtendsEtcd ? $"`{Settings.SettingSource.EnvironmentName(option.Key)}`" : "none"
+        select $"| `--{option.Etcd}` | {variable} |");
 
     [Fact]
     public void The_flags_of_a_systemd_unit_configure_a_cluster_member()
@@ -418,5 +415,20 @@ public sealed class EtcdFlagTests : IDisposable
         Assert.Equal(21, Parse(string.Join(' ', Enumerable.Repeat("x", 1000))).Errors.Count);
         var (_, errors, _) = Parse($"--initial-cluster={string.Join(',', Enumerable.Repeat("x", 500))}");
         Assert.Equal("--initial-cluster lists more than 100 addresses.", Assert.Single(errors));
+    }
+
+    private static void RequireTable(string name, string headings, IEnumerable<string> rows)
+    {
+        var file = Path.Combine(Repository.Root(), "docs", "etcd", "options.md");
+        var text = File.ReadAllText(file);
+        var begin = $"<!-- {name}: written by LUTRA_REWRITE=1 dotnet test tests/Lutra.Cli.Tests --filter EtcdFlag -->\n";
+        var table = string.Join('\n', rows.Prepend(headings)) + "\n";
+        var from = text.IndexOf(begin, StringComparison.Ordinal) + begin.Length;
+        var to = text.IndexOf($"<!-- end of {name} -->", StringComparison.Ordinal);
+        Assert.InRange(from, begin.Length, to);
+        if (Environment.GetEnvironmentVariable("LUTRA_REWRITE") == "1")
+            File.WriteAllText(file, text[..from] + table + text[to..]);
+        else
+            Assert.Equal(table, text[from..to]);
     }
 }

@@ -52,6 +52,58 @@ public sealed class RestoredMemberTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restore_without_a_token_takes_the_one_with_which_the_cluster_is_created()
+    {
+        await RestoreAsync("--id=b");
+        var options = new LutraNodeOptions { Directory = Data, Label = "b", ListenForPeers = false };
+        await (await LutraNode.StartAsync(options with { ClusterName = "typo", Join = true })).DisposeAsync();
+        Assert.Equal("shop", Parse("--name=b --initial-cluster-token=shop").Options.Node.ClusterName);
+
+        await using (var node = await LutraNode.StartAsync(options with { ClusterName = "shop" }))
+            await node.WaitUntilReadyAsync();
+        Assert.Equal("shop", Parse("--name=b --initial-cluster-token=later").Options.Node.ClusterName);
+    }
+
+    [Fact]
+    public async Task A_restored_cluster_that_has_run_under_the_default_name_keeps_it()
+    {
+        await RestoreAsync("--id=b");
+        await using (var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = Data, Label = "b", ListenForPeers = false }))
+            await node.WaitUntilReadyAsync();
+        Assert.Equal("1", Parse("--name=b --initial-cluster-token=shop").Options.Node.ClusterName);
+    }
+
+    [Fact]
+    public async Task A_start_with_another_token_than_the_restore_is_warned()
+    {
+        await RestoreAsync("--id=b --initial-cluster-token=t");
+        Assert.Empty(Parse("--name=b --initial-cluster-token=t").Options.Warnings);
+        Assert.EndsWith("--initial-cluster-token t.", Assert.Single(Parse("--name=b").Options.Warnings), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [CheckTier]
+    [InlineData("", "etcd", "", "default.etcd/default/identity", "repeat them here")]
+    [InlineData("ETCD_DATA_DIR=volume ETCD_NAME=b", "/usr/local/bin/etcd", "", "volume/b/identity", "Restored")]
+    [InlineData("ETCD_INITIAL_CLUSTER=a=http://a:1,b=http://b:1", "etcd", "--name=b", "b.etcd/b/initial-cluster", "Restored")]
+    [InlineData("ETCD_CONFIG_FILE=etcd.yaml ETCD_NAME=b", "etcd", "", "filed/c/identity", "Restored")]
+    [InlineData("ETCD_DATA_DIR=volume", "", "--data-dir=other", "other/1/identity", "will not find the data")]
+    public async Task A_restore_follows_the_variables_of_the_service_or_warns(
+        string variables, string program, string options, string created, string message)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "It needs GNU env.");
+        await File.WriteAllTextAsync(Path.Combine(folder, "etcd.yaml"), "name: c\ndata-dir: filed\n");
+        using var restore = LutraProcess.Under(
+            ["env", "-C", folder, .. Words(variables)], Words($"{program} snapshot restore snapshot {options}"));
+        await restore.ExitedAsync(TimeSpan.FromMinutes(2));
+        Assert.True(restore.ExitCode == 0 && File.Exists(Path.Combine(folder, created)), restore.Output);
+        Assert.Contains(message, restore.Output, StringComparison.Ordinal);
+        Assert.Equal(program.Length == 0, restore.Output.Contains("ETCD_DATA_DIR is", StringComparison.Ordinal));
+
+        static string[] Words(string text) => text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+    }
+
+    [Fact]
     public async Task A_damaged_list_is_refused()
     {
         await RestoreAsync($"--id=b {List}");

@@ -23,7 +23,7 @@ internal sealed class BackupRestoreCommand : ArchiveCommand
         members?.Write(restored.Folder);
         if (!writer.IsJson)
         {
-            NewNodeOptions.Report(restored, options, members, from: at.ToString(), others: $"with --timeline {timeline} --index {at.Index}");
+            node.Report(restored, options, members, from: at.ToString(), others: $"with --timeline {timeline} --index {at.Index}");
             return ExitCode.Ok;
         }
 

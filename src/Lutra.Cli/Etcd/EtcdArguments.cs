@@ -8,9 +8,10 @@ namespace Lutra.Cli.Etcd;
 /// </summary>
 internal static class EtcdArguments
 {
+    public const string FileVariable = "ETCD_CONFIG_FILE";
+
     private const string Prefix = "ETCD_";
     private const string FileFlag = "config-file";
-    private const string FileVariable = "ETCD_CONFIG_FILE";
 
     // More would only scroll away.
     private const int ErrorsMax = 20;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Lutra.Cli.Output;
 using Lutra.Cli.Serve;
 using Lutra.Cli.Settings;
+using Lutra.Cli.Snapshots;
 using Lutra.Hosting;
 using Lutra.Node;
 using Lutra.Node.Hosting;
@@ -73,9 +74,25 @@ internal static class EtcdCommand
         return options with
         {
             Notes = settings.Notes,
-            Warnings = IgnoredVariables.Of(options.Node, environment.GetValueOrDefault),
+            Warnings = [.. settings.Warnings, .. IgnoredVariables.Of(options.Node, environment.GetValueOrDefault)],
             Api = options.Api with { Etcd = options.Api.Etcd with { LearnersMax = settings.LearnersMax } },
         };
+    }
+
+    /// <summary>What the variables, or the file that they name, say about the node.</summary>
+    /// <exception cref="ArgumentException">The file is invalid.</exception>
+    public static EtcdService ReadService()
+    {
+        var environment = Variables();
+        var errors = new List<string>();
+        var given = EtcdArguments.Read([], environment, [], errors);
+
+        // Variables alone may be incomplete, because the node's command line adds to them.
+        if (errors.Count > 0 && environment.ContainsKey(EtcdArguments.FileVariable))
+            throw new ArgumentException(errors[0]);
+        return new EtcdService(TextOf("name") ?? "default", TextOf("data-dir"), RestoredMembers.TryParse(TextOf("initial-cluster") ?? ""));
+
+        string? TextOf(string flag) => given.GetValueOrDefault(flag) is { Text: [_, ..] text } ? text : null;
     }
 
     /// <summary>
@@ -89,6 +106,7 @@ internal static class EtcdCommand
         {
             if (DataFolder.FindMistake(folder, settings.Node.OriginOf(OptionTable.Dir), label, cluster) is { } mistake)
                 settings.Refuse(mistake);
+            settings.Warnings.AddRange(DataFolder.WarnOfEtcdData(folder, label));
             return null;
         }
 
@@ -98,8 +116,13 @@ internal static class EtcdCommand
             settings.Set(OptionTable.Id, stored.Label);
         }
 
-        if ((stored.HasCluster || stored.IsRestored) && stored.ClusterName is { } name && name != cluster)
+        if (stored is { HasCluster: true } or { IsRestored: true, AwaitsClusterName: false } && stored.ClusterName is { } name)
+        {
             settings.Set(OptionTable.Cluster, name);
+            if (!stored.HasCluster && name != cluster)
+                settings.Warnings.Add($"The restore has named the cluster, so a replaced member will need --initial-cluster-token {name}.");
+        }
+
         return stored;
     }
 

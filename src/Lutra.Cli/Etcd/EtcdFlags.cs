@@ -158,10 +158,11 @@ internal static class EtcdFlags
         .. Experimental(),
     ];
 
-    // etcd has no options for continuous backup, for following and against a second cluster, so those of lutra serve are added.
+    /// <summary>The options of <c>lutra serve</c> that are accepted too, because etcd has nothing like them.</summary>
+    public static IEnumerable<OptionInfo> Own => OptionTable.All.Where(option => option.ExtendsEtcd).Append(OptionTable.CreateCluster);
+
     private static readonly Dictionary<string, EtcdFlag> byName = All
-        .Concat(OptionTable.All.Where(option => option.ExtendsEtcd).Append(OptionTable.CreateCluster)
-            .Select(option => As(option, option.Help, option is SwitchOption ? Switch : Text)))
+        .Concat(Own.Select(option => As(option, option.Help, option is SwitchOption ? Switch : Text)))
         .ToDictionary(flag => flag.Name, StringComparer.Ordinal);
 
     public static EtcdFlag? Find(string name) => byName.GetValueOrDefault(name);

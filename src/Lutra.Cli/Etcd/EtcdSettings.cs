@@ -17,6 +17,8 @@ internal sealed class EtcdSettings(List<string> errors)
     /// <summary>Lines for the log about options without an effect.</summary>
     public List<string> Notes { get; } = [];
 
+    public List<string> Warnings { get; } = [];
+
     public int LearnersMax { get; set; } = 1;
 
     public bool Has(OptionInfo option) => Node.Values.Has(option);

@@ -2,27 +2,34 @@ using System.Text;
 
 namespace Lutra.Cli.Etcd;
 
-/// <summary>Under which name this process was started: a symbolic link that is called etcd starts a node as etcd is started.</summary>
+/// <summary>Lets the program stand in for <c>etcd</c> and <c>etcdctl</c>, behind a symbolic link or as an image's entry point.</summary>
 internal static class ProgramName
 {
     private const string CommandLineFile = "/proc/self/cmdline";
 
-    // .NET resolves links before it tells; only the system knows what was typed.
-    public static bool IsEtcd
+    /// <summary>The arguments, with the name of etcd's program first if the link or a leading path names one.</summary>
+    public static string[] ApplyTo(string[] args)
     {
-        get
+        if (EtcdProgramAt(StartedAs()) is { } linked)
+            return [linked, .. args];
+        return args is [['/', ..] path, .. var rest] && EtcdProgramAt(path) is { } named ? [named, .. rest] : args;
+    }
+
+    private static string? EtcdProgramAt(string path) => Path.GetFileName(path) is ("etcd" or "etcdctl") and var name ? name : null;
+
+    // .NET resolves links before it tells; only the system knows what was typed.
+    private static string StartedAs()
+    {
+        try
         {
-            try
-            {
-                if (!OperatingSystem.IsLinux())
-                    return false;
-                var line = File.ReadAllBytes(CommandLineFile).AsSpan();
-                return Path.GetFileName(Encoding.UTF8.GetString(line[..Math.Max(line.IndexOf((byte)0), 0)])) == "etcd";
-            }
-            catch (IOException)
-            {
-                return false;
-            }
+            if (!OperatingSystem.IsLinux())
+                return "";
+            var line = File.ReadAllBytes(CommandLineFile).AsSpan();
+            return Encoding.UTF8.GetString(line[..Math.Max(line.IndexOf((byte)0), 0)]);
+        }
+        catch (IOException)
+        {
+            return "";
         }
     }
 }

@@ -28,6 +28,14 @@ internal static class Suggestions
         return meant.Length > 0 ? $"Did you mean {string.Join(" or ", meant.Select(each => $"lutra {CommandPage.PathOf(each)}"))}?" : null;
     }
 
+    /// <summary>A sentence that names the counterpart of a command of etcdctl.</summary>
+    public static string ForEtcdctl(Command root, string[] words)
+    {
+        var (command, length) = root.Descend(words);
+        var near = command.Subcommands.Count > 0 && length < words.Length ? ForCommand(command, words[length]) : null;
+        return near ?? $"Use: lutra {(length == 0 ? "--help" : CommandPage.PathOf(command))}";
+    }
+
     /// <inheritdoc cref="ForCommand"/>
     public static Advice? ForOption(Command root, Command command, string guess)
     {

@@ -68,6 +68,38 @@ internal static class DataFolder
             : null;
     }
 
+    /// <summary>
+    /// Warnings for a new node about data that may be etcd's: an unreadable <c>member</c>, and the volume of Bitnami's image, mounted
+    /// at the working directory or at its usual path. Neither proves a mistake, so the node starts.
+    /// </summary>
+    public static IEnumerable<string> WarnOfEtcdData(string directory, string label)
+    {
+        if (StoredNodes.LabelsIn(directory).Contains(label))
+            return [];
+        string[] bitnami = ["data", "/bitnami/etcd/data"];
+        var own = Path.Combine(directory, "member");
+        var members = bitnami.Where(Directory.Exists).Select(data => Path.Combine(data, "member"));
+        return
+            from member in (Directory.Exists(own) ? members.Prepend(own) : members).Select(path => Path.GetFullPath(path)).Distinct()
+            let fact = IsForbidden(Path.Combine(member, "snap")) ? "cannot be read and may contain" : IsEtcd(member) ? "contains" : null
+            where fact is not null
+            select $"This node starts empty, although {member} {fact} etcd's data. To bring that along, stop the node, delete "
+                + $"{Path.GetFullPath(Path.Combine(directory, label))}, and restore a snapshot of etcd: docs/etcd/containers.md";
+    }
+
+    private static bool IsForbidden(string directory)
+    {
+        try
+        {
+            _ = Directory.EnumerateFileSystemEntries(directory).Any();
+            return false;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return failure is UnauthorizedAccessException;
+        }
+    }
+
     private static bool IsEtcd(string member) => File.Exists(Path.Combine(member, "snap", "db"))
         || (new DirectoryInfo(Path.Combine(member, "wal")) is { Exists: true } log && HasSegments(log));
 

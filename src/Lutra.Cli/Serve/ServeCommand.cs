@@ -34,7 +34,9 @@ internal static class ServeCommand
             var serve = Resolve(given, file, errors);
             if (errors.Count == 0)
             {
-                serve = serve with { Commands = commands, Warnings = IgnoredVariables.Of(serve.Node, Environment.GetEnvironmentVariable) };
+                var warnings = IgnoredVariables.Of(serve.Node, Environment.GetEnvironmentVariable)
+                    .Concat(DataFolder.WarnOfEtcdData(serve.Node.Directory, serve.Node.Label));
+                serve = serve with { Commands = commands, Warnings = [.. warnings] };
                 return NodeProcess.RunAsync(serve, parsed.GetValue(untilInputEnds), cancellationToken);
             }
 

@@ -58,7 +58,14 @@ internal sealed class RestoredMembers
     public void Write(string nodeDirectory)
     {
         FileReplacement.WriteText(Path.Combine(nodeDirectory, FileName), ToString());
-        MemberMarkers.Create(Path.GetDirectoryName(Path.GetFullPath(nodeDirectory))!);
+        try
+        {
+            MemberMarkers.Create(Path.GetDirectoryName(Path.GetFullPath(nodeDirectory))!);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            // etcd has left its own directories there, which serve as well.
+        }
     }
 
     public override string ToString() => string.Join(',', entries.Select(entry => $"{entry.Name}={entry.Url}"));

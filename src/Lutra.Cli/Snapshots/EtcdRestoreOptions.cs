@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
 using Lutra.Node;
 using Lutra.Node.Restore;
@@ -34,31 +35,44 @@ internal sealed class EtcdRestoreOptions
     /// <param name="id">The option <c>--id</c>.</param>
     /// <param name="dir">The option <c>--dir</c>.</param>
     /// <exception cref="ArgumentException">The options are invalid, or contradict each other.</exception>
-    public (RestoreOptions Options, RestoredMembers? Members) Apply(ParseResult parsed, RestoreOptions options, Option id, Option dir)
+    public (RestoreOptions Options, RestoredMembers? Members) Apply(
+        ParseResult parsed, RestoreOptions options, Option id, Option dir, EtcdService? service)
     {
-        var (member, urls) = (parsed.GetValue(name), parsed.GetValue(advertised));
-        if (parsed.GetValue(list) is not { } text)
-        {
-            return member is null && urls is null
-                ? (options, null)
-                : throw new ArgumentException($"{(member is null ? advertised : name).Name} needs {list.Name}, with all members.");
-        }
-
+        var member = parsed.GetValue(name) ?? (IsGiven(id) ? null : service?.Name);
+        var urls = parsed.GetValue(advertised);
+        var members = parsed.GetValue(list) is not { } text ? service?.Members : RestoredMembers.TryParse(text)
+            ?? throw new ArgumentException($"{list.Name} must be a list of NAME=URL, such as a=http://10.0.0.1:2380.");
+        if (members is null && urls is not null)
+            throw new ArgumentException($"{advertised.Name} needs {list.Name}, with all members.");
+        if (members is null && service is null)
+            return member is null ? (options, null) : throw new ArgumentException($"{name.Name} needs {list.Name}, with all members.");
         if (member is not null && IsGiven(id))
             throw new ArgumentException($"{name.Name} and {id.Name} both name the node. Use only one of them.");
-        var members = RestoredMembers.TryParse(text)
-            ?? throw new ArgumentException($"{list.Name} must be a list of NAME=URL, such as a=http://10.0.0.1:2380.");
-        if (!members.Fits)
-            throw new ArgumentException($"{list.Name} can have at most {MemberUrls.ClusterBytesMax} bytes.");
+
         var label = member is null ? options.Label : EtcdNames.LabelOf(member);
-        var own = members.UrlsOf(label);
-        if (own.Length == 0)
-            throw new ArgumentException($"{list.Name} does not name this node, \"{member ?? label}\".");
-        if (urls is not null && !own.ToHashSet<HttpUrl?>().SetEquals(urls.Split(',').Select(url => HttpUrl.TryParse(url))))
-            throw new ArgumentException($"{advertised.Name} differs from this node's URLs in {list.Name} ({string.Join(',', own)}).");
-        var directory = member is null || IsGiven(dir) ? options.Directory : EtcdNames.DirectoryOf(member);
+        if (members is not null)
+            RequireListed(members, label, member ?? label, urls);
+        var directory = IsGiven(dir) || (member is null && service is null)
+            ? options.Directory
+            : service?.Directory ?? EtcdNames.DirectoryOf(member ?? label);
+        if (service is { Directory: null } && !IsGiven(dir))
+            ErrorOutput.Note($"restoring into {directory}. If the node's command line has --data-dir or --name, repeat them here.");
         return (options with { Label = label, Directory = directory, ClusterName = EtcdNames.ClusterNameOf(options.ClusterName) }, members);
 
         bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
     }
+
+    private void RequireListed(RestoredMembers members, string label, string member, string? urls)
+    {
+        if (!members.Fits)
+            throw new ArgumentException($"{list.Name} can have at most {MemberUrls.ClusterBytesMax} bytes.");
+        var own = members.UrlsOf(label);
+        if (own.Length == 0)
+            throw new ArgumentException($"{list.Name} does not name this node, \"{member}\". Set {name.Name} to one of its names.");
+        if (urls is not null && !own.ToHashSet<HttpUrl?>().SetEquals(urls.Split(',').Select(url => HttpUrl.TryParse(url))))
+            throw new ArgumentException($"{advertised.Name} differs from this node's URLs in {list.Name} ({string.Join(',', own)}).");
+    }
 }
+
+/// <summary>The settings that <c>lutra etcd</c> would take from this environment. They are the defaults of a restore for it.</summary>
+internal sealed record EtcdService(string Name, string? Directory, RestoredMembers? Members);

@@ -8,7 +8,8 @@ using Lutra.Node.Restore;
 namespace Lutra.Cli.Snapshots;
 
 /// <summary>The options and the output of the commands that restore a node.</summary>
-internal sealed class NewNodeOptions
+/// <param name="readService">Gives the defaults of <c>lutra etcd snapshot restore</c>; null for other commands.</param>
+internal sealed class NewNodeOptions(Func<EtcdService>? readService = null)
 {
     private readonly Option<string> dir = new("--dir", "--data-dir")
     {
@@ -41,7 +42,7 @@ internal sealed class NewNodeOptions
 
     /// <param name="from">Names the restored state.</param>
     /// <param name="others">How the other nodes get the same one.</param>
-    public static void Report(RestoredNode restored, RestoreOptions options, RestoredMembers? members, string from, string others)
+    public void Report(RestoredNode restored, RestoreOptions options, RestoredMembers? members, string from, string others)
     {
         Console.Out.WriteLine($"Restored {restored.Folder}: {Plural.Of(restored.Keys, "key")}, {Plural.Of(restored.Leases, "lease")}, from {from}.");
         Console.Out.WriteLine(options.GivenRevisionJump switch
@@ -51,7 +52,7 @@ internal sealed class NewNodeOptions
             null => $"The new cluster starts at revision {restored.Revision} or later; all earlier revisions are compacted.",
             _ => $"The new cluster starts at revision {restored.Revision}; all earlier revisions are compacted.",
         });
-        if (members is not null)
+        if (members is not null || readService is not null)
         {
             ErrorOutput.Hint($"Restore the other members {others}, each with its own --name and the same --initial-cluster. Then start all "
                 + $"with lutra etcd, this one with --data-dir={options.Directory}. Nodes of the old cluster cannot join.");
@@ -84,6 +85,14 @@ internal sealed class NewNodeOptions
             GivenRevisionJump = parsed.GetValue(jump),
             Names = OptionNames.Serve,
         };
-        return etcd.Apply(parsed, options, id, dir);
+        var target = etcd.Apply(parsed, options, id, dir, readService?.Invoke());
+        var directory = target.Options.Directory;
+        if (Environment.GetEnvironmentVariable("ETCD_DATA_DIR") is { Length: > 0 } used && Path.GetRelativePath(used, directory) != ".")
+        {
+            ErrorOutput.Warn($"ETCD_DATA_DIR is {used}, but this restores into {directory}, so lutra etcd will not find the data. "
+                + $"To restore for it, use --data-dir {used}.");
+        }
+
+        return target;
     }
 }

@@ -7,12 +7,14 @@ namespace Lutra.Cli.Snapshots;
 internal sealed class SnapshotRestoreCommand : OfflineCommand
 {
     private readonly Argument<string> file = SnapshotCommand.FileArgument("The snapshot");
-    private readonly NewNodeOptions node = new();
+    private readonly NewNodeOptions node;
     private readonly Option<bool> skipHashCheck = SnapshotCommand.SkipHashCheck();
 
-    public SnapshotRestoreCommand()
+    /// <inheritdoc cref="NewNodeOptions" path="/param"/>
+    public SnapshotRestoreCommand(Func<EtcdService>? readService = null)
         : base("restore", "Creates the data of a node of a new cluster from a snapshot of Lutra or etcd. Run it for each node with the same file")
     {
+        node = new NewNodeOptions(readService);
         Add(file);
         node.AddTo(this);
         Add(skipHashCheck);
@@ -28,7 +30,7 @@ internal sealed class SnapshotRestoreCommand : OfflineCommand
         if (writer.IsJson)
             ResultWriter.Json(NewNodeOptions.Json(restored));
         else
-            NewNodeOptions.Report(restored, options, members, from: $"revision {restored.SourceRevision}", others: "from the same file");
+            node.Report(restored, options, members, from: $"revision {restored.SourceRevision}", others: "from the same file");
         return ExitCode.Ok;
     }
 }

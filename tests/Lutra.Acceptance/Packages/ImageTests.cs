@@ -59,6 +59,7 @@ public sealed class ImageTests : IDisposable
         var node = folder.Add(root.Start([.. Words(config["Entrypoint"]), .. Words(config["Cmd"])]));
         await node.UntilOutputAsync("is the leader in term");
         Assert.Equal("OK", await root.RunAsync("lutra", "put", "name", "otter"));
+        Assert.Contains(" is healthy", await root.RunAsync("etcdctl", "endpoint", "health"), StringComparison.Ordinal);
         Assert.Contains("Read-only file system", (await root.TryAsync("mkdir", "/tmp/new")).Output, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles($"{root.Folder}/bin").Select(Path.GetFileName)
             .Except([.. (await root.RunAsync("busybox", "--list")).Split('\n'), "busybox"]));

@@ -66,7 +66,8 @@ internal static class NewFolder
                 : $"Restore with a different {names[OptionTable.Dir]} or {names[OptionTable.Id]}";
             throw new LutraException(
                 LutraError.InvalidArgument,
-                $"The directory {files.Location} already contains a node's data. {advice}; nothing was changed.");
+                $"The directory {files.Location} already contains a node's data. {advice}, or, if you do not need that data, "
+                + "stop the node and delete the directory; nothing was changed.");
         }
         if (files.Exists(IdentityFile.UnfinishedRestorePath))
             return;

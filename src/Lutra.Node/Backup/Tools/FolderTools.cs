@@ -106,6 +106,7 @@ public static class FolderTools
             {
                 IsRestored = identity.BaseState != default,
                 AwaitsFirstStart = identity.BaseState != default && identity.Boots == 1,
+                AwaitsClusterName = identity.AwaitsClusterName,
             };
         }
         catch (FolderInUseException)

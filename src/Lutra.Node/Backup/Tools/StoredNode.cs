@@ -15,4 +15,7 @@ public sealed record StoredNode(string Label, string? ClusterName, bool HasClust
 
     /// <summary>It was restored or recovered and has not run since, so it has no log yet.</summary>
     internal bool AwaitsFirstStart { get; init; }
+
+    /// <inheritdoc cref="Identity.NodeIdentity.AwaitsClusterName"/>
+    internal bool AwaitsClusterName { get; init; }
 }

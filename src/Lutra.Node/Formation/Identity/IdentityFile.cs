@@ -37,7 +37,7 @@ internal sealed class IdentityFile : IDisposable
         Current = null!;
     }
 
-    /// <summary>What is on disk.</summary>
+    /// <summary>What is on disk, but with the cluster name of this start.</summary>
     public NodeIdentity Current { get; private set; }
 
     /// <summary>
@@ -210,7 +210,9 @@ internal sealed class IdentityFile : IDisposable
             file!.Write(copy.Span, (long)slot * IdentityFormat.SlotBytes);
             file.Sync();
         }
-        Current = started;
+
+        // A new name is stored with the first record of the formation, so that a mistyped one can be corrected until then.
+        Current = started with { ClusterName = clusterName };
     }
 
     /// <summary>The marker is durable first and deleted last, so that the old identity never runs with part of its data.</summary>
@@ -278,7 +280,7 @@ internal sealed class IdentityFile : IDisposable
                 $"The data directory {files.Location} belongs to node {Current.Label}, but {idOption} is {label}. "
                 + $"Start with {idOption}={Current.Label}, {otherDirectory}.");
         }
-        if (Current.ClusterName != clusterName)
+        if (Current.ClusterName != clusterName && !Current.AwaitsClusterName)
         {
             throw new LutraException(
                 LutraError.InvalidArgument,

@@ -16,6 +16,9 @@ namespace Lutra.Node.Identity;
 internal sealed record NodeIdentity(
     NodeId Node, Label Label, string ClusterName, ulong Boots, FormationRecord Formation, UInt128 BaseState = default)
 {
+    /// <summary>The node was restored under the default cluster name, and takes the one with which it creates its cluster.</summary>
+    public bool AwaitsClusterName => BaseState != default && Formation is Fresh && ClusterName == OptionTable.Cluster.Default;
+
     /// <summary>When its restored or recovered cluster began to run, for the <see cref="RevisionClock"/>. Only for a member.</summary>
     public long ClusterStartMillis =>
         RevisionClock.CreatedMillis(IsRecovered ? new ClusterId(BaseState) : ((Begun)Formation).ClusterProposal.Cluster);
