@@ -103,6 +103,9 @@ public sealed class RaftNode
     /// <summary>The term of an entry; null if the log does not reach it, or no longer has it.</summary>
     public Term? TermAt(LogIndex index) => state.Log.TermAt(index);
 
+    /// <summary>The size of the entries after an index; null if some are not in memory. Entries that are not applied always are.</summary>
+    public long? BytesAfter(LogIndex index) => index.Next < Log.FirstInMemory ? null : Log.SizeOf(index.Next, Last.Index);
+
     /// <summary>Becomes a follower in <paramref name="term"/>, as if a peer had reported it. Ignored unless it is a later term.</summary>
     public void AdvanceTerm(Term term)
     {

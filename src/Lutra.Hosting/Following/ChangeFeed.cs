@@ -108,7 +108,7 @@ internal sealed class ChangeFeed
 
     private void Verify(ForeignRevision revision)
     {
-        using var view = link.Context.Keyspace.Pin();
+        using var view = link.Context.Keyspace.PinDetached();
         if (!revision.Changes.All(view.Has))
             throw new CopyNeededException($"The source was restored or replaced: it has other changes at revision {start}.");
     }

@@ -66,7 +66,7 @@ internal sealed class LeaseMirror(SourceLink link) : IDisposable
 
     private IEnumerable<GrantedLease> OwnLeases()
     {
-        using var view = link.Context.Keyspace.Pin();
+        using var view = link.Context.Keyspace.PinDetached();
         for (var after = 0L; view.Leases(after, FollowRules.ItemsMax) is [.., var last] page; after = last.Lease)
         {
             foreach (var lease in page)

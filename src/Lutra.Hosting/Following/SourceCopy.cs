@@ -111,7 +111,7 @@ internal sealed class SourceCopy(SourceLink link, Mirrors mirrors, SourceCluster
 
     private string? FindDivergence(SourceSnapshot snapshot, ulong cluster)
     {
-        using var view = context.Keyspace.Pin();
+        using var view = context.Keyspace.PinDetached();
         var (state, complete) = (context.State, context.State.CompleteAt(view.Revision.Value));
         if (complete == 1 && state.Staged is null)
             return null;
@@ -160,7 +160,7 @@ internal sealed class SourceCopy(SourceLink link, Mirrors mirrors, SourceCluster
 
         string Save()
         {
-            using var view = context.Keyspace.Pin();
+            using var view = context.Keyspace.PinDetached();
             var copies = SavedCopies.Of(context.Node.Options) ?? throw new IOException("The leader has no data directory.");
             return copies.Save(view, done =>
             {

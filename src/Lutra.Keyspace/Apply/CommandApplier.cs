@@ -31,14 +31,14 @@ internal sealed class CommandApplier
     {
         this.recent = recent;
         leases = new LeaseTable(tables);
-        keys = new KeyTable(tables, leases, counter, recent);
+        keys = new KeyTable(tables, leases, counter, recent, Writes);
         execution = new WriteExecutor(keys, measures);
         this.measures = measures;
         idempotency = new IdempotencyTable(tables);
         stamps = new StampTable(tables);
         Auth = new AuthApplier(tables);
         Alarms = new AlarmTable(tables);
-        Following = new FollowApplier(tables, leases, Auth, stamps, counter, recent, held.ExpireAll);
+        Following = new FollowApplier(tables, leases, Auth, stamps, counter, recent, Writes, held.ExpireAll);
         pin = tables.PinUnpublished;
     }
 
@@ -47,6 +47,8 @@ internal sealed class CommandApplier
     public AlarmTable Alarms { get; }
 
     public FollowApplier Following { get; }
+
+    public PrefixWrites Writes { get; } = new();
 
     public bool IsSalvaging => salvage is not null;
 
@@ -65,6 +67,7 @@ internal sealed class CommandApplier
     public void Begin(KeyspaceView view)
     {
         recent.Clear();
+        Writes.Reset();
         stamps.Begin(view.NewestStamp);
         Auth.Begin(view.Auth);
         Alarms.Begin(view.Alarms);

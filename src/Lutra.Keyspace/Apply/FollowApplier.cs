@@ -12,7 +12,8 @@ namespace Lutra.Keyspace.Following;
 /// </summary>
 /// <param name="historyBroken">Called before the revision moves past changes that the tables lack.</param>
 internal sealed class FollowApplier(
-    TableStore tables, LeaseTable leases, AuthApplier auth, StampTable stamps, KeyCounter counter, RecentKeys recent, Action historyBroken)
+    TableStore tables, LeaseTable leases, AuthApplier auth, StampTable stamps, KeyCounter counter, RecentKeys recent, PrefixWrites writes,
+    Action historyBroken)
 {
     /// <summary>
     /// A put may name a lease before the source was asked for its time to live. Until then the lease has this time, also as its remaining
@@ -20,7 +21,7 @@ internal sealed class FollowApplier(
     /// </summary>
     public const long ProvisionalTtlSeconds = 60;
 
-    private readonly ForeignKeys keys = new(tables, leases);
+    private readonly ForeignKeys keys = new(tables, leases, writes);
     private readonly ByteWriter record = new();
 
     // Set while a forced takeover needs more slices.
@@ -232,6 +233,7 @@ internal sealed class FollowApplier(
         }
 
         tables.Clear();
+        writes.Reset();
         foreach (var (key, value) in kept)
             tables.Put(key, index, value);
         state = StateRecord.Initial with { FeatureLevel = state.FeatureLevel, TimeMillis = state.TimeMillis, ClearedAt = index };

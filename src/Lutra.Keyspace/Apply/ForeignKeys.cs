@@ -4,7 +4,7 @@ using Lutra.Storage.Tables;
 namespace Lutra.Keyspace.Following;
 
 /// <summary>Writes versions of keys with the numbers that another store gave them. Writing a version twice changes nothing.</summary>
-internal sealed class ForeignKeys(TableStore tables, LeaseTable leases)
+internal sealed class ForeignKeys(TableStore tables, LeaseTable leases, PrefixWrites writes)
 {
     private readonly ByteWriter tableKey = new();
     private readonly ByteWriter tableValue = new();
@@ -41,6 +41,7 @@ internal sealed class ForeignKeys(TableStore tables, LeaseTable leases)
             KeyVersion.WritePut(tableValue, sub, version.CreateRevision, version.Version, version.Lease, value);
         var leaseBefore = before?.Lease ?? 0;
         tables.Put(tableKey.Written, (ulong)version.ModRevision, tableValue.Written);
+        writes.Add(tableKey.Written, tableValue.Length);
         if (isIndexed)
         {
             Span<byte> revision = stackalloc byte[TableKeys.RevisionBytes];

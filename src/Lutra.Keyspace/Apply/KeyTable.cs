@@ -9,7 +9,7 @@ namespace Lutra.Keyspace;
 /// </summary>
 /// <param name="counter">Notified of created and deleted keys.</param>
 /// <param name="recent">A cache in front of the tables.</param>
-internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter counter, RecentKeys recent)
+internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter counter, RecentKeys recent, PrefixWrites writes)
 {
     private readonly ByteWriter tableKey = new();
     private readonly ByteWriter tableValue = new();
@@ -117,6 +117,7 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
     private void Change(ReadOnlySpan<byte> key, long revision)
     {
         tables.Put(TableKey(key), (ulong)revision, tableValue.Written);
+        writes.Add(tableKey.Written, tableValue.Length);
         Span<byte> index = stackalloc byte[TableKeys.RevisionBytes];
         TableKeys.WriteRevision(index, revision, subNext);
         tables.Put(index, (ulong)revision, key);

@@ -94,7 +94,7 @@ internal sealed class SourceSnapshot(IFile file, EtcdSnapshotContents contents, 
         var commands = new ChangeCommands(session, complete, changesMax);
         if (Floor > complete)
         {
-            using var view = follower.Pin();
+            using var view = follower.PinDetached();
             foreach (var change in Vanished(view, complete))
             {
                 if (commands.Add(change) is { } full)

@@ -30,13 +30,27 @@ internal sealed class HistoryHold : IDisposable
 
     /// <summary>Pins the newest tables for one slice of a read.</summary>
     /// <exception cref="LutraException">Unavailable: the held revisions are gone.</exception>
-    public TableView Pin()
+    public TableView Pin() => Checked(tables.Pin());
+
+    /// <inheritdoc cref="TableStore.PinDetached()"/>
+    public TableView PinDetached() => Checked(tables.PinDetached());
+
+    public void Dispose()
     {
-        var view = tables.Pin();
+        if (!isDisposed && history.Release(floor))
+            tables.Reclaim();
+        isDisposed = true;
+    }
+
+    private TableView Checked(TableView view)
+    {
         try
         {
             if (floor.HasExpired || (tables.InstallationSteps != installations && !IsIn(StateRecord.Load(view))))
-                throw new LutraException(LutraError.Unavailable, "The revision was compacted before the response had been read. Retry the request.");
+            {
+                throw new LutraException(
+                    LutraError.Unavailable, "The revision was compacted before the response had been read. Retry the request.");
+            }
             return view;
         }
         catch
@@ -44,13 +58,6 @@ internal sealed class HistoryHold : IDisposable
             view.Dispose();
             throw;
         }
-    }
-
-    public void Dispose()
-    {
-        if (!isDisposed && history.Release(floor))
-            tables.Reclaim();
-        isDisposed = true;
     }
 
     private bool IsIn(in StateRecord state) => state.Floor <= floor.Revision && state.ClearedAt == floor.ClearedAt;

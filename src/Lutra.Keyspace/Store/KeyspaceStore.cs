@@ -102,6 +102,9 @@ public sealed class KeyspaceStore : IDisposable
     /// <summary>Users, roles, and whether authentication is enabled.</summary>
     public AuthState Auth => Volatile.Read(ref published).Auth;
 
+    /// <summary>In the order of keys.</summary>
+    internal CountedPrefix[] QuotaPrefixes => Volatile.Read(ref published).QuotaPrefixes;
+
     public AlarmState Alarms => Volatile.Read(ref published).Alarms;
 
     /// <summary>Null if the cluster has never followed another store.</summary>
@@ -242,6 +245,9 @@ public sealed class KeyspaceStore : IDisposable
     /// <summary>A view of the published state, unchanged until it is disposed. Thread-safe.</summary>
     public KeyspaceView Pin() => new(tables.Pin(), counter, pinNewest, Measures);
 
+    /// <inheritdoc cref="TableStore.PinDetached()"/>
+    internal KeyspaceView PinDetached() => new(tables.PinDetached(), counter, pinNewest, Measures);
+
     /// <summary>Whether an idempotency key belongs to no user: older members share all keys, or it is remembered without one.</summary>
     internal bool IsShared(string idempotencyKey)
     {
@@ -370,11 +376,13 @@ public sealed class KeyspaceStore : IDisposable
         return StateToPublish();
     }
 
-    private PublishedState StateToPublish() =>
-        new(applied, state, configuration, applier.Auth.State, applier.Alarms.State, applier.Following.State);
+    private PublishedState StateToPublish() => new(
+        applied, state, configuration, applier.Auth.State, applier.Alarms.State, applier.Following.State,
+        applier.Writes.Publish(applier.Auth.State.Quotas));
 
     private sealed record PublishedState(
-        LogPosition Applied, StateRecord State, Configuration Configuration, AuthState Auth, AlarmState Alarms, FollowState? Following)
+        LogPosition Applied, StateRecord State, Configuration Configuration, AuthState Auth, AlarmState Alarms, FollowState? Following,
+        CountedPrefix[] QuotaPrefixes)
     {
         public Revision CompactRevision => KeyspaceView.FloorAsRevision(State);
     }

@@ -132,6 +132,13 @@ public sealed class KeyspaceView : IDisposable
     /// <summary>Estimates the size of the current versions in a range. It reads a bounded number of blocks, and no large values.</summary>
     internal long LiveBytesOf(KeyRange range) => (long)KeyUsage.Of(tables, range, withHistory: false).LiveBytes;
 
+    /// <summary>An upper bound of that size, which takes far fewer reads. It stops reading once the bound is low enough.</summary>
+    internal long BoundLiveBytes(KeyRange range, long enoughBytes)
+    {
+        var (from, to) = KeyUsage.BoundsOf(range);
+        return tables.BoundSpace(from, to, enoughBytes);
+    }
+
     /// <summary>The size of a key's value after compression; null if the key does not exist.</summary>
     internal int? StoredBytesOf(ReadOnlySpan<byte> key) =>
         tables.TryGet([TableKeys.User, .. key], (ulong)State.Revision, out var revision, out var bytes)

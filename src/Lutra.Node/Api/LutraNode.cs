@@ -231,7 +231,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     [EditorBrowsable(EditorBrowsableState.Never)]
     public IReadOnlyList<PrefixSize> LargestPrefixes(int countMax)
     {
-        using var view = Host.Pin();
+        using var view = Host.PinDetached();
         return Host.Damage.Read((view, countMax), static asked => asked.view.LargestPrefixes(asked.countMax));
     }
 

@@ -192,7 +192,7 @@ internal sealed class RaftLog
         return slice;
     }
 
-    private long SizeOf(LogIndex first, LogIndex last)
+    public long SizeOf(LogIndex first, LogIndex last)
     {
         var bytes = 0L;
         for (var index = first; index <= last; index = index.Next)

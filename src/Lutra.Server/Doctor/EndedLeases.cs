@@ -20,7 +20,7 @@ internal sealed class EndedLeases
             {
                 // Taken before the view, which therefore has all of their grants.
                 var sample = leases.Sample();
-                using var view = node.Host.Pin();
+                using var view = node.Host.PinDetached();
                 leases.Forget(node.Host.Damage.Read(view, pinned => sample.Where(lease => pinned.Lease(lease) is null).ToHashSet()));
             }
         }

@@ -81,7 +81,8 @@ public sealed class TableStore : IDisposable
             var nextNumber = salvages ? manifest.NextNumber : ManifestFile.DeleteUnreferenced(files, manifest);
             var current = new CurrentTableVersion(options, [.. tables], manifest.Applied);
             maintenance = new TableMaintenance(
-                files, scheduler, options, rule, events, manifest, nextNumber, current, () => Pin(current, cache, maintenance!), OpenTable, retired);
+                files, scheduler, options, rule, events, manifest, nextNumber, current,
+                () => PinDetached(current, cache, maintenance!), OpenTable, retired);
             maintenance.Wake();
             var scrubber = new TableScrubber(files, scheduler, current, maintenance.CheckManifest, maintenance.ReportDamage);
             return new TableStore(options, rule, current, maintenance, scrubber, cache);
@@ -267,7 +268,10 @@ public sealed class TableStore : IDisposable
     }
 
     /// <summary>A view of the published state, unchanged until it is disposed. Thread-safe and lock-free.</summary>
-    public TableView Pin() => Pin(current, cache, maintenance);
+    public TableView Pin() => new(current.Hold(), current.Gaps, cache, maintenance);
+
+    /// <summary>The same for work that pauses or reads many blocks. It does not keep the block cache from reusing memory.</summary>
+    internal TableView PinDetached() => PinDetached(current, cache, maintenance);
 
     /// <summary>
     /// Flushes the memtable although it is not full; <see cref="TableEvents.Flushed"/> reports the end. During a batch it takes effect at
@@ -384,8 +388,8 @@ public sealed class TableStore : IDisposable
         current.Latest.TableVersion.Release();
     }
 
-    private static TableView Pin(CurrentTableVersion current, BlockCache cache, TableMaintenance maintenance) =>
-        new(current.Hold(), current.Gaps, cache, maintenance);
+    private static TableView PinDetached(CurrentTableVersion current, BlockCache cache, TableMaintenance maintenance) =>
+        new(current.Hold(), current.Gaps, cache, maintenance, isDetached: true);
 
     private TableVersion HoldUnpublished() => current.Successor is { } successor
         ? new TableVersion(successor, [], [], Durable)

@@ -34,6 +34,15 @@ public sealed class ReadLatencyTests
         Assert.False(latency.IsSlow);
     }
 
+    [Fact]
+    public void Blocks_for_which_the_cache_has_no_room_are_timed_too()
+    {
+        var store = new ColdStore(isSlow: false, cacheBytes: 0) { ReadTime = TimeSpan.FromMilliseconds(5) };
+        Assert.False(store.Keyspace.Tables.Cache.Latency!.IsSlow);
+        store.Contents();
+        Assert.True(store.Keyspace.Tables.Cache.Latency.IsSlow);
+    }
+
     private void Read(int reads, int micros, int sizeBytes = 8192)
     {
         for (var read = 0; read < reads; read++)

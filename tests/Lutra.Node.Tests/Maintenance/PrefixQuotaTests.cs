@@ -14,7 +14,8 @@ public sealed class PrefixQuotaTests
 
     private static readonly byte[] Value = Incompressible.Bytes(ValueBytes);
 
-    private readonly SimulatedCluster cluster = Started(seed: 1, nodes: 3);
+    private readonly SimulatedCluster cluster =
+        Started(seed: 1, nodes: 3, options => options with { Tuning = options.Tuning with { RetainedLogBytes = 1 << 20 } });
 
     public PrefixQuotaTests()
     {
@@ -57,12 +58,14 @@ public sealed class PrefixQuotaTests
         foreach (var node in cluster.Nodes)
         {
             Assert.True(Write(node, new TransactionOperation([], [delete, Put("shop/0"), Put("pay/new")], [])).IsDone);
+            Assert.True(cluster.Converge(Long));
             Assert.Equal(LutraError.QuotaExceeded, Write(node, new TransactionOperation([], [Put("shop/0")], [larger])).Error);
             Assert.Equal(LutraError.QuotaExceeded, Write(node, new PutOperation(Bytes("shop/2"), default)).Error);
         }
 
         // Sizes are compared after compression.
         Assert.True(Write(Follower, new PutOperation(Bytes("shop/3"), new byte[2 * ValueBytes])).IsDone);
+        Assert.True(cluster.Converge(Long));
         Assert.Equal(LutraError.QuotaExceeded, Write(Follower, Put("shop/3")).Error);
     }
 
@@ -129,6 +132,106 @@ public sealed class PrefixQuotaTests
         Assert.Equal(LutraError.QuotaExceeded, Write(cluster.Leader!, Put("old/2")).Error);
     }
 
+    [Theory]
+    [InlineData("election")]
+    [InlineData("restart")]
+    [InlineData("new quota")]
+    public void Only_a_prefix_that_could_be_full_waits_for_an_estimate(string cause)
+    {
+        // The tables that overlap pay/ are larger than its quota.
+        for (var key = 0; key < 100; key++)
+            Assert.True(Write(Follower, Put(key % 2 == 0 ? $"other/{key}" : $"rest/{key}")).IsDone);
+        Assert.True(Write(Follower, Put("pay/0")).IsDone);
+        Fill();
+        if (cause == "restart")
+        {
+            foreach (var node in cluster.Nodes)
+                node.PowerCut();
+            cluster.StartAll();
+        }
+
+        StallEstimates();
+        Assert.True(cluster.ElectLeader(Long));
+        if (cause == "election")
+            TransferTo(Follower);
+        foreach (var prefix in cause == "new quota" ? (string[])["pay/", "shop/"] : [])
+        {
+            SetQuota(prefix, null);
+            SetQuota(prefix, QuotaBytes);
+        }
+
+        foreach (var node in cluster.Nodes)
+        {
+            Assert.True(Write(node, Put("pay/1")).IsDone);
+            var postponed = Write(node, Put("shop/more"));
+            Assert.Equal(LutraError.Unavailable, postponed.Error);
+            Assert.Contains("shop/ is within its quota", postponed.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void The_margin_survives_elections_under_a_flood(bool stallsEstimates, bool stallsAppliers)
+    {
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(2));
+        if (stallsEstimates)
+            StallEstimates();
+        foreach (var node in cluster.Nodes.Where(_ => stallsAppliers))
+            node.Process!.Slow(stage => stage.Name == "applier", Long, TimeSpan.FromSeconds(2));
+        for (var round = 0; round < 6; round++)
+        {
+            for (var key = 0; key < 30; key++)
+                cluster.Leader!.Requests.Write(new WriteCommand(Put($"shop/{round}/{key}")), null, _ => { });
+            cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(50));
+            TransferTo(cluster.Nodes[(cluster.Nodes.ToList().IndexOf(cluster.Leader!) + 1) % 3]);
+        }
+
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(8));
+        Assert.InRange(cluster.Leader!.Loop!.Replica!.Keyspace.Counts.Keys * ValueBytes, QuotaBytes / 2, (1.1 * QuotaBytes) + ValueBytes);
+    }
+
+    [Fact]
+    [CheckTier]
+    public void A_state_transfer_invalidates_the_bound()
+    {
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(2));
+        var behind = cluster.Nodes.Last(node => node != cluster.Leader);
+        behind.Pause();
+        behind.BreakConnections();
+        Fill();
+        var large = new PutOperation(Bytes("other"), Incompressible.Bytes(100_000));
+        for (var write = 0; write < 40; write++)
+            Assert.True(Write(cluster.Leader!, large).IsDone);
+        cluster.Scheduler.RunFor(Long);
+        StallEstimates();
+        behind.Resume();
+        Assert.True(cluster.Converge(Long));
+        Assert.NotEqual(0, behind.Loop!.Replica!.Keyspace.Tables.InstallationSteps);
+
+        TransferTo(behind);
+        Assert.Equal(LutraError.Unavailable, Write(behind, Put("shop/more")).Error);
+        Assert.True(Write(behind, Put("pay/1")).IsDone);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_prefixes_that_were_written_or_lost_keys_are_estimated_again(bool expires)
+    {
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(2));
+        var untouched = cluster.Nodes.Select(node => node.Loop!.Replica!.Maintenance.Quotas.Find("pay/"u8)!).ToList();
+        var before = untouched.ConvertAll(account => account.Estimate);
+        Assert.True(Send(Follower, new GrantLeaseCommand(1, expires ? 8 : 600)).IsDone);
+        Assert.True(Write(Follower, Put("shop/0") with { Lease = 1 }).IsDone);
+        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Nodes.All(node => UseAt(node).UsedBytes > ValueBytes), Long));
+        if (!expires)
+            Assert.True(Write(Follower, new DeleteOperation(KeyRange.Prefix(Bytes("s")))).IsDone);
+        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Nodes.All(node => UseAt(node).UsedBytes == 0), Long));
+        Assert.Equal(before, untouched.ConvertAll(account => account.Estimate));
+    }
+
     [Fact]
     public void Quotas_and_hashed_tokens_wait_until_all_members_read_them()
     {
@@ -145,6 +248,19 @@ public sealed class PrefixQuotaTests
 
     private static QuotaUse UseAt(SimulatedNode node) =>
         node.Loop!.Replica!.Maintenance.Quotas.Uses.Single(use => use.Quota.Prefix == "shop/");
+
+    private void StallEstimates()
+    {
+        foreach (var node in cluster.Nodes)
+            node.Process!.Slow(stage => stage.Name is "quota estimates" or "quota reports", TimeSpan.FromHours(1), TimeSpan.FromHours(1));
+    }
+
+    private void TransferTo(SimulatedNode node)
+    {
+        var loop = cluster.Leader!.Loop!;
+        loop.Post(() => loop.Replica!.Raft.TransferLeadership(node.Loop!.Replica!.Raft.Id));
+        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Leader == node, Long));
+    }
 
     private void Fill()
     {

@@ -64,7 +64,7 @@ internal sealed class NodeHost : IDisposable
         Following = new FollowHandler(loop, clock, options, Writes, Damage);
         Leases = new LeaseHandler(loop, clock, options, Writes, Reads, Following);
         Watches = new WatchHandler(loop, Reads, Damage);
-        Snapshots = new SnapshotHandler(loop, options, Reads, Damage, Pin, this.log);
+        Snapshots = new SnapshotHandler(loop, options, Reads, Damage, PinDetached, this.log);
         Users = new UserHandler(loop, options, Writes, Reads);
         Alarms = new AlarmHandler(loop, Writes);
         Members = new MemberHandler(loop, clock, options);
@@ -180,7 +180,7 @@ internal sealed class NodeHost : IDisposable
 
     public Revision CompactRevision => loop.Replica?.Keyspace.CompactRevision ?? default;
 
-    /// <inheritdoc cref="QuotaMeter.Uses"/>
+    /// <inheritdoc cref="QuotaAccounts.Uses"/>
     public IReadOnlyList<QuotaUse> QuotaUses => loop.Replica?.Maintenance.Quotas.Uses ?? [];
 
     /// <inheritdoc cref="HistorySize.ExcessRevision"/>
@@ -199,8 +199,10 @@ internal sealed class NodeHost : IDisposable
         ? throw new LutraException(LutraError.Stopped, "The node has stopped.")
         : loop.Replica?.Keyspace ?? throw new LutraException(LutraError.Unavailable, "This node does not belong to a cluster yet.");
 
-    /// <summary>The state that readers see now.</summary>
-    public KeyspaceView Pin() => Keyspace.Pin();
+    /// <summary>The state that readers see now, for long work.</summary>
+    public KeyspaceView PinDetached() => Keyspace.PinDetached();
+
+    public BlockCache? BlockCache => loop.Replica?.Keyspace.Tables.Cache;
 
     /// <summary>Loads cold blocks for requests; null while reads are fast.</summary>
     public ReadAhead? ColdReads => loop.Replica?.State.RequestReads is { IsNeeded: true } ahead ? ahead : null;

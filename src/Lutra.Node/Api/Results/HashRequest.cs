@@ -18,7 +18,7 @@ internal sealed class HashRequest : IDisposable
         (damage, history) = (host.Damage, host.Keyspace.Hold());
         try
         {
-            using var view = host.Pin();
+            using var view = host.Keyspace.Pin();
             // Half of what a call may sort, because a hash holds it for long.
             hasher = view.OpenHasher(revision, host.Options.Tuning.ResponseBytesMax / 2);
             result = new RevisionHashResult(view.Revision, 0, revision.Value == 0 ? view.Revision : revision, view.CompactRevision);
@@ -57,7 +57,7 @@ internal sealed class HashRequest : IDisposable
     {
         var isDone = damage.Read(this, static request =>
         {
-            using var view = request.history.Pin();
+            using var view = request.history.PinDetached();
             return request.hasher.Advance(view) == Work.Finished;
         });
         return isDone ? result with { Hash = hasher.Hash } : null;

@@ -33,7 +33,7 @@ internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, 
     public async ValueTask PinAsync(CancellationToken cancellationToken)
     {
         Work = await client.ReserveWorkAsync(WorkBytesMax, cancellationToken).ConfigureAwait(false);
-        pinned = damage.Read(history, static held => held.Pin());
+        pinned = damage.Read(history, static held => held.PinDetached());
     }
 
     /// <summary>Reads one slice.</summary>

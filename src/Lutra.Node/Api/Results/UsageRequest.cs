@@ -29,7 +29,7 @@ internal static class UsageRequest
 
     private static T Read<T>(NodeHost host, Func<KeyspaceView, T> read)
     {
-        using var view = host.Pin();
+        using var view = host.PinDetached();
         return host.Damage.Read(view, read);
     }
 }

@@ -29,7 +29,7 @@ internal static class BackupRestore
     /// <summary>The pieces of the file. Each is valid until the next one.</summary>
     public static IEnumerable<ReadOnlyMemory<byte>> EtcdSnapshotOf(Replay replay, CancellationToken cancellationToken)
     {
-        using var view = replay.Keyspace.Pin();
+        using var view = replay.Keyspace.PinDetached();
         using var writer = new EtcdSnapshotWriter(view);
         while (writer.Measure())
             cancellationToken.ThrowIfCancellationRequested();

@@ -84,7 +84,7 @@ internal sealed class Replay : IDisposable
     }
 
     /// <summary>The entries of a snapshot of the state; must be disposed before this object.</summary>
-    public SurvivingState PinState() => new(Keyspace.Pin(), Cluster, timeMillis);
+    public SurvivingState PinState() => new(Keyspace.PinDetached(), Cluster, timeMillis);
 
     /// <summary>Compares the state with what the cluster had when it wrote a copy at the same log index.</summary>
     /// <exception cref="BackupDamageException">They differ.</exception>

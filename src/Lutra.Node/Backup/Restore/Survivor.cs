@@ -104,7 +104,7 @@ internal sealed class Survivor : IDisposable
     }
 
     /// <summary>The entries of the state; must be disposed before this object.</summary>
-    public SurvivingState PinState(long nowMillis) => new(keyspace.Pin(), Cluster, nowMillis);
+    public SurvivingState PinState(long nowMillis) => new(keyspace.PinDetached(), Cluster, nowMillis);
 
     public void Dispose() => Close(log, keyspace, tables, folderLock);
 

@@ -25,7 +25,7 @@ internal sealed class BaseWriter : IDisposable
         var starting = context.Agreement.Starting;
         (view, var timeMillis) = starting?.Take() is { } pinned
             ? (pinned, starting.BegunAtMillis)
-            : (context.Replica.Keyspace.Pin(), context.Clock.WallMillis);
+            : (context.Replica.Keyspace.PinDetached(), context.Clock.WallMillis);
         scan = view.OpenStateScan();
         term = view.Applied.Term;
         var point = new BackupPoint((long)view.Applied.Index.Value, view.Revision.Value, timeMillis);

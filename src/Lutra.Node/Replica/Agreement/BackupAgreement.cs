@@ -50,7 +50,7 @@ internal sealed class BackupAgreement : IDisposable
 
         // Without a state, an earlier release may have written the backup, with any settings.
         if (Settings is not null && (State is null ? raft.Last.Index.Value > 0 : !IsEstablished || IsMoved))
-            Starting = new StartingState(keyspace.Pin());
+            Starting = new StartingState(keyspace.PinDetached());
     }
 
     /// <summary>Null if this node has no backup. Thread-safe, like the other properties.</summary>

@@ -70,7 +70,7 @@ internal sealed class HashStage(KeyspaceStore keyspace, IScheduler scheduler) : 
 
     private bool Open(HashJob wanted)
     {
-        var view = keyspace.Pin();
+        var view = keyspace.PinDetached();
         var piece = wanted.Piece ?? view.HistoryFrom(wanted.From);
         if (view.Knows(piece))
         {

@@ -25,6 +25,9 @@ internal abstract class ClientWrite : LoopInput
     /// <summary>The log position; index 0 if unknown.</summary>
     public LogPosition Position { get; set; }
 
+    /// <summary>Why the leader has postponed the latest attempt; null if it has not.</summary>
+    public string? PostponedBecause { get; set; }
+
     /// <summary>The applier worked on it since its deadline was set. Used by <see cref="PendingWrites"/> only.</summary>
     public bool IsApplying { get; set; }
 

@@ -21,6 +21,7 @@ internal sealed class ReplicaMaintenance : IDisposable
     private readonly LutraNodeOptions options;
     private readonly ReplicaStorage storage;
     private readonly RaftNode raft;
+    private readonly QuotaMeter quotaMeter;
     private readonly Scrubbing scrubbing;
     private readonly HashStage hashing;
     private readonly DataComparison comparison;
@@ -35,7 +36,8 @@ internal sealed class ReplicaMaintenance : IDisposable
         (context, options, this.storage, this.raft) = (replica.Node, replica.Options, storage, raft);
         var (tuning, tickMillis) = (options.Tuning, options.HeartbeatIntervalMillis);
         var disk = new DiskSpace(storage.Log, storage.Tables, context.Files, options.SegmentSizeBytes);
-        Quotas = new QuotaMeter(replica, storage.Keyspace, raft);
+        Quotas = new QuotaAccounts(replica, storage.Keyspace, raft);
+        quotaMeter = new QuotaMeter(replica, storage.Keyspace, raft, Quotas);
         Space = new SpaceMonitor(
             raft, disk, new Quota(options.QuotaBytes, storage.Tables),
             new PrefixQuotas(Quotas, new GrowthLookups(replica, storage.Keyspace)),
@@ -51,7 +53,7 @@ internal sealed class ReplicaMaintenance : IDisposable
 
     public SpaceMonitor Space { get; }
 
-    public QuotaMeter Quotas { get; }
+    public QuotaAccounts Quotas { get; }
 
     public HistoryAges History { get; }
 
@@ -80,7 +82,7 @@ internal sealed class ReplicaMaintenance : IDisposable
     public void Tick(long nowMillis)
     {
         Space.Tick();
-        Quotas.Tick();
+        quotaMeter.Tick();
         History.Tick();
         HistorySize.Tick(nowMillis);
         Capacity.Tick(nowMillis);

@@ -17,6 +17,7 @@ internal sealed class Proposals(
     LutraNodeOptions options, RequestNumbers numbers)
 {
     private const int ForwardBytesMax = 1024 * 1024;
+    private const string NotAccepted = "Leadership is changing, or the leader is busy. Nothing was changed.";
 
     private readonly Queue<(ClientWrite Write, long SinceMillis)> withoutLeader = new();
     private readonly List<ClientWrite> toForward = [];
@@ -41,6 +42,8 @@ internal sealed class Proposals(
 
     public void Submit(ClientWrite write)
     {
+        write.PostponedBecause = null;
+
         // Later writes must not take the space for which earlier ones wait.
         if (withoutSpace.Count > 0 && MayWaitForSpace(write) && Growth.Needs(CommandCodec.Decode(write.Command).Command))
             withoutSpace.Add(write);
@@ -176,6 +179,7 @@ internal sealed class Proposals(
     {
         if (refusal.Error == LutraError.Unavailable)
         {
+            write.PostponedBecause = refusal.Message;
             Defer(write);
             return;
         }
@@ -221,7 +225,7 @@ internal sealed class Proposals(
             if (clock.NowMillis < write.DeadlineMillis)
                 Submit(write);
             else
-                write.Failed(LutraError.Unavailable, "Leadership is changing, or the leader is busy. Nothing was changed.");
+                write.Failed(LutraError.Unavailable, write.PostponedBecause ?? NotAccepted);
         }
     }
 

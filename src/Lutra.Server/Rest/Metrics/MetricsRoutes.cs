@@ -33,6 +33,7 @@ internal static class MetricsRoutes
 
         if (call.Api.LocalNode() is { } local)
             ClientMetrics.Write(text, local.Clients, call.Api.ConnectionsMax, showsPrefixes: !local.Auth.IsEnabled);
+        BlockCacheMetrics.Write(text, call.Api.LocalNode()?.Lifecycle.Running?.BlockCache);
         QuotaMetrics.Write(text, call.Api.LocalNode()?.Lifecycle.Running?.QuotaUses ?? []);
         FindingMetrics.Write(text, call.Api.Findings());
         CertificateMetrics.Write(text, call.Api.Certificates, call.Api.LocalNode()?.Lifecycle.Running?.Tls as PeerTls);

@@ -53,8 +53,7 @@ internal sealed record ColdBlock(Table Table, BlockHandle Handle, Block Index, i
 
     private static ColdBlock? OfBlob(BlobTables blobs, ReadOnlySpan<byte> key, in StoredEntry reference)
     {
-        var blobKey = new byte[BlobReference.GroupBytes + key.Length];
-        BlobReference.WriteBlobKey(blobKey, BlobReference.Read(reference.Value.Span).Group, key);
+        var blobKey = BlobReference.BlobKeyOf(BlobReference.Read(reference.Value.Span).Group, key);
         return blobs.Tables.ElementAtOrDefault(blobs.FirstFrom(blobKey)) is { } table
             ? InTable(table, blobKey, reference.Version, ValuePart.All, out _)
             : null;

@@ -49,6 +49,13 @@ internal readonly record struct BlobReference(ulong Group, int LengthBytes)
         key.CopyTo(target[GroupBytes..]);
     }
 
+    public static byte[] BlobKeyOf(ulong group, ReadOnlySpan<byte> key)
+    {
+        var blobKey = new byte[GroupBytes + key.Length];
+        WriteBlobKey(blobKey, group, key);
+        return blobKey;
+    }
+
     public static ulong GroupOf(ReadOnlySpan<byte> blobKey) => BinaryPrimitives.ReadUInt64BigEndian(blobKey);
 
     public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> blobKey) => blobKey[GroupBytes..];

@@ -187,6 +187,13 @@ internal sealed class Table
         return (table, tables[table].FindBlockAt(place));
     }
 
+    /// <summary>Where the newest versions from this key on begin; an empty block at the end if there are none. Needs no epoch.</summary>
+    public BlockHandle Locate(ReadOnlySpan<byte> key)
+    {
+        using var scope = new LookupScope(cache);
+        return Newest.Locate(key) ?? new BlockHandle(Record.LengthBytes, 0);
+    }
+
     public TableFilter Filter() =>
         filter ??= TableFilter.Parse(ReadChecked(Footer.Filter, TableFilter.SizeBytesMax), Path, Footer.Filter.Offset);
 
@@ -196,7 +203,7 @@ internal sealed class Table
     /// </summary>
     /// <param name="keeps">Whether to add it to the cache.</param>
     public Block ReadChild(BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion, bool keeps = true) =>
-        FindCached(handle) ?? ReadIntoCache(handle, lastKey, lastVersion, keeps) ?? Expect(Read(handle), handle, lastKey, lastVersion);
+        FindCached(handle) ?? ReadIntoCache(handle, lastKey, lastVersion, keeps) ?? ReadIntoHeap(handle, lastKey, lastVersion);
 
     public Block? FindCached(BlockHandle handle) => cache.Find(Record.Number, handle.Offset);
 
@@ -209,9 +216,7 @@ internal sealed class Table
         Block block;
         try
         {
-            var began = cache.Latency?.Start() ?? 0;
-            ReadInto(buffer.GetSpan(), handle);
-            cache.Latency?.Stop(began, handle.LengthBytes);
+            ReadMissed(buffer.GetSpan(), handle);
             block = Expect(Block.Parse(buffer, Path, handle.Offset), handle, lastKey, lastVersion);
         }
         catch
@@ -236,6 +241,23 @@ internal sealed class Table
 
     /// <summary>Called before anything of that size is allocated.</summary>
     public Block Read(BlockHandle handle) => Block.Parse(ReadChecked(handle, BlockBytesMax), Path, handle.Offset);
+
+    private Block ReadIntoHeap(BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion)
+    {
+        CheckPlace(handle, BlockBytesMax);
+        var bytes = GC.AllocateUninitializedArray<byte>(handle.LengthBytes);
+        ReadMissed(bytes, handle);
+        return Expect(Block.Parse(bytes, Path, handle.Offset), handle, lastKey, lastVersion);
+    }
+
+    /// <summary>Every miss is timed, or a cache without room would make a slow disk look idle.</summary>
+    private void ReadMissed(Span<byte> target, BlockHandle handle)
+    {
+        cache.Misses.Add();
+        var began = cache.Latency?.Start() ?? 0;
+        ReadInto(target, handle);
+        cache.Latency?.Stop(began, handle.LengthBytes);
+    }
 
     private bool MayContain(ulong hash)
     {

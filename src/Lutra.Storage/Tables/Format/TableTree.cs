@@ -124,6 +124,12 @@ internal sealed class TableTree(Table table, TreeRoot start)
         return block;
     }
 
+    /// <summary>The block with the first entry at or after this key; null if there is none. Reads only the index.</summary>
+    public BlockHandle? Locate(ReadOnlySpan<byte> key) =>
+        FindLowestIndex(key, ulong.MaxValue, scan: null) is { } index && index.FirstFrom(key, ulong.MaxValue) is var at && at < index.Count
+            ? Handle(index, at)
+            : null;
+
     public DamagedFileException Damaged(string reason) => new(table.Path, start.Block.Offset, reason);
 
     private static bool IsInIndex(ValuePart part, Block index, int entry) =>

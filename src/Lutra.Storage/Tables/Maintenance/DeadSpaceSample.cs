@@ -21,18 +21,16 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
 
     private const int EntriesPerBlock = 16;
 
-    private readonly Table[] tables = view.Tables;
-    private readonly long entryCount = view.Tables.Sum(table => table.Footer.EntryCount);
-    private readonly int[] runOfTable = [.. view.Runs.SelectMany((run, index) => run.Tables.Select(_ => index))];
+    private readonly long entryCount = view.TableEntries;
 
     // In blocks.
-    private readonly RunSpace[] runs = new RunSpace[view.Runs.Length];
+    private readonly RunSpace[] runs = new RunSpace[view.RunCount];
     private readonly List<HistoryEstimate.Entry> history = [];
     private RunSpace blobs;
     private int looks;
     private int blocks;
 
-    public long LengthBytes { get; } = view.Tables.Sum(table => table.Record.LengthBytes);
+    public long LengthBytes { get; } = view.TableBytes;
 
     private long LooksMax => Math.Clamp(Math.Min(LengthBytes / BlockBytes, entryCount / EntriesPerLook), BlocksMin, BlocksMax);
 
@@ -70,9 +68,10 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
 
     private void LookAt(long place)
     {
-        if (Table.FindBlockIn(tables, place) is not (var table, { } block))
+        if (view.FindBlockAt(place) is not (var runOfTable, { } block))
             return;
-        var (hasBlobs, run) = (tables[table].HasBlobs, tables[table].HasBlobs ? RunOfBlob(block) : runOfTable[table]);
+        var hasBlobs = runOfTable < 0;
+        var run = hasBlobs ? RunOfBlob(block) : runOfTable;
         if (run is null)
         {
             blocks++;
@@ -84,11 +83,11 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
         {
             var key = hasBlobs ? BlobReference.KeyOf(block.Key(entry)) : block.Key(entry);
             var version = block.Version(entry);
-            var value = hasBlobs && view.Runs[run.Value].TryGet(key, KeyHash.Of(key), version, ValuePart.None, out var reference)
+            var value = hasBlobs && view.FindInRun(run.Value, key, version) is { } reference
                 ? BlobReference.VisiblePart(reference.Value.Span, isReference: true)
                 : BlobReference.VisiblePart(block.ValueSpan(entry), block.IsReference(entry));
             var entryBytes = Block.EntryHeaderBytes + key.Length + block.ValueSpan(entry).Length;
-            var isCopied = !hasBlobs && IsCopied(table, key, version);
+            var isCopied = !hasBlobs && view.IsCopied(runOfTable, key, version);
             if (isCopied && isMerging)
                 continue;
             bytes += entryBytes;
@@ -138,17 +137,5 @@ internal sealed class DeadSpaceSample(TableView view, IMergeRule rule, bool isMe
         else
             blobs.LiveBytes++;
         return run;
-    }
-
-    /// <summary>An interrupted merge leaves entries that a newer table has as well.</summary>
-    private bool IsCopied(int table, ReadOnlySpan<byte> key, ulong version)
-    {
-        var hash = KeyHash.Of(key);
-        for (var newer = 0; newer < table; newer++)
-        {
-            if (tables[newer].TryGet(key, hash, version, ValuePart.None, out var found) && found.Version == version)
-                return true;
-        }
-        return false;
     }
 }

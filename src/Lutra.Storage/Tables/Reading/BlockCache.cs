@@ -1,4 +1,5 @@
 using System.Numerics;
+using Lutra.Storage.Measures;
 
 namespace Lutra.Storage.Tables;
 
@@ -42,6 +43,12 @@ internal sealed class BlockCache(long capacityBytes)
     /// <summary>Includes evicted blocks that readers may still hold.</summary>
     public long UsedBytes => memory.UsedBytes;
 
+    /// <summary>Blocks that were looked for here, and then read from their files.</summary>
+    public Counter Misses { get; } = new();
+
+    /// <summary>How often there was no room for a block, because readers held the spare memory.</summary>
+    public Counter Refusals { get; } = new();
+
     /// <summary>Begins a read. Blocks that it finds stay valid until <see cref="Exit"/> with the result.</summary>
     public long Enter() => epochs.Enter();
 
@@ -68,7 +75,10 @@ internal sealed class BlockCache(long capacityBytes)
             ReturnEvicted();
             var buffer = memory.TryRent(sizeBytes);
             if (buffer is null)
+            {
                 CoveragePoints.CacheHeldByReaders.Hit();
+                Refusals.Add();
+            }
             return buffer;
         }
     }

@@ -4,7 +4,8 @@ namespace Lutra.Storage.Tables;
 /// Memory for the blocks of a scan, which reads everything once. They would evict the cached blocks that others use. Each block's memory is
 /// used again after the cursor has left it, so that a merge of gigabytes leaves no garbage behind. For one thread at a time.
 /// </summary>
-internal sealed class ScanMemory
+/// <param name="reuses">False leaves the blocks to the garbage collector, so that values stay valid after the cursor has moved.</param>
+internal sealed class ScanMemory(bool reuses = true)
 {
     /// <summary>Longer values are rare. Their memory is not kept.</summary>
     private const int KeptBytesMax = 4 * 1024 * 1024;
@@ -34,6 +35,8 @@ internal sealed class ScanMemory
     /// <summary>Ends the use of a block.</summary>
     public void Return(Block block)
     {
+        if (!reuses)
+            return;
         var memory = block.HeapMemory;
         Spoil(memory);
         if (memory.Length == Block.SharedBytesMax)

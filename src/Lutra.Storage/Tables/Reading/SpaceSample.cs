@@ -48,7 +48,6 @@ internal sealed record SpaceSample(List<SampledEntry> Entries, bool IsWhole)
         var (newest, older) = SplitByAge(entries);
         var entriesMax = blocksMax * EntriesPerBlock;
         List<SampledEntry> chosen = [.. Thin(newest, entriesMax), .. withOlder ? Thin(older, entriesMax) : []];
-        chosen.RemoveAll(entry => IsCopied(version, entry));
         return new SpaceSample(chosen, trees.IsWhole && newest.Count <= entriesMax && (!withOlder || older.Count <= entriesMax));
 
         void AddTables(IEnumerable<(Table Table, int Run)> tables)
@@ -73,17 +72,5 @@ internal sealed record SpaceSample(List<SampledEntry> Entries, bool IsWhole)
         for (var at = 0; at < entries.Count; at++)
             (entries[at].Version == versions[hashes[at]] ? newest : older).Add(entries[at]);
         return (newest, older);
-    }
-
-    /// <summary>Until a merge ends, the entries that it has written are in two runs.</summary>
-    private static bool IsCopied(TableVersion version, SampledEntry entry)
-    {
-        var hash = KeyHash.Of(entry.Key);
-        for (var run = 0; run < entry.Run; run++)
-        {
-            if (version.Runs[run].TryGet(entry.Key, hash, entry.Version, ValuePart.None, out var found) && found.Version == entry.Version)
-                return true;
-        }
-        return false;
     }
 }

@@ -1,9 +1,10 @@
 namespace Lutra.Storage.Tables;
 
 /// <summary>The distinct keys of a run, from the trees that have each key once.</summary>
-internal sealed class TableKeySource(TableRun run, BlobTables blobs) : KeySource
+/// <param name="detachedFrom">Null unless the view is detached.</param>
+internal sealed class TableKeySource(TableRun run, BlobTables blobs, BlockCache? detachedFrom) : KeySource
 {
-    private readonly EntryCursor cursor = run.OpenNewest(scan: null, blobs);
+    private readonly EntryCursor cursor = run.OpenNewest(detachedFrom is null ? null : new ScanMemory(reuses: false), blobs);
 
     public override bool IsValid => cursor.IsValid;
 
@@ -25,8 +26,10 @@ internal sealed class TableKeySource(TableRun run, BlobTables blobs) : KeySource
             value = part == ValuePart.All ? cursor.Value : cursor.Head;
             return true;
         }
+        using var scope = new LookupScope(detachedFrom);
         var exists = run.TryGetOlder(cursor.Key, versionMax, part, out var older);
-        (version, value) = (older.Version, older.Resolve(cursor.Key, blobs, part));
+        version = older.Version;
+        value = scope.Keep(older.Resolve(cursor.Key, blobs, part));
         return exists;
     }
 }

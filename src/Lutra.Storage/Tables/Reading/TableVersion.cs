@@ -158,7 +158,7 @@ internal sealed class TableVersion
     }
 
     /// <summary>Newest first.</summary>
-    public KeySource[] OpenKeys(uint visible)
+    public KeySource[] OpenKeys(uint visible, BlockCache? detachedFrom = null)
     {
         var sources = new KeySource[1 + readableWaiting.Length + readableRuns.Length];
         var place = 0;
@@ -166,7 +166,7 @@ internal sealed class TableVersion
         foreach (var memtable in readableWaiting)
             sources[place++] = new MemtableKeySource(memtable, uint.MaxValue);
         foreach (var run in readableRuns)
-            sources[place++] = new TableKeySource(run, Blobs);
+            sources[place++] = new TableKeySource(run, Blobs, detachedFrom);
         return sources;
     }
 }

@@ -1,18 +1,22 @@
-using System.Text;
+using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Raft;
+using Lutra.Storage.Measures;
 
 namespace Lutra.Node.Maintenance;
 
-/// <summary>What a node knows of the space that one quota's prefix takes. Loop only.</summary>
-internal sealed class QuotaAccount(PrefixQuota quota)
+/// <summary>What a node knows of the space that one quota's prefix takes. A state transfer replaces it. Loop only.</summary>
+internal sealed class QuotaAccount(CountedPrefix prefix)
 {
-    public byte[] Prefix { get; } = Encoding.UTF8.GetBytes(quota.Prefix);
+    public PrefixQuota Quota { get; set; } = prefix.Quota;
 
-    public PrefixQuota Quota { get; set; } = quota;
+    public Counter Written { get; } = prefix.Written;
 
     /// <summary>Null before the first one.</summary>
     public QuotaEstimate? Estimate { get; set; }
+
+    /// <summary>Stands in for the first estimate. The prefix takes at most this plus <see cref="Written"/>.</summary>
+    public long InitialBytesMax { get; set; }
 
     /// <summary>The puts that this leader has accepted and the estimate may lack, counted as if all their keys were new.</summary>
     public long AcceptedBytes { get; set; }
@@ -20,9 +24,12 @@ internal sealed class QuotaAccount(PrefixQuota quota)
     /// <summary>A write waits for the next estimate.</summary>
     public bool IsAwaited { get; set; }
 
-    /// <summary>An upper bound, since it ignores deletes and overwrites.</summary>
-    public long BytesMax => (Estimate?.Bytes ?? 0) + AcceptedBytes;
+    /// <summary>What the node has applied since the estimate, whichever leader accepted it.</summary>
+    public long AppliedBytes => Written.Value - (Estimate?.WrittenBytes ?? 0);
+
+    public bool IsChanged => AppliedBytes + AcceptedBytes > 0;
 }
 
+/// <param name="WrittenBytes">The part of <see cref="QuotaAccount.Written"/> that it covers.</param>
 /// <param name="LedTerm">The term in which the node led; null if it did not.</param>
-internal sealed record QuotaEstimate(long Bytes, Term? LedTerm, Revision Revision, long AtMillis);
+internal sealed record QuotaEstimate(long Bytes, long WrittenBytes, Term? LedTerm, Revision Revision, long AtMillis);

@@ -1,119 +1,126 @@
-using System.Collections.Immutable;
 using Lutra.Keyspace;
-using Lutra.Keyspace.Auth;
 using Lutra.Node.Context;
 using Lutra.Raft;
 
 namespace Lutra.Node.Maintenance;
 
 /// <summary>
-/// Keeps an estimate of each quota's use. Those of full prefixes, and those on which writes depend, are renewed promptly; the others take
-/// turns within a small share of a processor. Loop only, unless noted.
+/// Renews the estimates of the quotas' use. Those of prefixes that could be full are urgent for a leader, because writes depend on them.
+/// The others take turns on another stage, since one estimate can take seconds on a cold disk. Loop only.
 /// </summary>
-internal sealed class QuotaMeter(ReplicaContext context, KeyspaceStore keyspace, RaftNode raft)
+internal sealed class QuotaMeter(ReplicaContext context, KeyspaceStore keyspace, RaftNode raft, QuotaAccounts accounts)
 {
     private const long FreshMillis = 1000;
 
-    // After an estimate that only serves reports, the meter rests for this many times as long as it took.
-    private const long RestFactor = 100;
-    private const long RestMillisMax = 2000;
+    // Even without writes, the estimate of a prefix with many deleted keys improves when it is repeated.
+    private const long UnchangedFreshMillis = 60 * 60 * 1000;
 
-    // Bounds the time for which estimates that nobody awaits can delay others.
+    // After an estimate that only serves reports, the meter rests for a multiple of the time that it took. The smaller factor is for
+    // long rests, so that reports stay useful on a slow disk.
+    private const long RestFactor = 100;
+    private const long LongRestFactor = 10;
+    private const long LongRestMillis = 2000;
+
+    // Bounds the time for which urgent estimates that nobody awaits can delay others.
     private const int UnawaitedMax = 4;
 
-    private readonly QuotaStage stage = new("quota estimates", keyspace, context.Node.Scheduler);
-    private ImmutableSortedDictionary<string, PrefixQuota>? quotas;
-    private QuotaAccount[] accounts = [];
-    private volatile QuotaUse[] uses = [];
-    private Round? planned;
-    private int running;
+    private readonly QuotaStage urgent = new("quota estimates", keyspace, context.Node.Scheduler);
+    private readonly QuotaStage routine = new("quota reports", keyspace, context.Node.Scheduler);
+
+    // The estimates that have not ended, and those among them that have not started, in the order of the log.
+    private readonly Dictionary<QuotaAccount, Job> jobs = [];
+    private readonly Queue<Job> planned = new();
     private long restsUntilMillis;
-
-    /// <summary>In the order of keys.</summary>
-    public QuotaAccount[] Accounts
-    {
-        get
-        {
-            if (keyspace.Auth.Quotas is var current && current != quotas)
-                Adopt(current);
-            return accounts;
-        }
-    }
-
-    /// <summary>The quotas that have an estimate, in the order of keys. Thread-safe.</summary>
-    public IReadOnlyList<QuotaUse> Uses => uses;
-
-    private Term? LedTerm => raft.Role == RoleName.Leader ? raft.Term : null;
 
     private long NowMillis => context.Node.Clock.NowMillis;
 
-    /// <summary>Whether the account misses no put. An estimate from before this leadership lacks what the former leader accepted.</summary>
-    public bool IsCurrent(QuotaAccount account) => account.Estimate is { } estimate && estimate.LedTerm == LedTerm;
-
     public void Tick()
     {
-        if (Accounts.Length == 0 || running > 0)
-            return;
-        if (planned is null || planned.LedTerm != LedTerm)
-            planned = Plan();
-        if (planned is not { } round || keyspace.Applied.Index < round.After)
-            return;
-        (planned, running) = (null, round.Accounts.Length);
-        var (revision, startMillis) = (keyspace.Revision, NowMillis);
-        foreach (var (account, coveredBytes) in round.Accounts)
+        accounts.Refresh();
+        if (accounts.All.Length > 0)
+            Plan();
+        while (planned.TryPeek(out var job))
         {
-            var range = account.Quota.Range;
-            stage.Add<long?>(view => view.LiveBytesOf(range), bytes =>
-            {
-                var tookMillis = NowMillis - startMillis;
-                context.OnLoop(() =>
-                {
-                    // Writes must not wait for an estimate that cannot be made.
-                    account.Estimate = new QuotaEstimate(bytes ?? account.Estimate?.Bytes ?? 0, round.LedTerm, revision, NowMillis);
-                    (account.AcceptedBytes, account.IsAwaited) = (account.AcceptedBytes - coveredBytes, false);
-                    if (--running == 0)
-                        End(round, tookMillis);
-                });
-            });
+            if (job.LedTerm != accounts.LedTerm)
+                jobs.Remove(job.Account);
+            else if (keyspace.Applied.Index >= job.After)
+                Start(job);
+            else
+                break;
+            planned.Dequeue();
         }
     }
 
-    private Round? Plan()
+    private void Plan()
     {
-        var stale = accounts.Where(IsStale).OrderBy(account => account.Estimate?.AtMillis).ToList();
-        var urgent = stale.Where(account => !IsCurrent(account) || account.BytesMax >= account.Quota.Bytes);
-        var routine = stale.Take(NowMillis >= restsUntilMillis ? 1 : 0).ToList();
-        var due = accounts.Where(account => account.IsAwaited).Union(urgent.Take(UnawaitedMax)).Union(routine).ToList();
-        return due.Count == 0
-            ? null
-            : new Round(
-                [.. due.Select(account => (account, account.AcceptedBytes))], LedTerm, LedTerm is null ? default : raft.Last.Index,
-                HasRoutine: routine.Count > 0);
+        var idle = accounts.All.Where(account => !jobs.ContainsKey(account));
+        foreach (var account in idle.Where(account => account.IsAwaited))
+            Add(account, urgent);
+        foreach (var account in OldestFirst(idle.Where(IsUrgent)).Take(UnawaitedMax - jobs.Count))
+            Add(account, urgent);
+        if (jobs.Values.All(job => job.Stage != routine) && OldestFirst(idle.Where(IsDue)).FirstOrDefault() is { } next)
+            Add(next, routine);
+
+        static IOrderedEnumerable<QuotaAccount> OldestFirst(IEnumerable<QuotaAccount> some) =>
+            some.OrderBy(account => account.Estimate?.AtMillis);
     }
 
-    private bool IsStale(QuotaAccount account) =>
-        !IsCurrent(account) || (account.Estimate!.Revision != keyspace.Revision && NowMillis - account.Estimate.AtMillis >= FreshMillis);
+    private bool IsUrgent(QuotaAccount account) =>
+        accounts.LedTerm is not null && account.Estimate is { } estimate && accounts.BytesMax(account) >= account.Quota.Bytes
+        && (!accounts.IsCurrent(account) || (account.IsChanged && NowMillis - estimate.AtMillis >= FreshMillis));
 
-    private void End(Round round, long tookMillis)
+    private bool IsDue(QuotaAccount account)
     {
-        if (round.HasRoutine)
-            restsUntilMillis = NowMillis + Math.Min(RestFactor * tookMillis / round.Accounts.Length, RestMillisMax);
-        Publish();
+        if (account.Estimate is not { } estimate)
+            return true;
+        var roomBytes = account.Quota.Bytes - estimate.Bytes;
+        var freshMillis = account.IsChanged || roomBytes <= 0 ? FreshMillis : UnchangedFreshMillis;
+        if (NowMillis - estimate.AtMillis < freshMillis || (!account.IsChanged && estimate.Revision == keyspace.Revision))
+            return false;
+
+        // A bound that approaches the quota would make puts wait, now or after an election.
+        return NowMillis >= restsUntilMillis || (account.IsChanged && accounts.BytesMax(account) - estimate.Bytes > roomBytes / 2);
     }
 
-    private void Adopt(ImmutableSortedDictionary<string, PrefixQuota> current)
+    private void Add(QuotaAccount account, QuotaStage stage)
     {
-        var known = accounts.ToDictionary(account => account.Quota.Prefix);
-        (quotas, accounts) = (current, [.. current.Values.Select(quota => known.GetValueOrDefault(quota.Prefix) ?? new(quota))]);
-        foreach (var account in accounts)
-            account.Quota = current[account.Quota.Prefix];
-        Publish();
+        var job = new Job(account, stage, account.AcceptedBytes, accounts.LedTerm, accounts.LedTerm is null ? default : raft.Last.Index);
+        jobs.Add(account, job);
+        planned.Enqueue(job);
     }
 
-    private void Publish() =>
-        uses = [.. from account in accounts where account.Estimate is not null select new QuotaUse(account.Quota, account.Estimate!.Bytes)];
+    private void Start(Job job)
+    {
+        var account = job.Account;
+        var range = account.Quota.Range;
+        var writtenBytes = account.Written.Value;
+        var revision = keyspace.Revision;
+        var startMillis = NowMillis;
+        job.Stage.Add<long?>(view => view.LiveBytesOf(range), bytes => context.OnLoop(() =>
+        {
+            var isFirst = account.Estimate is null;
+            if (job.Stage == routine && !isFirst && startMillis >= restsUntilMillis)
+                restsUntilMillis = NowMillis + RestMillisAfter(NowMillis - startMillis);
 
-    /// <param name="Accounts">Each with the accepted bytes that its estimate will cover.</param>
-    /// <param name="After">The last entry with such bytes. The round starts once it is applied.</param>
-    private sealed record Round((QuotaAccount Account, long CoveredBytes)[] Accounts, Term? LedTerm, LogIndex After, bool HasRoutine);
+            // Writes must not wait for an estimate that cannot be made. It covers no writes, so it is tried again if there were any.
+            account.Estimate = bytes is { } estimated
+                ? new QuotaEstimate(estimated, writtenBytes, job.LedTerm, revision, NowMillis)
+                : new QuotaEstimate(account.Estimate?.Bytes ?? 0, account.Estimate?.WrittenBytes ?? 0, job.LedTerm, revision, NowMillis);
+            account.AcceptedBytes -= job.CoveredBytes;
+            account.IsAwaited = false;
+            jobs.Remove(account);
+            accounts.Publish();
+
+            // Reports lack the quotas without an estimate, so the next one does not wait for a tick.
+            if (isFirst)
+                Tick();
+        }));
+    }
+
+    private static long RestMillisAfter(long tookMillis) =>
+        Math.Max(Math.Min(RestFactor * tookMillis, LongRestMillis), LongRestFactor * tookMillis);
+
+    /// <param name="CoveredBytes">The accepted bytes that the estimate will cover.</param>
+    /// <param name="After">The last entry with such bytes. The job starts once it is applied.</param>
+    private sealed record Job(QuotaAccount Account, QuotaStage Stage, long CoveredBytes, Term? LedTerm, LogIndex After);
 }

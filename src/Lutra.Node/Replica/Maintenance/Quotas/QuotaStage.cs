@@ -34,7 +34,7 @@ internal sealed class QuotaStage(string name, KeyspaceStore keyspace, IScheduler
     {
         try
         {
-            using var view = keyspace.Pin();
+            using var view = keyspace.PinDetached();
             return read(view);
         }
         catch (DiskException)

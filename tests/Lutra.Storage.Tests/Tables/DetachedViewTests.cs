@@ -1,0 +1,65 @@
+using Lutra.Storage.Tables;
+
+namespace Lutra.Storage.Tests.Tables;
+
+public sealed class DetachedViewTests
+{
+    private const int Keys = 200;
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    public void Values_last_as_long_as_their_view_and_only_an_ordinary_view_stops_the_cache(bool isDetached, bool withBlobs)
+    {
+        using var fixture = Filled(withBlobs);
+        using var view = isDetached ? fixture.Store.PinDetached() : fixture.Store.Pin();
+        using var entries = view.OpenCursor();
+        var keys = view.OpenKeys();
+        List<(byte[] Expected, ReadOnlyMemory<byte> Found)> values = [];
+        for (byte key = 0; key < Keys; key++)
+        {
+            for (byte version = 1; version <= 2; version++)
+            {
+                Assert.True(view.TryGet([1, key], version, out _, out var ofLookup));
+                Assert.True(keys.Seek([1, key]));
+                Assert.True(keys.TryGet(version, out _, out var ofKeys));
+                Assert.True(entries.Seek([1, key], version));
+                var expected = Value(key, version);
+                values.AddRange([(expected, ofLookup), (expected, ofKeys), (expected, entries.Value)]);
+            }
+        }
+
+        Assert.All(values, value => Assert.Equal(value.Expected, value.Found.ToArray()));
+        Assert.InRange(fixture.Store.Cache.Misses.Value, Keys / 2, long.MaxValue);
+        Assert.Equal(isDetached, fixture.Store.Cache.Refusals.Value == 0);
+    }
+
+    [Fact]
+    public void It_refuses_to_hand_out_cached_blocks()
+    {
+        using var fixture = Filled(withBlobs: false);
+        using var view = fixture.Store.PinDetached();
+        Assert.Throws<InvalidOperationException>(() => view.FindCold([1, 1], 2, ValuePart.All));
+        Assert.Throws<InvalidOperationException>(() => view.FindColdFrom([1, 1]));
+        Assert.Throws<InvalidOperationException>(() => view.Tables);
+        Assert.Throws<InvalidOperationException>(() => view.Runs);
+    }
+
+    private static byte[] Value(byte key, byte version) => [version, .. Enumerable.Repeat(key, 150)];
+
+    private static TableFixture Filled(bool withBlobs)
+    {
+        var options = withBlobs ? TableFixture.WithBlobs : TableFixture.Small;
+        var fixture = new TableFixture(options: options with { MemtableBytes = 1 << 20, BlockBytes = 256, BlockCacheBytes = 128 * 1024 });
+        fixture.Open();
+        for (byte version = 1; version <= 2; version++)
+        {
+            for (byte key = 0; key < Keys; key++)
+                fixture.Put([1, key], Value(key, version));
+            fixture.Publish();
+        }
+        fixture.FlushAll();
+        return fixture;
+    }
+}
