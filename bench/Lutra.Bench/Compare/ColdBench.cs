@@ -6,7 +6,7 @@ namespace Lutra.Bench.Compare;
 
 /// <summary>
 /// Measures a store that is much larger than its block cache: warm, with the tables in the page cache, and cold, with delayed reads.
-/// A <see cref="Stores.Baseline"/> runs in alternation.
+/// A <see cref="Stores.Baseline"/> runs in alternation. <see cref="ColdMaintenance"/> follows.
 /// </summary>
 internal sealed class ColdBench(LoadOptions options)
 {
@@ -27,8 +27,10 @@ internal sealed class ColdBench(LoadOptions options)
     private readonly int memoryMebibytes = options.Number("memory-mib", 512);
     private readonly int readMicros = options.Number("read-us", 1000);
     private readonly int nodes = Math.Max(1, options.Number("nodes", 3));
-    private readonly int pairs = Math.Max(1, options.Number("pairs", 3));
+    private readonly int pairs = options.Number("pairs", 3);
     private readonly int seconds = Math.Max(1, options.Number("seconds", 8));
+
+    private string[] Flags => [$"--memory-limit={memoryMebibytes}MiB"];
 
     public async Task<int> RunAsync(string lutra)
     {
@@ -36,6 +38,42 @@ internal sealed class ColdBench(LoadOptions options)
         Console.WriteLine($"Nodes: {nodes}, with {keys} keys of 256 bytes and a memory limit of {memoryMebibytes} MiB.");
         Console.WriteLine($"Cold reads are simulated: a preloaded library delays each miss of the block cache by {readMicros} µs.");
         Console.WriteLine("It limits neither concurrent reads nor reads per second, and does not delay merges.");
+        var hasFailed = pairs > 0 && !await CompareAsync(lutra);
+        return !await RunMaintenanceAsync(lutra) || hasFailed ? 1 : 0;
+    }
+
+    private static string MarkerIn(DataDirectory directory) => Path.Combine(directory.Path, "cold");
+
+    /// <summary>The command of a node whose reads are slow while the marker exists.</summary>
+    private string[] Delayed(string lutra, string marker) =>
+    [
+        "env", $"LD_PRELOAD={Library}", $"SLOW_READS_WHILE={marker}", $"SLOW_READS_MICROS={readMicros}",
+        .. LutraProcess.CommandOf(lutra), "etcd",
+    ];
+
+    private async Task FillAsync(RealCluster cluster)
+    {
+        if (!(await File.ReadAllTextAsync($"/proc/{cluster.Process(0).Id}/maps")).Contains("slow-reads.so", StringComparison.Ordinal))
+            throw new InvalidOperationException($"The reads of {cluster.Program[^2]} cannot be delayed. Use a dynamically linked program.");
+        var filled = await LoadGenerator.RunAsync(cluster, $"-op=preload -conns=4 -clients=16 -total={keys} -max-time=30m");
+        if (filled.Figure("errors") > 0)
+            throw new InvalidOperationException($"Not all keys were stored: {filled}");
+    }
+
+    private async Task<bool> RunMaintenanceAsync(string lutra)
+    {
+        using var directory = new DataDirectory();
+        var marker = MarkerIn(directory);
+        var settings = ClusterOptions.Etcd(nodes, Delayed(lutra, marker)) with { Folder = directory.Path };
+        await using var cluster = await new RealCluster(settings) { More = [.. Stores.EtcdFlags, .. Flags] }.StartedAsync();
+        await FillAsync(cluster);
+        await File.WriteAllTextAsync(marker, "");
+        return await new ColdMaintenance(cluster, lutra, keys, seconds).RunAsync(memoryMebibytes);
+    }
+
+    /// <returns>False if a call failed.</returns>
+    private async Task<bool> CompareAsync(string lutra)
+    {
         List<Rates[]> ours = [], baselines = [];
         for (var pair = 0; pair < pairs; pair++)
         {
@@ -49,7 +87,7 @@ internal sealed class ColdBench(LoadOptions options)
         Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- |");
         foreach (var (row, workload) in Workloads.Index())
             WriteRow(workload.Name, ours.ConvertAll(run => run[row]), baselines.ConvertAll(run => run[row]));
-        return ours.Exists(run => run.Any(rates => rates.Failed > 0)) ? 1 : 0;
+        return !ours.Exists(run => run.Any(rates => rates.Failed > 0));
     }
 
     private static void WriteRow(string name, List<Rates> ours, List<Rates> baselines)
@@ -67,16 +105,9 @@ internal sealed class ColdBench(LoadOptions options)
     private async Task<Rates[]> MeasureAsync(string lutra)
     {
         using var directory = new DataDirectory();
-        var marker = Path.Combine(directory.Path, "cold");
-        string[] wrapper = ["env", $"LD_PRELOAD={Library}", $"SLOW_READS_WHILE={marker}", $"SLOW_READS_MICROS={readMicros}"];
-        await using var cluster = await new Deployment(nodes, RoundTripMillis: 0).StartAsync(
-            [.. wrapper, .. LutraProcess.CommandOf(lutra), "etcd"], directory.Path, [$"--memory-limit={memoryMebibytes}MiB"]);
-        if (!(await File.ReadAllTextAsync($"/proc/{cluster.Process(0).Id}/maps")).Contains("slow-reads.so", StringComparison.Ordinal))
-            throw new InvalidOperationException($"The reads of {lutra} cannot be delayed. Use the dynamically linked program.");
-        var filled = await LoadGenerator.RunAsync(cluster, $"-op=preload -conns=4 -clients=16 -total={keys} -max-time=30m");
-        if (filled.Figure("errors") > 0)
-            throw new InvalidOperationException($"Not all keys were stored: {filled}");
-
+        var marker = MarkerIn(directory);
+        await using var cluster = await new Deployment(nodes, RoundTripMillis: 0).StartAsync(Delayed(lutra, marker), directory.Path, Flags);
+        await FillAsync(cluster);
         var rates = new Rates[Workloads.Length];
         foreach (var (row, workload) in Workloads.Index())
         {
