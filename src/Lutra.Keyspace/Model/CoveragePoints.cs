@@ -10,31 +10,27 @@ internal static class CoveragePoints
     public static readonly Mark Compacted = new(MarkClass.Common);
     public static readonly Mark VersionBelowFloorDropped = new(MarkClass.Common);
     public static readonly Mark UsersOrRolesChanged = new(MarkClass.Common);
-
     public static readonly Mark RecentKeyFound = new(MarkClass.Common);
+    public static readonly Mark CompressedValueStored = new(MarkClass.Common);
+    public static readonly Mark EntryContinued = new(MarkClass.Common);
+    public static readonly Mark IdempotencyKeyKnown = new(MarkClass.Common);
+    public static readonly Mark CommandDenied = new(MarkClass.Common);
+    public static readonly Mark CommandOfOldAuthRevision = new(MarkClass.Common);
+    public static readonly Mark ResponseSizeChecked = new(MarkClass.Common);
+    public static readonly Mark TransactionTookElse = new(MarkClass.Common);
+    public static readonly Mark TombstoneDropped = new(MarkClass.Common);
+    public static readonly Mark ConfigurationApplied = new(MarkClass.Common);
+    public static readonly Mark IdempotencyKeyReused = new(MarkClass.Common);
+    public static readonly Mark PutKeepsMissingKey = new(MarkClass.Common);
+    public static readonly Mark FutureRevisionRead = new(MarkClass.Common);
 
     public static readonly Mark BoundLeaseEnded = new(MarkClass.Rare);
-    public static readonly Mark CompressedValueStored = new(MarkClass.Rare);
-    public static readonly Mark EntryContinued = new(MarkClass.Rare);
-    public static readonly Mark IdempotencyKeyKnown = new(MarkClass.Rare);
     public static readonly Mark TokenOfOldPassword = new(MarkClass.Rare);
-    public static readonly Mark CommandDenied = new(MarkClass.Rare);
-    public static readonly Mark CommandOfOldAuthRevision = new(MarkClass.Rare);
-    public static readonly Mark ResponseSizeChecked = new(MarkClass.Rare);
-    public static readonly Mark TransactionTookElse = new(MarkClass.Rare);
-    public static readonly Mark TombstoneDropped = new(MarkClass.Rare);
-    public static readonly Mark ConfigurationApplied = new(MarkClass.Rare);
-
-    // The simulator's workloads do not list a few of many keys; the keyspace's own tests do.
-    public static readonly Mark KeysCounted = new(MarkClass.VeryRare);
-    public static readonly Mark BucketSplit = new(MarkClass.VeryRare);
-
+    public static readonly Mark KeysCounted = new(MarkClass.Rare);
+    public static readonly Mark BucketSplit = new(MarkClass.Rare);
     public static readonly Mark AlarmChanged = new(MarkClass.Rare);
     public static readonly Mark AlarmRefused = new(MarkClass.Rare);
 
     public static readonly Mark InvalidCommandApplied = new(MarkClass.VeryRare);
-    public static readonly Mark IdempotencyKeyReused = new(MarkClass.VeryRare);
     public static readonly Mark FutureRevisionCompacted = new(MarkClass.VeryRare);
-    public static readonly Mark PutKeepsMissingKey = new(MarkClass.VeryRare);
-    public static readonly Mark FutureRevisionRead = new(MarkClass.VeryRare);
 }
