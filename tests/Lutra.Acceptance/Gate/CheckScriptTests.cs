@@ -197,6 +197,24 @@ public sealed partial class CheckScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task The_simulation_fails_if_none_of_its_batches_reaches_a_common_coverage_point()
+    {
+        FakeDotnet("--marks", "echo $(grep -c 'area disk' <<<$*) Common storage: torn");
+        Assert.Equal(0, (await checkout.RunAsync("./check", "full", "simulation")).ExitCode);
+        Assert.Equal(
+            $"0 Rare raft: unusual\n1 Common storage: torn\n{2 * checkout.Calls.Length} Common raft: usual\n",
+            await File.ReadAllTextAsync(checkout.PathOf("artifacts/coverage-points")));
+
+        var (exitCode, output) = await checkout.RunAsync("./check", "simulation");
+        Assert.Equal(1, exitCode);
+        Assert.Contains("No simulation reached the coverage point storage: torn\n", output, StringComparison.Ordinal);
+        Assert.Equal(0, (await checkout.RunAsync("LUTRA_SIM_SEEDS=5", "./check", "simulation")).ExitCode);
+
+        FakeDotnet("--marks", "exit 0");
+        Assert.Equal(1, (await checkout.RunAsync("./check", "simulation")).ExitCode);
+    }
+
+    [Fact]
     public async Task The_base_seed_is_fixed_in_the_check_tier_and_fresh_and_printed_in_the_full_tier()
     {
         FakeDotnet("^test", "echo \"tested with $LUTRA_SEED.\"");
@@ -288,6 +306,7 @@ public sealed partial class CheckScriptTests : IDisposable
     private void FakeDotnet(string expression = "^$", string script = ":") => checkout.Fake("bin/dotnet", $"""
         if grep -q -e '{expression}' <<<"$*"; then {script}; fi
         [[ $1 != test ]] || echo 'Passed!  - Failed:     0, Passed:    10, Skipped:     0, Total:    10'
+        [[ $* != *--marks* ]] || printf '      %s\n' '2 Common    raft: usual' '0 Rare      raft: unusual'
         [[ $* != *--fingerprints* ]] || echo '1 0123456789abcdef'
         """);
 
