@@ -43,6 +43,15 @@ public sealed class RecentKeysTests
     }
 
     [Fact]
+    public void A_key_is_not_taken_for_a_longer_one_with_the_same_hash()
+    {
+        // The hash is a CRC-32C that starts from the length. These four bytes give the longer key the hash of "k".
+        var recent = new RecentKeys(4);
+        recent.Set([(byte)'k', 0x45, 0x2C, 0xBE, 0xA7], new LiveKey(1, 1, 1, 0));
+        Assert.False(recent.TryGet("k"u8, out _));
+    }
+
+    [Fact]
     public void Nothing_is_evicted_while_the_cache_can_grow()
     {
         var recent = new RecentKeys(RecentKeys.CountDefault);

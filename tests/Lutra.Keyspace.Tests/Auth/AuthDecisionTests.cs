@@ -216,6 +216,13 @@ public sealed class AuthDecisionTests : IDisposable
         Assert.Null(auth.CheckLookAtRole(fixture.As("root"), "writer"));
     }
 
+    [Fact]
+    public void A_deleted_user_may_not_see_its_former_role()
+    {
+        fixture.Change(new DeleteUserCommand("both"));
+        Assert.Equal(LutraError.Denied, fixture.Store.Auth.CheckLookAtRole(fixture.As("both"), "writer")?.Error);
+    }
+
     public void Dispose() => fixture.Dispose();
 
     private LutraError? Error(Caller caller, Command command) => ErrorOf(fixture.DoAs(caller, command));

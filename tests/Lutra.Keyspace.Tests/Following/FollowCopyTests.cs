@@ -122,6 +122,27 @@ public sealed class FollowCopyTests
     }
 
     [Fact]
+    public void A_put_keeps_the_time_to_live_of_a_known_lease()
+    {
+        using var source = new KeyspaceFixture();
+        using var follower = new Follower();
+        source.Do(new GrantLeaseCommand(Lease, 900));
+        follower.Copy(source);
+        follower.Do(Put(follower.Session, after: 1, revision: 2, Lease));
+        using var view = follower.Fixture.Store.Pin();
+        Assert.Equal(new GrantedLease(Lease, 900, 0), view.Lease(Lease));
+    }
+
+    [Fact]
+    public void The_late_end_of_a_copy_does_not_hide_a_divergence()
+    {
+        using var follower = new Follower();
+        follower.Do(new DivergedCommand(follower.Session, "The source was restored."));
+        follower.Refuses(new EndCopyCommand(follower.Session, follower.Revision, Floor: 0));
+        Assert.Equal(FollowPhase.Diverged, follower.State.Phase);
+    }
+
+    [Fact]
     public void A_gap_ends_the_holds_of_readers()
     {
         using var source = new KeyspaceFixture();

@@ -192,6 +192,35 @@ public sealed class SalvageTests
         Assert.Equal(("new", null), (cluster.Get(Only, "k30"), cluster.Get(Only, "k40")));
     }
 
+    [Fact]
+    public void A_write_that_may_have_detached_a_damaged_key_from_its_lease_ends_the_replay()
+    {
+        Only.Requests.Write(new GrantLeaseCommand(7, 600), null, _ => { });
+        Write([.. Enumerable.Range(1, Keys - 1).Select(key => Do.Put($"k{key:00}", ValueOf(100 + key), lease: 7))]);
+        Flush(cluster);
+        Write([new TransactionOperation([When.Exists("k30")], [Do.Put("k30", "swapped")], [])]);
+        cluster.MustPut(Only, "after", "1");
+        Damage(Only, "tables/", ValueOf(130), isUnreadable: false);
+
+        Assert.Equal(2, Recover().LostEntries);
+
+        Assert.Null(cluster.Get(Only, "after"));
+    }
+
+    [Fact]
+    public void A_skipped_write_keeps_its_revision_so_that_later_keys_keep_theirs()
+    {
+        Write([new TransactionOperation([When.Exists("k30")], [Do.Put("k30", "swapped")], []), Do.Put("after", "1")]);
+        var revision = Only.Loop!.Replica!.Keyspace.Revision;
+        Damage(Only, "tables/", ValueOf(30), isUnreadable: false);
+
+        Assert.Equal(0, Recover().LostEntries);
+
+        Assert.Equal("1", cluster.Get(Only, "after"));
+        using var view = Only.Loop!.Replica!.Keyspace.Pin();
+        Assert.Equal(revision, view.Range(new RangeOperation(KeyRange.Single("after"u8.ToArray()))).KeyValues[0].ModRevision);
+    }
+
     [Theory]
     [InlineData(1, false)]
     [InlineData(62, true)]

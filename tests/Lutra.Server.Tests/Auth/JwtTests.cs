@@ -46,6 +46,16 @@ public sealed class JwtTests
     }
 
     [Fact]
+    public void The_signature_of_a_token_is_verified_only_at_its_first_use()
+    {
+        using var jwt = new Jwt(new JwtOptions("RS256", null, Bytes(RsaPrivate), TimeSpan.FromMinutes(5)), new ManualTime());
+        var token = jwt.Sign("root", 9);
+        var claims = jwt.Read(token);
+        Assert.NotNull(claims);
+        Assert.Same(claims, jwt.Read(token));
+    }
+
+    [Fact]
     public void The_signature_of_rfc_7515_is_verified()
     {
         // RFC 7515, appendix A.1: the key and the signature of HS256. Its claims are of another kind, so they name no user.

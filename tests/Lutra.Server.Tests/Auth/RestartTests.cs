@@ -1,5 +1,7 @@
 using System.Net;
 using Google.Protobuf;
+using Lutra.Keyspace.Auth;
+using Lutra.Server.Tests.Auth.Workloads;
 using Lutra.Server.Tests.Etcd;
 using Lutra.Server.Tests.Support;
 using Pb = Lutra.Protocol.Etcd;
@@ -60,6 +62,40 @@ public sealed class RestartTests : IDisposable
         }
         while (end.Status == 14);
         Assert.Equal((3, "etcdserver: user name is empty"), (end.Status, end.Message));
+    }
+
+    [Fact]
+    public async Task The_login_of_a_workload_waits_until_a_restarted_node_knows_its_issuer()
+    {
+        await using var issuer = await FakeIssuer.StartAsync(TimeProvider.System);
+        await using var first = await ServedNode.ListenAsync();
+        await using var second = await ServedNode.ListenAsync();
+        string[] peers = [$"1={first.Address}", $"2={second.Address}"];
+        await first.StartAsync(folder, "1", peers);
+        await second.StartAsync(folder, "2", peers);
+        await first.Node.WaitUntilReadyAsync();
+        foreach (var change in new AuthChange[] { new AddUser("root", null), new GrantRole("root", "root"), new EnableAuth() })
+            await SurelyAsync(() => first.Node.Users.ChangeAsync(change).AsTask());
+        var trusted = new Issuer("ci", new(issuer.Url, "lutra"), [new(BindingKind.Subject, "web", ["root"])]);
+        await SurelyAsync(() =>
+            first.Node.Host.Users.ReplaceAsync(new(first.Node.Auth.Revision, [], [], [("ci", trusted)]), Caller.Inside, default).AsTask());
+        await second.Node.StopAsync();
+        await first.Node.StopAsync();
+
+        File.Delete(Path.Combine(folder, "1", "log", "committed"));
+        await first.StartAsync(folder, "1", peers);
+        await OpenedAsync(first);
+        Assert.Empty(first.Node.Auth.Issuers);
+        using var client = new GrpcClient(first.Address);
+        var request = new Pb.AuthenticateRequest { Name = "any", Password = issuer.Token() };
+        var login = LoginAsync();
+        await Poll.UntilAsync(() => first.Node.TimeWithoutLeader.TotalMilliseconds >= first.Node.Options.ElectionTimeoutMillis);
+        await second.StartAsync(folder, "2", peers);
+        while ((await login).Status == 14)
+            login = LoginAsync();
+        Assert.Equal(0, (await login).Status);
+
+        Task<GrpcEnd> LoginAsync() => client.TryAsync("/etcdserverpb.Auth/Authenticate", request);
     }
 
     [Fact]

@@ -79,6 +79,7 @@ public sealed partial class MetricsTests : IDisposable
         Assert.InRange(now.Value("lutra_log_written_entries_total"), now.Value("lutra_commit_index"), last + 2);
         Assert.InRange(now.Value("lutra_log_fsync_seconds_count"), 8, last + 2);
         Assert.InRange(now.Value("lutra_commit_seconds_count"), 8, last + 2);
+        Assert.InRange(now.Value("lutra_log_written_bytes_total"), 100, now.Value("lutra_log_bytes"));
         Assert.InRange(now.Value("lutra_log_bytes"), 1024, 100_000_000);
         Assert.InRange(now.Value("lutra_reads_total"), 2, 10);
 

@@ -1,6 +1,8 @@
 using System.Buffers.Text;
 using System.Collections.Concurrent;
+using System.Net;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
@@ -16,11 +18,15 @@ internal sealed class FakeIssuer : IAsyncDisposable
     private readonly ECDsa key = ECDsa.Create();
     private readonly TimeProvider time;
 
-    private FakeIssuer(TimeProvider time)
+    private FakeIssuer(TimeProvider time, X509Certificate2? certificate)
     {
         this.time = time;
         var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
+        {
+            if (certificate is not null)
+                listen.UseHttps(certificate);
+        }));
         server = builder.Build();
         server.Run(RespondAsync);
         Rotate();
@@ -42,9 +48,9 @@ internal sealed class FakeIssuer : IAsyncDisposable
     /// <summary>The header of each request.</summary>
     public ConcurrentQueue<string> Authorizations { get; } = new();
 
-    public static async Task<FakeIssuer> StartAsync(TimeProvider time)
+    public static async Task<FakeIssuer> StartAsync(TimeProvider time, X509Certificate2? certificate = null)
     {
-        var issuer = new FakeIssuer(time);
+        var issuer = new FakeIssuer(time, certificate);
         await issuer.server.StartAsync();
         return issuer;
     }
