@@ -26,6 +26,7 @@ public sealed class AlarmTests
     }
 
     [Fact]
+    [Reaches("keyspace: alarm changed", "keyspace: alarm refused")]
     public void The_CORRUPT_alarm_refuses_changes_and_allows_reads()
     {
         using var fixture = Furnished();

@@ -15,6 +15,7 @@ public sealed class BoundLeaseTests
     }
 
     [Fact]
+    [Reaches("keyspace: bound lease ended")]
     public void It_ends_with_its_last_key_also_after_a_checkpoint_and_a_restart()
     {
         using var store = new KeyspaceFixture();

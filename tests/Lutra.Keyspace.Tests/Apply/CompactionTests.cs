@@ -50,6 +50,15 @@ public sealed class CompactionTests : IDisposable
         Assert.Equal("a=3 6/6/1, b=2 5/7/2", fixture.All());
     }
 
+    [Fact]
+    [Reaches("keyspace: future revision compacted")]
+    public void A_refused_compaction_of_a_future_revision_leaves_the_history_readable()
+    {
+        Assert.Equal(LutraError.FutureRevision, KeyspaceFixture.Refused(fixture.Compact(8)).Error);
+        fixture.Merge();
+        Assert.Equal("a=1 2/2/1", fixture.All(revision: 2));
+    }
+
     [Theory]
     [InlineData(8, LutraError.FutureRevision)]
     [InlineData(4, LutraError.Compacted)]

@@ -61,6 +61,7 @@ public sealed class EntryTests : IDisposable
     }
 
     [Fact]
+    [Reaches("keyspace: invalid command applied")]
     public void Invalid_commands_are_refused_when_they_are_applied_too()
     {
         Assert.Equal(LutraError.InvalidArgument, fixture.Append(fixture.Encode(new WriteCommand(Text.Put("", "v")))).Refusal?.Error);

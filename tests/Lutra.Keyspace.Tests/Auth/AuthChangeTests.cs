@@ -159,6 +159,7 @@ public sealed class AuthChangeTests : IDisposable
     }
 
     [Fact]
+    [Reaches("keyspace: token of old password")]
     public void A_token_is_granted_only_while_nothing_was_changed_since_the_password_was_seen()
     {
         Refused(LutraError.AuthNotEnabled, new GrantTokenCommand("root", "abcdefghijklmnop", 1));

@@ -94,6 +94,19 @@ public sealed class CountTests
     }
 
     [Fact]
+    [Reaches("keyspace: keys counted", "keyspace: bucket split")]
+    public void Many_keys_that_are_added_in_one_place_are_counted()
+    {
+        using var fixture = new KeyspaceFixture();
+        for (var number = 0; number < 50; number++)
+            fixture.Put($"k{number:d2}");
+        Check(fixture, Range("k", "l"), 50);
+        for (var number = 0; number < 50; number++)
+            fixture.Put($"k25/{number:d2}");
+        Check(fixture, Range("k25/20", "l"), 30 + 24);
+    }
+
+    [Fact]
     public void The_pages_of_an_older_revision_are_counted_once()
     {
         using var fixture = new KeyspaceFixture();

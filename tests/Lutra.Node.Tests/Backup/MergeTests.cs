@@ -93,6 +93,7 @@ public sealed class MergeTests
     }
 
     [Fact]
+    [Reaches("node: backup log merged")]
     public void Nothing_is_deleted_until_the_merged_object_has_been_read_back()
     {
         Write(Writes, pauseSeconds: 1);

@@ -71,6 +71,7 @@ public sealed class UploadTests
     }
 
     [Fact]
+    [Reaches("node: backup gap")]
     public void A_long_outage_bounds_the_log_and_leaves_a_gap_that_a_new_base_copy_ends()
     {
         var backup = new BackedUpCluster(adjust: options => options with { Tuning = options.Tuning with { RetainedLogBytes = 1 << 20 } });

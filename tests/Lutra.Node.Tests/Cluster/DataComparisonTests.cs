@@ -12,6 +12,7 @@ public sealed class DataComparisonTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Reaches("node: different data found")]
     public void S08_a_member_whose_data_differs_from_that_of_the_majority_heals(bool isLeader)
     {
         var cluster = Filled(seed: 1, nodes: 3);

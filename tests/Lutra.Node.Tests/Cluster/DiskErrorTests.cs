@@ -146,6 +146,7 @@ public sealed class DiskErrorTests
     }
 
     [Fact]
+    [Reaches("node: majority without room")]
     public void D09_a_leader_with_room_refuses_what_a_majority_has_no_room_for()
     {
         var cluster = Started(seed: 6, nodes: 3);

@@ -61,6 +61,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
+    [Reaches("node: write refused for quota")]
     public void What_never_fits_is_refused_and_holds_up_nothing_else()
     {
         var cluster = Started(seed: 5, nodes: 1, options => options with { QuotaBytes = QuotaBytes });

@@ -36,6 +36,7 @@ public sealed class StuckDiskTests
     }
 
     [Fact]
+    [Reaches("node: stuck disk ends leadership")]
     public void D10_a_leader_whose_disk_is_stuck_gives_way_even_to_voters_with_slow_disks()
     {
         var cluster = Started(4, 3);
@@ -68,6 +69,7 @@ public sealed class StuckDiskTests
     }
 
     [Fact]
+    [Reaches("node: stuck disk stops node")]
     public void D10_a_follower_whose_disk_is_stuck_stops_and_changes_nothing_for_the_others()
     {
         var cluster = Started(5, 3);

@@ -116,6 +116,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    [Reaches("node: many leases end at once")]
     public void A_mass_expiry_leaves_room_for_writes()
     {
         var cluster = Started(seed: 6, nodes: 1);
@@ -284,6 +285,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    [Reaches("node: lease renewed through the log")]
     public void A_new_leader_does_not_count_from_a_checkpoint_whose_reset_it_has_not_applied()
     {
         var cluster = AtCurrentLevel(seed: 14, nodes: 3);

@@ -145,6 +145,7 @@ public sealed class JoiningTests
     [InlineData(1, 1, false)]
     [InlineData(2, 3, false)]
     [InlineData(3, 3, true)]
+    [Reaches("node: yielded to cluster")]
     public void A_node_alone_with_nothing_gives_way_to_the_cluster_that_takes_it_in(ulong seed, int voters, bool restarted)
     {
         var cluster = MemberWorld.Cluster(seed, voters, standby: 1, options => options.Join ? options with { Peers = [], Join = false } : options);
@@ -224,6 +225,7 @@ public sealed class JoiningTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Reaches("node: stale request to join refused")]
     public void M12_a_request_to_be_taken_in_from_before_the_removal_is_refused(bool restarts)
     {
         var cluster = MemberWorld.Cluster(7, voters: 3, standby: 1);

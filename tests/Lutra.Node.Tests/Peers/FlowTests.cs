@@ -66,6 +66,7 @@ public sealed class FlowTests
     }
 
     [Fact]
+    [Reaches("node: frame dropped")]
     public void F03_a_peer_that_does_not_take_what_it_gets_costs_a_bounded_amount_and_the_others_nothing()
     {
         var options = new PeerOptions { QueueBytesMax = 1_000_000, BulkQueueBytesMax = 500_000, UnreadBytesMax = 100_000, SilenceMaxMs = 3_600_000 };

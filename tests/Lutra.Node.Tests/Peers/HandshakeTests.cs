@@ -205,6 +205,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
+    [Reaches("node: malformed frame")]
     public void N01_frames_before_the_hello_are_never_heard()
     {
         var one = world.Start(1);
@@ -254,6 +255,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
+    [Reaches("node: no hello")]
     public void Who_says_nothing_is_hung_up_on_at_the_deadline()
     {
         var one = world.Start(1);

@@ -9,6 +9,7 @@ namespace Lutra.Node.Tests.Transfer;
 public sealed class PinnedTablesTests
 {
     [Fact]
+    [Reaches("node: transfer made no progress", "node: transfer overtaken by cut")]
     public void S06_a_follower_that_stays_away_does_not_keep_tables_that_were_merged()
     {
         var cluster = Started(3, 3, options => options with { SegmentSizeBytes = 16 * 1024, MemtableBytes = 4 * 1024, ElectionTimeoutMillis = 400, HeartbeatIntervalMillis = 50 });

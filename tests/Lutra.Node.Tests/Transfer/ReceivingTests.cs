@@ -34,6 +34,7 @@ public sealed class ReceivingTests
     }
 
     [Fact]
+    [Reaches("node: transfer chunk doubled")]
     public void S04_lost_doubled_and_disordered_pieces_end_in_the_right_bytes()
     {
         for (var seed = 0; seed < 30; seed++)
@@ -49,6 +50,7 @@ public sealed class ReceivingTests
     }
 
     [Fact]
+    [Reaches("node: transfer files failed")]
     public void S04_one_wrong_bit_anywhere_is_never_handed_over()
     {
         for (var seed = 0; seed < 40; seed++)
@@ -68,6 +70,7 @@ public sealed class ReceivingTests
     }
 
     [Fact]
+    [Reaches("node: transfer begun anew")]
     public void S04_pieces_of_another_leader_or_of_another_transfer_are_not_mixed_in()
     {
         Begin(transfer: 5);

@@ -167,6 +167,7 @@ public sealed class WatchLoadTests
     }
 
     [Fact]
+    [Reaches("node: watch shares part")]
     public void Watches_with_the_same_interest_share_the_parts_of_a_large_revision_while_they_are_close()
     {
         hub = new WatchHub(cluster.Nodes[0].Loop!.Replica!.Keyspace, new IdleScheduler(), watchesMax: 1000, small with { RecentPartsBytes = 3 * small.StepBytes });

@@ -29,6 +29,7 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
+    [Reaches("raft: write delayed by overwritten")]
     public void L10_nor_when_the_very_same_entry_comes_back()
     {
         Submit(At(5, 2));

@@ -56,6 +56,7 @@ public sealed class LaggingFollowerTests
     }
 
     [Fact]
+    [Reaches("raft: snapshot timed out")]
     public void S06_a_state_that_never_arrives_is_wanted_again()
     {
         Propose(20);
@@ -84,6 +85,7 @@ public sealed class LaggingFollowerTests
     }
 
     [Fact]
+    [Reaches("raft: fetch not requested")]
     public void What_memory_no_longer_holds_is_read_from_disk_in_order()
     {
         Propose(100);
@@ -107,6 +109,7 @@ public sealed class LaggingFollowerTests
     }
 
     [Fact]
+    [Reaches("raft: fetched entries were cut")]
     public void An_empty_answer_from_disk_is_asked_again_with_the_next_heartbeat()
     {
         Propose(100);
@@ -117,6 +120,45 @@ public sealed class LaggingFollowerTests
         Assert.Single(world.EntriesWanted);
         world.Tick(2);
         Assert.Equal([wanted, wanted], world.EntriesWanted);
+    }
+
+    [Fact]
+    [Reaches("raft: fetch timed out")]
+    public void An_unanswered_read_from_disk_is_requested_again_after_an_election_timeout()
+    {
+        Propose(100);
+        Return();
+        var wanted = world.EntriesWanted.Single();
+        world.Tick(Small.ElectionTicks + 2);
+        Assert.Equal([wanted, wanted], world.EntriesWanted);
+    }
+
+    [Fact]
+    [Reaches("raft: snapshot overtaken by cut")]
+    public void A_state_that_ends_before_the_log_starts_is_not_offered_and_another_is_wanted()
+    {
+        Propose(10);
+        var outdated = leader.Last;
+        Propose(10);
+        leader.LogCut(leader.Last);
+        Return();
+        world.SnapshotsWanted.Clear();
+        leader.SnapshotStarted(lagging.Id, outdated, leader.Configuration);
+        world.Tick(1);
+        Assert.Empty(world.SnapshotsToInstall);
+        Assert.Single(world.SnapshotsWanted);
+    }
+
+    [Fact]
+    [Reaches("raft: snapshot already applied")]
+    public void A_state_that_the_log_has_overtaken_changes_nothing()
+    {
+        Return();
+        var outdated = leader.Last;
+        Propose(3);
+        world.Tick(2);
+        lagging.SnapshotInstalled(outdated, leader.Configuration);
+        Assert.Equal((leader.Last, leader.Commit), (lagging.Last, lagging.Status.Applied));
     }
 
     private void Propose(int times)

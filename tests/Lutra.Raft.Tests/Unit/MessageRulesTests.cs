@@ -26,6 +26,9 @@ public sealed class MessageRulesTests
         { "an unknown kind", Append(At(0, 0), Command(1, 1) with { Kind = (EntryKind)9 }) },
         { "a no-op that says something", Append(At(0, 0), Command(1, 1) with { Kind = EntryKind.Empty }) },
         { "a configuration that is none", Append(At(0, 0), Command(1, 1) with { Kind = EntryKind.Configuration }) },
+        { "an acceptance at the end of numbers", new AppendAccepted(Peer, Self, T1, new LogIndex(ulong.MaxValue), 0) },
+        { "a rejection at the end of numbers", new AppendRejected(Peer, Self, T1, new LogIndex(ulong.MaxValue), At(1, 1), 0) },
+        { "a hint of a later term", new AppendRejected(Peer, Self, T1, new LogIndex(1), At(1, 2), 0) },
         { "a state at 0", new SnapshotOffer(Peer, Self, T1, LogPosition.Zero, Configuration.Empty) },
         { "a state of a later term", new SnapshotOffer(Peer, Self, T1, At(9, 2), Configuration.Empty) },
     };
@@ -42,6 +45,7 @@ public sealed class MessageRulesTests
     }
 
     [Fact]
+    [Reaches("raft: round of earlier leadership", "raft: acceptance beyond highest sent")]
     public void Answers_that_nobody_asked_for_change_nothing_at_a_leader()
     {
         var world = new FaultFreeCluster(3);

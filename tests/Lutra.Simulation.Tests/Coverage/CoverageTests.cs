@@ -15,6 +15,20 @@ public sealed class CoverageTests
         Assert.Contains("raft: check quorum steps down", names);
     }
 
+    // The step "simulation" of ./check requires the common points, and TakeoverTests those of takeovers.
+    [Fact]
+    public void Every_point_that_seeds_may_miss_is_named_by_a_test()
+    {
+        // The source is read, because no test project can reference all others.
+        var named = Directory.EnumerateFiles(Path.Combine(Repository.Root(), "tests"), "*Tests.cs", SearchOption.AllDirectories)
+            .SelectMany(File.ReadLines)
+            .Where(line => line.TrimStart().StartsWith("[Reaches(", StringComparison.Ordinal))
+            .SelectMany(line => line.Split('"'));
+        var rare = CoverageCatalogue.All.Except(TakeoverCoverage.All).Where(point => point.Mark.Expected != MarkClass.Common);
+        string[] missing = [.. rare.Select(point => point.Name).Except(named)];
+        Assert.True(missing.Length == 0, $"No test has the attribute [Reaches] for: {string.Join(", ", missing)}");
+    }
+
     [Fact]
     [CheckTier]
     public void Common_marks_are_hit_by_a_few_runs_and_counted_once_for_each_run()

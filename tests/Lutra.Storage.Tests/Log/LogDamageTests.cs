@@ -1,6 +1,8 @@
 using Lutra.Raft;
 using Lutra.Simulation.Disk;
 using Lutra.Storage.Files;
+using Lutra.Storage.Log;
+using Lutra.Storage.Log.Recovery;
 using static Lutra.Storage.Tests.Log.LogFixture;
 
 namespace Lutra.Storage.Tests.Log;
@@ -25,6 +27,7 @@ public sealed class LogDamageTests
     }
 
     [Fact]
+    [Reaches("storage: slot copy torn")]
     public void D03_a_flipped_bit_in_any_byte_forgets_nothing_acknowledged()
     {
         var (refused, harmless) = (0, 0);
@@ -88,6 +91,7 @@ public sealed class LogDamageTests
     }
 
     [Fact]
+    [Reaches("storage: spare of other size")]
     public void A_missing_or_shortened_file_forgets_nothing_acknowledged()
     {
         foreach (var path in node.Disk.Paths)
@@ -106,6 +110,7 @@ public sealed class LogDamageTests
     }
 
     [Fact]
+    [Reaches("storage: header without batch")]
     public void D03_damage_is_named_and_changes_nothing_on_disk()
     {
         var path = node.Disk.Paths.First(path => path.EndsWith("2.log", StringComparison.Ordinal));
@@ -129,6 +134,30 @@ public sealed class LogDamageTests
         small.Disk.Plant(path, new byte[4096]);
         var error = Assert.Throws<DamagedFileException>(() => small.Restart());
         Assert.Contains("batch 1 is incomplete, although", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_damaged_commit_position_is_forgotten_and_the_next_one_is_saved()
+    {
+        var committed = EntryAt(1, Acknowledged).Position;
+        node.Disk.Plant("log/committed", new byte[16384]);
+        using (var file = new CommitFile(node.Files, node.Process, Identity, failure => Assert.Fail(failure.Message)))
+        {
+            Assert.Equal(LogPosition.Zero, file.Recovered);
+            file.Advance(committed);
+        }
+
+        Assert.Equal(committed, CommitFile.Read(node.Files, Identity));
+    }
+
+    [Fact]
+    public void The_salvage_of_a_log_without_a_readable_record_is_empty()
+    {
+        foreach (var path in node.Disk.Paths.ToArray())
+            node.Disk.Plant(path, new byte[4096]);
+        using var salvage = new LogSalvage(node.Files, Identity);
+        Assert.Equal(LogPosition.Zero, salvage.Last);
+        Assert.Empty(salvage.After(LogPosition.Zero));
     }
 
     [Fact]

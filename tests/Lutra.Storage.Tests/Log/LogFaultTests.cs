@@ -15,6 +15,7 @@ public sealed class LogFaultTests
     }
 
     [Fact]
+    [Reaches("storage: segment could not be made", "storage: unfinished segment deleted")]
     public void D02_after_a_write_that_fails_nothing_is_reported_and_half_a_record_is_no_damage()
     {
         for (var at = 1; at <= 40; at++)
@@ -121,6 +122,7 @@ public sealed class LogFaultTests
     }
 
     [Fact]
+    [Reaches("storage: log disk full", "storage: log has space again")]
     public void D09_a_full_disk_is_reported_as_missing_space_not_as_a_failed_write()
     {
         for (long quota = 0; quota < 80_000; quota += 761)
@@ -161,6 +163,36 @@ public sealed class LogFaultTests
     }
 
     [Fact]
+    [Reaches("storage: full disk retry postponed")]
+    public void A_disk_that_stays_full_is_tried_less_often_but_at_least_every_64_ticks()
+    {
+        var node = new LogFixture();
+        node.Open();
+        node.Run();
+        node.Disk.Faults.QuotaBytes = node.Disk.UsedBytes;
+        node.AppendAndRun(1, 1, 100);
+        Assert.InRange(AttemptsIn(ticks: 300), 5, 12);
+
+        node.Disk.Faults.QuotaBytes = null;
+        Assert.Equal(1, AttemptsIn(ticks: 64));
+        Assert.Equal(100UL, node.Persisted.Index.Value);
+
+        int AttemptsIn(int ticks)
+        {
+            var attempts = 0;
+            for (var tick = 0; tick < ticks; tick++)
+            {
+                var before = node.Scheduler.EventsRun;
+                node.Log.RetryRoom();
+                node.Run();
+                attempts += node.Scheduler.EventsRun > before ? 1 : 0;
+            }
+            return attempts;
+        }
+    }
+
+    [Fact]
+    [Reaches("storage: writer waits for segment")]
     public void D09_a_cut_frees_segments_on_a_full_disk()
     {
         var node = new LogFixture();

@@ -1,4 +1,5 @@
 using Lutra.Raft;
+using Lutra.Storage.Log.Segments;
 using static Lutra.Storage.Tests.Log.LogFixture;
 
 namespace Lutra.Storage.Tests.Log;
@@ -189,6 +190,7 @@ public sealed class ReplicatedLogTests
     }
 
     [Fact]
+    [Reaches("storage: batch of earlier epoch dropped", "storage: extend after reset")]
     public void S01_a_reset_during_a_write_reports_no_earlier_entry()
     {
         node.Open();
@@ -201,6 +203,45 @@ public sealed class ReplicatedLogTests
         node.Run();
         Assert.Equal(["start 3@2", "persisted 4@2"], node.Events);
         Assert.Equal(["4@2"], Contents(node.Restart()));
+    }
+
+    [Fact]
+    [Reaches("storage: cut overtaken by reset")]
+    public void A_cut_that_completes_after_a_reset_does_not_move_the_start_back()
+    {
+        node.Open();
+        node.AppendAndRun(1, 1, 60);
+        node.Events.Clear();
+        node.Disk.Faults.StallSyncs = true;
+        node.Cut(1, 50);
+        node.Run();
+        node.Reset(2, 100);
+        node.Append(2, 101, 1);
+        node.Disk.Faults.StallSyncs = false;
+        node.Run();
+        Assert.Equal(["start 100@2", "persisted 101@2"], node.Events);
+        foreach (var log in node.NowAndAfterRestarts())
+            Assert.Equal(["101@2"], Contents(log));
+    }
+
+    [Fact]
+    [Reaches("storage: dropped segment was being read")]
+    public void A_dropped_segment_is_recycled_only_after_its_last_reader()
+    {
+        using var file = node.Disk.Mount(node.Scheduler.StartProcess("reader")).Create("segment");
+        var segment = new Segment(1, file, sizeBytes: 4096);
+        var index = new EntryIndex();
+        index.Add(new EntryIndex.Point(1, segment, Offset: 512));
+        List<Segment> recycled = [];
+        var log = new DurableLog([segment], index, start: new(0), last: new(5), recycled.Add);
+        var firstReader = log.Pin(1, 5, bytesMax: 4096);
+        var secondReader = log.Pin(2, 5, bytesMax: 4096);
+
+        log.DropAll(log.Reset(new(9)));
+        log.Release(firstReader);
+        Assert.Empty(recycled);
+        log.Release(secondReader);
+        Assert.Equal([segment], recycled);
     }
 
     [Fact]

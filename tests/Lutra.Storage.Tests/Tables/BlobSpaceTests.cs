@@ -97,6 +97,7 @@ public sealed class BlobSpaceTests
     }
 
     [Fact]
+    [Reaches("storage: small blob tables merged")]
     public void Small_blob_tables_do_not_pile_up_while_flushes_always_have_work()
     {
         using var fixture = new TableFixture(options: TableFixture.WithBlobs with { TableBytes = 100_000, StepBytes = 1_000 });

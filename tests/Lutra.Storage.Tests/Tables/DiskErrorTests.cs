@@ -52,6 +52,7 @@ public sealed class DiskErrorTests
     [InlineData(2)] // the folder, for the table's name
     [InlineData(3)] // the new manifest
     [InlineData(4)] // the folder, for the manifest's name
+    [Reaches("storage: tables failed")]
     public void D02_a_failed_sync_of_manifest_or_folder_stops_the_node(int sync)
     {
         var random = new Random(3);
@@ -74,6 +75,7 @@ public sealed class DiskErrorTests
     }
 
     [Fact]
+    [Reaches("storage: manifest found no room")]
     public void D09_a_full_disk_at_any_byte_of_a_flush_is_reported_and_survived_without_a_restart()
     {
         var random = new Random(4);
@@ -113,6 +115,35 @@ public sealed class DiskErrorTests
             fixture.AssertShown(random);
         }
         Assert.True(bytesNeeded > 300);
+    }
+
+    [Fact]
+    [Reaches("storage: retired table not deleted")]
+    public void A_merged_table_that_cannot_be_deleted_stops_nothing_and_is_deleted_at_the_next_start()
+    {
+        var random = new Random(7);
+        using var fixture = new TableFixture();
+        fixture.Open();
+        fixture.Batch(random);
+        fixture.FlushAll();
+        var merged = Assert.Single(fixture.TablePaths);
+        using (fixture.Store.PinTables())
+        {
+            for (var i = 0; i < 8; i++)
+            {
+                fixture.Batch(random, puts: 40);
+                fixture.FlushAll();
+            }
+            fixture.Disk.Faults.IsReadOnly = true;
+        }
+        fixture.Settle();
+        Assert.Empty(fixture.Failures);
+        Assert.Contains(merged, fixture.TablePaths);
+
+        fixture.Disk.Faults.IsReadOnly = false;
+        fixture.Restart();
+        Assert.DoesNotContain(merged, fixture.TablePaths);
+        fixture.AssertShown(random);
     }
 
     [Fact]

@@ -74,6 +74,7 @@ public sealed class InstallTests
     }
 
     [Fact]
+    [Reaches("storage: flush abandoned for install")]
     public void S05_an_installation_ends_flushes_and_merges_that_are_under_way_and_frees_the_applier()
     {
         var random = new Random(2);
@@ -118,6 +119,39 @@ public sealed class InstallTests
             target.FlushAll();
             target.Restart();
             target.AssertShown(random);
+        }
+    }
+
+    [Fact]
+    [Reaches("storage: manifest edit abandoned for install")]
+    public void An_installation_replaces_a_flush_that_found_the_disk_full_at_any_point()
+    {
+        using var source = new TableFixture();
+        source.Open();
+        for (var i = 0; i < 2; i++)
+            source.Batch(new Random(i));
+        source.FlushAll();
+        using var set = source.Store.PinTables();
+        for (var room = 0; ; room += 16)
+        {
+            using var target = new TableFixture();
+            target.Open();
+            target.Batch(new Random(2));
+            target.Disk.Faults.QuotaBytes = target.Disk.UsedBytes + room;
+            target.Store.RequestFlush();
+            target.Settle();
+            if (target.OutOfSpace.Count == 0)
+                break;
+
+            target.Disk.Faults.QuotaBytes = null;
+            target.States[set.Applied] = source.States[set.Applied];
+            target.Store.Install(CrashTests.Received(target, source.Disk, set), set.Applied, () => { });
+            target.Settle();
+            target.Store.RetryWrites();
+            target.Settle();
+            Assert.Empty(target.Failures);
+            Assert.Equal(set.Applied, target.Restart().Applied);
+            target.AssertShown(new Random(room));
         }
     }
 

@@ -140,6 +140,7 @@ public sealed class MergeTests
     }
 
     [Fact]
+    [Reaches("storage: recent tables merged", "storage: merge ended for all")]
     public void Dead_space_comes_back_before_a_merge_that_began_earlier_has_ended()
     {
         var rule = new DropBelowFloorRule();

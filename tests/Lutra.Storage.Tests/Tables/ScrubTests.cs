@@ -59,6 +59,7 @@ public sealed class ScrubTests
     }
 
     [Fact]
+    [Reaches("storage: scrub found misread")]
     public void A_read_that_was_wrong_once_is_no_damage()
     {
         using var fixture = WithTables(1);

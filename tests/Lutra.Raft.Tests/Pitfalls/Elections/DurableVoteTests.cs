@@ -45,6 +45,22 @@ public sealed class DurableVoteTests
     }
 
     [Fact]
+    public void A_voter_does_not_campaign_while_its_vote_waits_for_the_disk()
+    {
+        var cluster = TestCluster.Of(3);
+        cluster[2].IsDiskPaused = true;
+        cluster.WinPreVote(1);
+        cluster.DeliverRound(MessageFilter.Of<VoteRequest>(1, 2));
+        for (var ticks = 0; ticks < 3 * cluster.Options.ElectionTicks; ticks++)
+            cluster.Tick(2);
+        Assert.Equal(RoleName.Follower, cluster[2].Status.Role);
+
+        cluster[2].Persist();
+        cluster.Campaign(2);
+        Assert.Equal(RoleName.PreCandidate, cluster[2].Status.Role);
+    }
+
+    [Fact]
     public void E02_the_own_vote_counts_only_once_durable()
     {
         var cluster = TestCluster.Of(3);
@@ -80,6 +96,25 @@ public sealed class DurableVoteTests
         cluster.Settle();
 
         Assert.NotEqual(RoleName.Leader, cluster[1].Status.Role);
+        cluster[1].Persist();
+        Assert.Equal(RoleName.Leader, cluster[1].Status.Role);
+    }
+
+    [Fact]
+    [Reaches("raft: hard state durable but not own vote")]
+    public void The_completed_write_of_an_earlier_term_does_not_count_as_the_own_vote()
+    {
+        var cluster = TestCluster.Of(3);
+        cluster[1].IsDiskPaused = true;
+        cluster[1].Feed(core => core.AdvanceTerm(First));
+        cluster[1].Feed(core => core.Campaign());
+        cluster.Tick(1);
+        cluster.Deliver(new PreVoteReply(TestCluster.IdOf(2), TestCluster.IdOf(1), First.Next, Granted: true));
+        cluster.Deliver(new VoteRequest(TestCluster.IdOf(1), TestCluster.IdOf(2), First.Next, LogPosition.Zero, Transfer: false));
+        cluster.Settle();
+
+        cluster[1].Persist();
+        Assert.Equal(RoleName.Candidate, cluster[1].Status.Role);
         cluster[1].Persist();
         Assert.Equal(RoleName.Leader, cluster[1].Status.Role);
     }

@@ -37,6 +37,7 @@ public sealed class TransferTests
     }
 
     [Fact]
+    [Reaches("raft: transfer abandoned")]
     public void E16_a_transfer_that_fails_gives_the_writes_back_within_two_timeouts()
     {
         var cluster = Led();
@@ -97,6 +98,7 @@ public sealed class TransferTests
     }
 
     [Fact]
+    [Reaches("raft: stale transfer request")]
     public void E17_a_late_call_to_campaign_is_dead()
     {
         var cluster = Led();

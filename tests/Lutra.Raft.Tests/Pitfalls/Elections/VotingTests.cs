@@ -8,6 +8,7 @@ public sealed class VotingTests
     private static readonly Term Second = new(2);
 
     [Fact]
+    [Reaches("raft: vote granted again")]
     public void E04_a_seen_term_is_not_a_vote_and_a_repeated_request_is_granted_again()
     {
         var cluster = new TestCluster();

@@ -122,6 +122,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
+    [Reaches("raft: learner lost its leader")]
     public void M09_a_learner_never_campaigns()
     {
         var cluster = TestCluster.Of(3, learners: 1);

@@ -8,6 +8,7 @@ public sealed class RollbackTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Reaches("raft: configuration rolled back")]
     public void M05_a_truncated_configuration_falls_back_to_the_one_before(bool restart)
     {
         // n2 leads alone, its state reaches right below the change that it appends, and its log starts there.

@@ -66,6 +66,7 @@ public sealed class ProposalTests
     }
 
     [Fact]
+    [Reaches("raft: proposal overloaded")]
     public void F01_proposals_beyond_the_uncommitted_bytes_are_refused_until_some_commit()
     {
         var options = new RaftOptions { UncommittedBytesMax = 10 * (Entry.OverheadBytes + 3) };
@@ -80,6 +81,18 @@ public sealed class ProposalTests
         Assert.Equal(ProposeOutcome.Overloaded, cluster.Propose(1, "abc").Outcome);
         cluster.Settle();
         Assert.Equal(ProposeOutcome.Appended, cluster.Propose(1, "abc").Outcome);
+    }
+
+    [Fact]
+    public void Entries_of_an_earlier_leader_do_not_raise_the_limit_of_uncommitted_bytes()
+    {
+        var cluster = new TestCluster(new RaftOptions { UncommittedBytesMax = 2 * (Entry.OverheadBytes + 3) });
+        for (var number = 1; number <= 3; number++)
+            cluster.Add(number, TestCluster.ConfigurationOf([1, 2, 3]), term: 1, ClusterSteps.Log(1, 1, 1));
+        cluster.Elect(1);
+        cluster.Run(2);
+        cluster.ProposeAll(1, "abc", "abc");
+        Assert.Equal(ProposeOutcome.Overloaded, cluster.Propose(1, "abc").Outcome);
     }
 
     [Theory]

@@ -6,6 +6,7 @@ namespace Lutra.Raft.Tests.Pitfalls.Replication;
 public sealed class AsynchronousWriteTests
 {
     [Fact]
+    [Reaches("raft: write in flight overwritten", "raft: overwritten write completed")]
     public void L10_the_completion_of_a_replaced_entry_acknowledges_nothing()
     {
         // i5 of term 2 is on its way to n2's disk when the leader of term 3 replaces it; only the first write completes.

@@ -24,6 +24,7 @@ public sealed class DurableTruncationTests
 
     [Theory]
     [MemberData(nameof(Cuts))]
+    [Reaches("raft: append rejected for conflict")]
     public void L15_the_old_suffix_cannot_come_back(int writesKept, int entriesKept)
     {
         // n2 has i5 to i9 of term 1, all the others have i5 of term 2.

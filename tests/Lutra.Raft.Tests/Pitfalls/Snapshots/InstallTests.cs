@@ -9,6 +9,7 @@ public sealed class InstallTests
     [InlineData("done")]
     [InlineData("cut before")]
     [InlineData("cut after")]
+    [Reaches("raft: snapshot installed over longer log")]
     public void S01_a_state_that_the_log_does_not_hold_replaces_the_whole_log(string power)
     {
         // n2 has i1 to i20 of term 1 that nobody else has; the others have a state at i11 of term 2 and no log before it.
@@ -43,6 +44,7 @@ public sealed class InstallTests
     }
 
     [Fact]
+    [Reaches("raft: snapshot installed below kept suffix")]
     public void S01_a_log_that_holds_the_position_keeps_what_follows()
     {
         // All hold i1 to i9 of term 1; the others commit them, n2 hears nothing but a state at i5.
@@ -63,9 +65,14 @@ public sealed class InstallTests
         Assert.Equal((Index(5), Index(5)), (cluster[2].Status.Commit, cluster[2].Status.Applied));
         Assert.Equal(At(9, 1), cluster[2].Status.Last);
         Assert.Equal(At(9, 1), cluster[2].Disk.Durable.Last);
+
+        // The log starts at the state, so as a leader n2 would not ask its disk for earlier entries.
+        Assert.Null(cluster[2].Core.TermAt(Index(4)));
+        Assert.Equal(new Term(1), cluster[2].Core.TermAt(Index(5)));
     }
 
     [Fact]
+    [Reaches("raft: snapshot offer not needed")]
     public void S01_a_state_at_or_below_commit_is_answered_and_not_taken()
     {
         var cluster = TestCluster.Of(3);
