@@ -144,6 +144,10 @@ internal sealed class ClientAccount : IWatchMemory, IDisposable
     /// <inheritdoc cref="SliceScheduler.TurnAsync"/>
     public ValueTask<SliceScheduler.Turn> TurnAsync(CancellationToken cancellationToken) => Accounts.Slices.TurnAsync(this, cancellationToken);
 
+    /// <inheritdoc cref="ClientAccounts.Maintenance"/>
+    public ValueTask<T> RunMaintenanceAsync<T>(Func<T> slice, CancellationToken cancellationToken) =>
+        Accounts.Maintenance.RunOnThreadAsync(this, slice, cancellationToken);
+
     public void CountTurns(int more) => Interlocked.Add(ref turns, more);
 
     public void CountThrottled()

@@ -51,6 +51,9 @@ internal sealed class ClientAccounts
 
     public SliceScheduler Slices { get; } = new(Environment.ProcessorCount);
 
+    /// <summary>For hashes, samples and etcd's snapshots. A slice of those makes so many lookups that it can take seconds.</summary>
+    public SliceScheduler Maintenance { get; } = new(Environment.ProcessorCount);
+
     /// <summary>For sending large events. That is a fraction of a slice's work, and must not wait for slices that read the disk.</summary>
     public SliceScheduler EventTurns { get; } = new(4 * Environment.ProcessorCount);
 

@@ -31,6 +31,14 @@ internal sealed class SliceScheduler(int runningMax)
     /// <summary>The same for a short first slice.</summary>
     public ValueTask<Turn> FirstTurnAsync(ClientAccount client, CancellationToken cancellationToken) => WaitAsync(starting, client, cancellationToken);
 
+    /// <summary>Runs one slice in its turn, on a thread of its own, so that it can wait for the disk without blocking the pool.</summary>
+    public async ValueTask<T> RunOnThreadAsync<T>(ClientAccount client, Func<T> slice, CancellationToken cancellationToken)
+    {
+        const TaskCreationOptions Options = TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously;
+        using var turn = await TurnAsync(client, cancellationToken).ConfigureAwait(false);
+        return await Task.Factory.StartNew(slice, cancellationToken, Options, TaskScheduler.Default).ConfigureAwait(false);
+    }
+
     private async ValueTask<Turn> WaitAsync(
         FairQueue<ClientAccount, Waiter> waiting, ClientAccount client, CancellationToken cancellationToken)
     {

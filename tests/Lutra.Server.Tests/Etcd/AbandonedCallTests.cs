@@ -7,6 +7,7 @@ public sealed class AbandonedCallTests(EtcdNode node) : IClassFixture<EtcdNode>
 {
     [Theory]
     [InlineData("hash")]
+    [InlineData("snapshot")]
     [InlineData("range")]
     [InlineData("compare")]
     [InlineData("deletion")]
@@ -18,12 +19,15 @@ public sealed class AbandonedCallTests(EtcdNode node) : IClassFixture<EtcdNode>
         var (method, request) = work switch
         {
             "hash" => ("Maintenance/HashKV", (IMessage)new Pb.HashKVRequest()),
+            "snapshot" => ("Maintenance/Snapshot", new Pb.SnapshotRequest()),
             "range" => ("KV/Range", new Pb.RangeRequest { Key = key, RangeEnd = end }),
             "compare" => ("KV/Txn", new Pb.TxnRequest { Compare = { new Pb.Compare { Key = key, RangeEnd = end, Version = 1 } } }),
             _ => ("KV/DeleteRange", new Pb.DeleteRangeRequest { Key = key, RangeEnd = end }),
         };
         var accounts = node.Node.Clients;
-        var taken = await Task.WhenAll(Enumerable.Range(0, Environment.ProcessorCount).Select(_ => accounts.Embedded.TurnAsync(default).AsTask()));
+        var slices = work is "hash" or "snapshot" ? accounts.Maintenance : accounts.Slices;
+        var taken = await Task.WhenAll(
+            Enumerable.Range(0, Environment.ProcessorCount).Select(_ => slices.TurnAsync(accounts.Embedded, default).AsTask()));
         try
         {
             Task call;

@@ -27,13 +27,16 @@ internal sealed class SnapshotHandler(
     public BackupRecord Record { get; } = new(nodeOptions.InMemory ? null : Path.Combine(nodeOptions.Directory, nodeOptions.Label));
 
     public IAsyncEnumerable<ReadOnlyMemory<byte>> StreamAsync(ClientAccount client, ReadOptions options, CancellationToken cancellationToken) =>
-        AdmitAsync(client, options, Pieces, cancellationToken);
+        AdmitAsync(client, options, Pieces, move => MoveInTurnAsync(move, client, cancellationToken), cancellationToken);
 
     public IAsyncEnumerable<EtcdSnapshotPiece> StreamEtcdAsync(ClientAccount client, ReadOptions options, CancellationToken cancellationToken) =>
-        AdmitAsync(client, options, view => EtcdPieces(view, client), cancellationToken);
+        AdmitAsync(
+            client, options, view => EtcdPieces(view, client), move => client.RunMaintenanceAsync(move, cancellationToken),
+            cancellationToken);
 
     private async IAsyncEnumerable<T> AdmitAsync<T>(
-        ClientAccount client, ReadOptions options, Func<KeyspaceView, IEnumerable<T?>> make, [EnumeratorCancellation] CancellationToken cancellationToken)
+        ClientAccount client, ReadOptions options, Func<KeyspaceView, IEnumerable<T?>> make, Func<Func<bool>, ValueTask<bool>> runSlice,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
         where T : struct
     {
         await TakeSlotAsync(client, cancellationToken).ConfigureAwait(false);
@@ -51,7 +54,7 @@ internal sealed class SnapshotHandler(
             }
 
             using var pieces = make(view).GetEnumerator();
-            while (await MoveInTurnAsync(pieces, client, cancellationToken).ConfigureAwait(false))
+            while (await runSlice(pieces.MoveNext).ConfigureAwait(false))
             {
                 if (pieces.Current is { } made)
                     yield return made;
@@ -87,10 +90,11 @@ internal sealed class SnapshotHandler(
         await slots.Writer.WriteAsync(true, cancellationToken).ConfigureAwait(false);
     }
 
-    private static async ValueTask<bool> MoveInTurnAsync<T>(IEnumerator<T> pieces, ClientAccount client, CancellationToken cancellationToken)
+    // A piece in Lutra's format reads only a few adjacent blocks, which is not worth a thread.
+    private static async ValueTask<bool> MoveInTurnAsync(Func<bool> move, ClientAccount client, CancellationToken cancellationToken)
     {
         using var turn = await client.TurnAsync(cancellationToken).ConfigureAwait(false);
-        return pieces.MoveNext();
+        return move();
     }
 
     private IEnumerable<ReadOnlyMemory<byte>?> Pieces(KeyspaceView view)

@@ -45,8 +45,7 @@ internal sealed class HashRequest : IDisposable
         using var memory = await client.ReserveWorkAsync(hasher.MemoryBytes, cancellationToken).ConfigureAwait(false);
         while (true)
         {
-            using var turn = await client.TurnAsync(cancellationToken).ConfigureAwait(false);
-            if (Step() is { } done)
+            if (await client.RunMaintenanceAsync(Step, cancellationToken).ConfigureAwait(false) is { } done)
                 return done;
         }
     }

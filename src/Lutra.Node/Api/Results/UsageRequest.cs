@@ -18,10 +18,11 @@ internal static class UsageRequest
         using var memory = await client.ReserveWorkAsync(UsageSurvey.MemoryBytes, cancellationToken).ConfigureAwait(false);
         while (true)
         {
-            using var turn = await client.TurnAsync(cancellationToken).ConfigureAwait(false);
-            if (Read(host, view => view.Step(survey)) is { } usage)
+            if (await client.RunMaintenanceAsync(Step, cancellationToken).ConfigureAwait(false) is { } usage)
                 return usage;
         }
+
+        PrefixUsage? Step() => Read(host, view => view.Step(survey));
     }
 
     /// <summary>A sample of some ranges, which is read on the caller's thread.</summary>
