@@ -38,6 +38,13 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
+    public void A_new_node_warns_of_a_volume_of_Bitnami_at_its_data_directory()
+    {
+        File.WriteAllText(Path.Combine(Directory.CreateDirectory($"{folder}/data/member/snap").FullName, "db"), "");
+        Assert.Contains("contains etcd's data", Assert.Single(Parse("a").Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_start_without_an_id_beside_other_nodes_names_them()
     {
         Assert.Null(DataFolder.ExplainEmptyStart(folder, "1", isLabelGiven: false));

@@ -20,6 +20,16 @@ public sealed class EtcdctlTests
         Assert.Matches($"^(http://)?{node.Address} is healthy: successfully committed proposal: took = [0-9.]+ms", run.Output);
     }
 
+    [Theory]
+    [InlineData("https://[127.0.0.1]:2379", "https://127.0.0.1:2379/")]
+    [InlineData("[::1]:2379", "http://[::1]:2379/")]
+    [InlineData("\"http://a:1\",\"b:2\"", "http://a:1/ http://b:2/")]
+    public void Endpoints_may_be_written_as_for_etcdctl(string given, string meant)
+    {
+        var arguments = new EtcdctlArguments(["--endpoints", given]);
+        Assert.Equal(meant, string.Join(' ', arguments.Addresses.Select(arguments.EndpointOf)));
+    }
+
     [Fact]
     public async Task Every_endpoint_must_be_healthy()
     {
@@ -44,6 +54,11 @@ public sealed class EtcdctlTests
     [InlineData("--user root:secret snapshot save file", "Use: lutra snapshot save")]
     [InlineData("endpoint status -w table", "Use: lutra status")]
     [InlineData("lease timetolive 1", "lutra lease get")]
+    [InlineData("snapshot restore file", "Use: lutra etcd snapshot restore")]
+    [InlineData("defrag", "nothing to defragment")]
+    [InlineData("check perf", "Use: lutra bench")]
+    [InlineData("cluster-health", "Use: lutra status")]
+    [InlineData("make-mirror other:2379", "--follow")]
     [InlineData("--help", "Use: lutra --help")]
     [InlineData("endpoint health --discovery-srv=a", "--discovery-srv is not supported")]
     [InlineData("endpoint health --cert=a", "must be given together")]

@@ -81,12 +81,22 @@ public sealed class RestoredMemberTests : IAsyncLifetime
         Assert.EndsWith("--initial-cluster-token t.", Assert.Single(Parse("--name=b").Options.Warnings), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_restore_under_another_name_is_warned_if_there_are_other_members()
+    {
+        const string Peer = "--initial-advertise-peer-urls=http://c:1";
+        await RestoreAsync("--id=b");
+        Assert.Empty(Parse($"--name=b {List} --initial-advertise-peer-urls=http://b:1").Options.Warnings);
+        Assert.Empty(Parse($"--name=c --initial-cluster=c=http://c:1 {Peer}").Options.Warnings);
+        Assert.Contains("again with --name c", Assert.Single(Parse($"--name=c {List} {Peer}").Options.Warnings), StringComparison.Ordinal);
+    }
+
     [Theory]
     [CheckTier]
     [InlineData("", "etcd", "", "default.etcd/default/identity", "repeat them here")]
     [InlineData("ETCD_DATA_DIR=volume ETCD_NAME=b", "/usr/local/bin/etcd", "", "volume/b/identity", "Restored")]
     [InlineData("ETCD_INITIAL_CLUSTER=a=http://a:1,b=http://b:1", "etcd", "--name=b", "b.etcd/b/initial-cluster", "Restored")]
-    [InlineData("ETCD_CONFIG_FILE=etcd.yaml ETCD_NAME=b", "etcd", "", "filed/c/identity", "Restored")]
+    [InlineData("ETCD_CONFIG_FILE=etcd.yaml ETCD_NAME=b ETCD_DATA_DIR=volume", "etcd", "", "filed/c/identity", "Restored")]
     [InlineData("ETCD_DATA_DIR=volume", "", "--data-dir=other", "other/1/identity", "will not find the data")]
     public async Task A_restore_follows_the_variables_of_the_service_or_warns(
         string variables, string program, string options, string created, string message)

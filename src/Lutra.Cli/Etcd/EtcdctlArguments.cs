@@ -47,11 +47,20 @@ internal sealed class EtcdctlArguments
     /// <summary>Describes the first option that is unknown or lacks its value; null if there is none.</summary>
     public string? Fault { get; }
 
-    public string[] Addresses => string.Join(',', ValuesOf("endpoints"))
+    /// <summary>etcdctl reads the list as CSV, so it accepts the quotes that remain in a check without a shell.</summary>
+    public string[] Addresses => string.Join(',', ValuesOf("endpoints")).Replace("\"", "", StringComparison.Ordinal)
         .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) is [_, ..] list ? list : ["127.0.0.1:2379"];
 
     /// <summary>For addresses that have none.</summary>
-    public string Scheme => (Text("cacert") ?? Text("cert")) is not null || Switch("insecure-transport") is false ? "https" : "http";
+    private string Scheme => (Text("cacert") ?? Text("cert")) is not null || Switch("insecure-transport") is false ? "https" : "http";
+
+    /// <summary>Go accepts brackets around any host, and checks copied from kubeadm have <c>https://[127.0.0.1]:2379</c>.</summary>
+    public Uri EndpointOf(string address)
+    {
+        if (address.Split('[', ']') is [var scheme, var host, var port] && !host.Contains(':'))
+            address = scheme + host + port;
+        return Endpoints.Parse(address, Scheme);
+    }
 
     public string? Text(string name) => ValuesOf(name).Last() is { Length: > 0 } text ? text : null;
 

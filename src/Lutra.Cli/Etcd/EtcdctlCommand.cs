@@ -42,7 +42,7 @@ internal static class EtcdctlCommand
         var dialTimeout = arguments.Duration("dial-timeout") ?? TimeSpan.FromSeconds(2);
         var options = new LutraClientOptions
         {
-            Endpoints = [.. addresses.Select(address => Endpoints.Parse(address, arguments.Scheme))],
+            Endpoints = [.. addresses.Select(arguments.EndpointOf)],
             Transport = LutraTransport.Grpc,
             ConnectTimeout = dialTimeout,
             Timeout = dialTimeout + (arguments.Duration("command-timeout") ?? TimeSpan.FromSeconds(5)),
@@ -58,7 +58,7 @@ internal static class EtcdctlCommand
         }
 
         return await Task.WhenAll(
-            addresses.Select(address => CheckAsync(address, options with { Endpoints = [Endpoints.Parse(address, arguments.Scheme)] })));
+            addresses.Select(address => CheckAsync(address, options with { Endpoints = [arguments.EndpointOf(address)] })));
     }
 
     private static async Task<Health> CheckAsync(string address, LutraClientOptions options)

@@ -19,6 +19,7 @@ internal static class RestoredStart
             {
                 settings.Note($"The restore had no --{List}, so the options of this start decide about the members. A restored "
                     + $"node that lists only itself creates a cluster of its own. If that is not wanted, restore all with --{List}.");
+                WarnOfOtherName(settings, label, name);
                 return;
             }
 
@@ -32,5 +33,16 @@ internal static class RestoredStart
         {
             settings.Refuse($"{failure.Message}.");
         }
+    }
+
+    // The peers can only advise another --name for the start, which does not change the id of a restored node.
+    private static void WarnOfOtherName(EtcdSettings settings, string label, string name)
+    {
+        var listed = RestoredMembers.TryParse(settings.Related.GetValueOrDefault(List)?.Text ?? "");
+        if (label == EtcdNames.LabelOf(name) || listed is not { HasSeveral: true })
+            return;
+        settings.Warnings.Add($"This node was restored as {label}, so members that list it as {name} will not create a cluster with it. "
+            + $"Stop it, delete {Path.GetFullPath(Path.Combine(settings.Node.Directory, label))}, "
+            + $"and restore again with --name {name} and --{List}.");
     }
 }

@@ -31,6 +31,10 @@ internal static class Suggestions
     /// <summary>A sentence that names the counterpart of a command of etcdctl.</summary>
     public static string ForEtcdctl(Command root, string[] words)
     {
+        if (words is ["snapshot", "restore", ..])
+            return "Use: lutra etcd snapshot restore";
+        if (words is ["check", "perf" or "datascale", ..])
+            return "Use: lutra bench";
         var (command, length) = root.Descend(words);
         var near = command.Subcommands.Count > 0 && length < words.Length ? ForCommand(command, words[length]) : null;
         return near ?? $"Use: lutra {(length == 0 ? "--help" : CommandPage.PathOf(command))}";
@@ -107,7 +111,7 @@ internal static class Suggestions
         "elect" => "lock NAME -- COMMAND",
         "unlock" => "lock NAME --show, and then: lutra lease revoke LEASE",
         "exec" or "env" => "run --prefix PREFIX -- COMMAND",
-        "endpoint" or "health" or "cluster" or "ping" or "info" => "status",
+        "endpoint" or "health" or "cluster" or "cluster-health" or "ping" or "info" => "status",
         "check" => "doctor",
         "members" or "nodes" => "member list",
         "move-leader" => "leader transfer",
@@ -115,7 +119,9 @@ internal static class Suggestions
         "alarms" => "alarm list",
         "session" => "lease",
         "acl" => "user, role or auth",
-        "compaction" or "defrag" or "gc" => "compact REVISION",
+        "compaction" or "gc" => "compact REVISION",
+        "defrag" => "du, to see what takes space. There is nothing to defragment.",
+        "make-mirror" => "import --from-etcd SOURCE, or for a standby: lutra serve --follow SOURCE",
         "-v" => "version",
         _ => null,
     };

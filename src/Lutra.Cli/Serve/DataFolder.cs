@@ -70,13 +70,13 @@ internal static class DataFolder
 
     /// <summary>
     /// Warnings for a new node about data that may be etcd's: an unreadable <c>member</c>, and the volume of Bitnami's image, mounted
-    /// at the working directory or at its usual path. Neither proves a mistake, so the node starts.
+    /// at the data directory, the working directory or its usual path. Neither proves a mistake, so the node starts.
     /// </summary>
     public static IEnumerable<string> WarnOfEtcdData(string directory, string label)
     {
         if (StoredNodes.LabelsIn(directory).Contains(label))
             return [];
-        string[] bitnami = ["data", "/bitnami/etcd/data"];
+        string[] bitnami = [Path.Combine(directory, "data"), "data", "/bitnami/etcd/data"];
         var own = Path.Combine(directory, "member");
         var members = bitnami.Where(Directory.Exists).Select(data => Path.Combine(data, "member"));
         return

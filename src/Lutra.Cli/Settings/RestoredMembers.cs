@@ -44,6 +44,8 @@ internal sealed class RestoredMembers
             ?? throw new DamagedFileException(file.Path, 0, "it is not a list of NAME=URL; restore this node again");
     }
 
+    public bool HasSeveral => entries.Any(entry => entry.Name != entries[0].Name);
+
     public bool Fits => MemberUrls.FitTogether([ToString()]);
 
     /// <summary>The peer URLs of the node with this id; empty if it is not listed.</summary>

@@ -85,9 +85,12 @@ internal sealed class NewNodeOptions(Func<EtcdService>? readService = null)
             GivenRevisionJump = parsed.GetValue(jump),
             Names = OptionNames.Serve,
         };
-        var target = etcd.Apply(parsed, options, id, dir, readService?.Invoke());
+        var service = readService?.Invoke();
+        var target = etcd.Apply(parsed, options, id, dir, service);
         var directory = target.Options.Directory;
-        if (Environment.GetEnvironmentVariable("ETCD_DATA_DIR") is { Length: > 0 } used && Path.GetRelativePath(used, directory) != ".")
+        var used = Environment.GetEnvironmentVariable("ETCD_DATA_DIR");
+        var isReplacedByFile = service is not null && service.Directory != used;
+        if (used is { Length: > 0 } && !isReplacedByFile && Path.GetRelativePath(used, directory) != ".")
         {
             ErrorOutput.Warn($"ETCD_DATA_DIR is {used}, but this restores into {directory}, so lutra etcd will not find the data. "
                 + $"To restore for it, use --data-dir {used}.");
