@@ -40,6 +40,17 @@ public sealed class EtcdctlTests
     }
 
     [Fact]
+    public async Task A_member_that_has_never_started_is_not_checked()
+    {
+        await using var node = await ServedNode.StartAsync();
+        var absent = $"127.0.0.1:{LoopbackPorts.Next()}";
+        var added = await CommandRun.OfAsync(["member", "add", "2", absent, "-s", node.Address, "--timeout=50"]);
+        Assert.True(added.Exit == 0, added.Errors);
+        var run = await RunAsync($"endpoint health --cluster --endpoints={node.Address}");
+        Assert.Equal((0, ""), (run.Exit, run.Errors));
+    }
+
+    [Fact]
     public async Task An_alarm_is_unhealthy()
     {
         await using var node = await ServedNode.StartAsync();

@@ -53,7 +53,7 @@ internal static class EtcdctlCommand
         if (arguments.Switch("cluster") is true)
         {
             await using var client = new LutraClient(options);
-            var started = (await client.MembersAsync()).Members.Where(member => member.ClientAddress.Length > 0);
+            var started = (await client.MembersAsync()).Members.Where(member => member.HasStarted && member.ClientAddress.Length > 0);
             addresses = [.. started.Select(member => $"{options.Endpoints[0].Scheme}://{member.ClientAddress}")];
         }
 
