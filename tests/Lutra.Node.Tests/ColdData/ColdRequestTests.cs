@@ -39,6 +39,10 @@ public sealed class ColdRequestTests
         var applied = tables.Applied.Index;
         tables.RequestFlush();
         await Poll.UntilAsync(() => tables.Durable.Index >= applied && node.Host.Writes.ChecksKeys);
+
+        // Caches the blocks that several keys share, and one value.
+        for (var key = 0; key < 10; key++)
+            await client.RangeAsync(new RangeOperation(KeyRange.Single(Key(key))) { KeysOnly = true });
         await GetAsync(0);
 
         reading.Reset();

@@ -46,11 +46,32 @@ public sealed class DetachedViewTests
         Assert.Throws<InvalidOperationException>(() => view.Runs);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void While_reads_are_slow_its_lookups_do_not_cache_values(bool withBlobs)
+    {
+        using var fixture = Filled(withBlobs, isSlow: true);
+        using var detached = fixture.Store.PinDetached();
+        using var request = fixture.Store.Pin();
+        for (byte key = 0; key < 10; key++)
+        {
+            Assert.True(detached.TryGet([1, key], 2, out _, out var value));
+            Assert.Equal(Value(key, 2), value.ToArray());
+            Assert.NotNull(request.FindCold([1, key], 2, ValuePart.All));
+        }
+
+        Assert.True(request.TryGet([1, 0], 2, out _, out _));
+        Assert.Null(request.FindCold([1, 0], 2, ValuePart.All));
+    }
+
     private static byte[] Value(byte key, byte version) => [version, .. Enumerable.Repeat(key, 150)];
 
-    private static TableFixture Filled(bool withBlobs)
+    private static TableFixture Filled(bool withBlobs, bool isSlow = false)
     {
         var options = withBlobs ? TableFixture.WithBlobs : TableFixture.Small;
+        if (isSlow)
+            options = options with { Time = TimeProvider.System, SlowRead = TimeSpan.Zero };
         var fixture = new TableFixture(options: options with { MemtableBytes = 1 << 20, BlockBytes = 256, BlockCacheBytes = 128 * 1024 });
         fixture.Open();
         for (byte version = 1; version <= 2; version++)

@@ -22,6 +22,9 @@ internal sealed class Table
     private TableFilter? filter;
     private bool isFilterDamaged;
 
+    // The last small block that bypassed the cache, so that lookups of adjacent keys read it once.
+    private volatile HeapBlock? bypassed;
+
     private Table(string path, ManifestTable record, IFile? file, BlockCache cache, Action<Table> unused, bool isDamaged = false)
     {
         Path = path;
@@ -205,6 +208,23 @@ internal sealed class Table
     public Block ReadChild(BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion, bool keeps = true) =>
         FindCached(handle) ?? ReadIntoCache(handle, lastKey, lastVersion, keeps) ?? ReadIntoHeap(handle, lastKey, lastVersion);
 
+    /// <summary>
+    /// The same for a block of entries. While requests wait for the disk, detached lookups do not add it to the cache: they can be so much
+    /// faster that they would evict what was read ahead, and use up the spare memory during one slow read.
+    /// </summary>
+    public Block ReadLeaf(BlockHandle handle, ReadOnlySpan<byte> lastKey, ulong lastVersion)
+    {
+        if (FindCached(handle) is { } cached)
+            return cached;
+        if (!LookupScope.IsDetached || cache.Latency is not { IsSlow: true })
+            return ReadChild(handle, lastKey, lastVersion);
+        if (bypassed is { } last && last.Offset == handle.Offset)
+            return last.Block;
+        var block = ReadIntoHeap(handle, lastKey, lastVersion);
+        bypassed = handle.IsLarge ? null : new HeapBlock(handle.Offset, block);
+        return block;
+    }
+
     public Block? FindCached(BlockHandle handle) => cache.Find(Record.Number, handle.Offset);
 
     /// <summary>Reads a block into memory of the cache; null if that has no room.</summary>
@@ -250,13 +270,14 @@ internal sealed class Table
         return Expect(Block.Parse(bytes, Path, handle.Offset), handle, lastKey, lastVersion);
     }
 
-    /// <summary>Every miss is timed, or a cache without room would make a slow disk look idle.</summary>
+    /// <summary>All misses of requests are timed, even without room in the cache. Fast ones of long work would hide them.</summary>
     private void ReadMissed(Span<byte> target, BlockHandle handle)
     {
         cache.Misses.Add();
         var began = cache.Latency?.Start() ?? 0;
         ReadInto(target, handle);
-        cache.Latency?.Stop(began, handle.LengthBytes);
+        if (!LookupScope.IsDetached)
+            cache.Latency?.Stop(began, handle.LengthBytes);
     }
 
     private bool MayContain(ulong hash)
@@ -302,4 +323,6 @@ internal sealed class Table
         if (read != target.Length)
             throw new DamagedFileException(Path, handle.Offset + read, "the table is truncated in the middle of a block");
     }
+
+    private sealed record HeapBlock(long Offset, Block Block);
 }

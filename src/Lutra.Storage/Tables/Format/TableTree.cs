@@ -49,7 +49,7 @@ internal sealed class TableTree(Table table, TreeRoot start)
         var entry = index.FirstFrom(key, version);
         if (entry == index.Count || EntryOrder.Compare(index.Key(entry), index.Version(entry), key, version) != 0)
             return null;
-        return ExpectLarge(keeps ? table.ReadChild(Handle(index, entry), key, version) : Child(index, entry, scan));
+        return ExpectLarge(keeps ? table.ReadLeaf(Handle(index, entry), key, version) : Child(index, entry, scan));
     }
 
     /// <summary>Finds the newest version of <paramref name="key"/> at or below <paramref name="versionMax"/> in this tree.</summary>
@@ -75,7 +75,10 @@ internal sealed class TableTree(Table table, TreeRoot start)
                     return true;
                 }
             }
-            block = table.ReadChild(handle, lastKey, block.Version(child));
+            var lastVersion = block.Version(child);
+            block = level == IndexLevels - 1
+                ? table.ReadLeaf(handle, lastKey, lastVersion)
+                : table.ReadChild(handle, lastKey, lastVersion);
         }
         var entry = block.FirstFrom(key, versionMax);
         if (entry == block.Count || !block.Key(entry).SequenceEqual(key))

@@ -6,10 +6,28 @@ namespace Lutra.Storage.Tables;
 /// <param name="cache">Null for a view that is not detached, because its own epoch keeps the blocks valid.</param>
 internal readonly ref struct LookupScope(BlockCache? cache)
 {
-    private readonly long epoch = cache?.Enter() ?? 0;
+    [ThreadStatic]
+    private static int depth;
+
+    private readonly long epoch = cache is null ? 0 : Enter(cache);
+
+    /// <summary>Whether this thread is making a lookup of a detached view.</summary>
+    public static bool IsDetached => depth > 0;
 
     /// <summary>Makes a value that the lookup has found valid for as long as the view.</summary>
     public ReadOnlyMemory<byte> Keep(ReadOnlyMemory<byte> value) => cache is null ? value : value.ToArray();
 
-    public void Dispose() => cache?.Exit(epoch);
+    public void Dispose()
+    {
+        if (cache is null)
+            return;
+        depth--;
+        cache.Exit(epoch);
+    }
+
+    private static long Enter(BlockCache cache)
+    {
+        depth++;
+        return cache.Enter();
+    }
 }
