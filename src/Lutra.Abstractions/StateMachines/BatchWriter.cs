@@ -58,7 +58,7 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
             try
             {
                 follower.OwnBatch = batch;
-                await AppendAsync(batch, RecordsOf(submissions, wantsSnapshot ? seen.SnapshotPosition : 0), ending).ConfigureAwait(false);
+                await AppendWithNotesAsync(batch, submissions, wantsSnapshot ? seen.SnapshotPosition : 0, ending).ConfigureAwait(false);
             }
             catch (Exception failure)
             {
@@ -100,6 +100,19 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
         if (snapshotAfter > 0)
             records.Write(new LogRecord(SnapshotAfter: snapshotAfter).Encode());
         return records.ToArray();
+    }
+
+    private async Task AppendWithNotesAsync(Batch batch, List<Submission> submissions, long snapshotAfter, CancellationToken ending)
+    {
+        try
+        {
+            await AppendAsync(batch, RecordsOf(submissions, snapshotAfter), ending).ConfigureAwait(false);
+        }
+        catch (LutraException failure) when (failure.Error == LutraError.TooLarge && submissions is [{ IsCommand: true } command])
+        {
+            // The largest commands fit only without notes. Other copies then treat the batch like one of 0.7.0.
+            await AppendAsync(batch, command.Record, ending).ConfigureAwait(false);
+        }
     }
 
     private async Task AppendAsync(Batch batch, byte[] records, CancellationToken ending)

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Security.Cryptography;
 
 namespace Lutra.StateMachines;
 
@@ -23,8 +22,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
     private Revision? differingHead;
 
     /// <summary>Begins the names of this process's batches.</summary>
-    /// <remarks>An append contains it three times. A GUID would leave no room for a note beside the largest command of 0.7.0.</remarks>
-    public string Writer { get; } = RandomNumberGenerator.GetHexString(stringLength: 20, lowercase: true);
+    public string Writer { get; } = Guid.NewGuid().ToString("N");
 
     public OwnExceptions OwnExceptions { get; } = new();
 

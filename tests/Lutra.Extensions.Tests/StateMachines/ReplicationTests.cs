@@ -135,15 +135,19 @@ public sealed class ReplicationTests(RunningStore running) : JournalTest(running
     }
 
     [Fact]
-    public async Task An_append_is_no_larger_than_in_0_7_0_so_the_same_commands_fit()
+    public async Task Notes_take_no_room_from_the_largest_command()
     {
         var copy = await OpenAsync();
-        await copy.SubmitAsync("a");
-        var name = (await Store.Node.GetAsync(Prefix + "log/tail"))!.Value;
-        var note = new LogRecord(Note: new(NoteKind.ReportedThrough, Value: 1_000_000_000_000)).Encode();
+        var largest = LutraLimits.RequestSizeBytesMax;
+        for (var step = 64 * 1024; step >= 8; step /= 2)
+        {
+            if (await Record.ExceptionAsync(() => copy.SubmitAsync(new string('x', largest + step)).AsTask()) is null)
+                largest += step;
+        }
 
-        // The name is in the comparison, the batch's key and the tail.
-        Assert.InRange((3 * name.Length) + note.Length, 0, 3 * $"{Guid.Empty:N}-1".Length);
+        var name = (await Store.Node.GetAsync(Prefix + "log/tail"))!.Text();
+        var batch = await Store.Node.GetAsync($"{Prefix}log/batches/0000000001/{name}");
+        Assert.EndsWith("x\"}", batch!.Text().TrimEnd(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -227,6 +231,6 @@ public sealed class ReplicationTests(RunningStore running) : JournalTest(running
         ];
         var checksum = Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData("""{"Entries":[]}"""u8));
         Assert.Equal(expected, keys.Select(key => System.Text.RegularExpressions.Regex.Replace(
-            key.Replace(checksum, "SHA").Replace(JsonFingerprint.Of("""{"Entries":[]}"""u8), "FINGERPRINT"), "[0-9a-f]{20,32}", "ID")));
+            key.Replace(checksum, "SHA").Replace(JsonFingerprint.Of("""{"Entries":[]}"""u8), "FINGERPRINT"), "[0-9a-f]{32}", "ID")));
     }
 }
