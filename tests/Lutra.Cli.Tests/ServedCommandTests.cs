@@ -123,14 +123,14 @@ public sealed class ServedCommandTests : IAsyncLifetime
             var (file, data) = (Path.Combine(directory, "backup"), Path.Combine(directory, "data"));
             await RunAsync(0, "put", "name", "otter");
             await RunAsync(0, "snapshot", "save", file);
-            Assert.Equal(0, (await CommandRun.OfAsync(["snapshot", "restore", file, "--id=a", $"--dir={data}"])).Exit);
+            Assert.Equal(0, (await CommandRun.OfAsync(["snapshot", "restore", file, "--id=a", "--cluster=old", $"--dir={data}"])).Exit);
             var parsed = EtcdCommand.Parse(["--name=a", $"--data-dir={data}"], new Dictionary<string, string>(), []);
             var options = parsed.Node with { ListenForPeers = false };
             var stop = TestContext.Current.CancellationToken;
 
             var refused = await Assert.ThrowsAsync<LutraException>(
                 () => LutraNode.StartAsync(options with { ClusterName = "other" }, cancellationToken: stop));
-            Assert.EndsWith("--initial-cluster-token=1, or use a different --data-dir.", refused.Message, StringComparison.Ordinal);
+            Assert.EndsWith("--initial-cluster-token=old, or use a different --data-dir.", refused.Message, StringComparison.Ordinal);
 
             await using var restored = await LutraNode.StartAsync(options, cancellationToken: stop);
             await restored.WaitUntilReadyAsync(stop);
