@@ -9,9 +9,7 @@ namespace Lutra.Cli.Memory;
 /// </summary>
 internal static class ResidentMemory
 {
-    private const string Path = "/proc/self/statm";
-
-    private static readonly SafeFileHandle? Sizes = OperatingSystem.IsLinux() && File.Exists(Path) ? File.OpenHandle(Path) : null;
+    private static readonly SafeFileHandle? Sizes = OperatingSystem.IsLinux() ? TryOpen() : null;
 
     public static long Bytes
     {
@@ -26,6 +24,18 @@ internal static class ResidentMemory
             return Utf8Parser.TryParse(line[(line.IndexOf((byte)' ') + 1)..], out long pages, out _)
                 ? pages * Environment.SystemPageSize
                 : Environment.WorkingSet;
+        }
+    }
+
+    private static SafeFileHandle? TryOpen()
+    {
+        try
+        {
+            return File.OpenHandle("/proc/self/statm");
+        }
+        catch (Exception hidden) when (hidden is IOException or UnauthorizedAccessException)
+        {
+            return null;
         }
     }
 }

@@ -176,7 +176,7 @@ internal sealed class RestCall(
     {
         Count(LoadKind.FirstRangeOf(operation));
 
-        // A range only waits for its read index, which cancelling would not withdraw, and a cancellable wait costs two more tasks.
+        // The request timeout bounds the waits of a range. Cancelling would not withdraw its read, and would cost every get two tasks.
         var abandoned = operation is RangeOperation ? CancellationToken.None : Aborted;
 
         // A store in another process returns its keys as a whole.
