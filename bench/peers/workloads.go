@@ -53,7 +53,8 @@ func (c *caller) nextValue(key int) []byte {
 
 func (c *caller) read(s store, key int, local bool) (int64, error) {
 	value, revision, err := s.get(keyOf(key), local)
-	if err == nil && !bytes.Equal(value, valueOf(big.Uint64(c.ledger[8*key:]))) {
+	mayBeStale := local && len(value) == valueBytes
+	if err == nil && !mayBeStale && !bytes.Equal(value, valueOf(big.Uint64(c.ledger[8*key:]))) {
 		err = fmt.Errorf("%s does not have the last acknowledged value", keyOf(key))
 	}
 	return revision, err
