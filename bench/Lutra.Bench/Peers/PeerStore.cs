@@ -1,6 +1,6 @@
 namespace Lutra.Bench.Peers;
 
-/// <summary>A column of <see cref="PeersBench"/>. Each store keeps its defaults, except for addresses and what a comment explains.</summary>
+/// <summary>A column of <see cref="PeersBench"/>. Stores keep their defaults, except for addresses and what a comment explains.</summary>
 /// <param name="Protocol">As the generator names it.</param>
 /// <param name="Configure">Writes the files of one node among all, and returns its command.</param>
 internal sealed record PeerStore(string Name, string Protocol, Func<PeerNode, PeerNode[], string[]> Configure)
