@@ -35,10 +35,18 @@ internal sealed class Reservation(ReservationPool.Holder holder, long bytes, boo
         holder.Pool.EndTransfer(this);
     }
 
+    /// <summary>Never throws, because it runs in a timer, where an exception would end the process.</summary>
     public void AbortTransfer()
     {
-        lock (aborting!)
-            abort?.Invoke();
+        try
+        {
+            lock (aborting!)
+                abort?.Invoke();
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // The call is ending on another thread. For example, Kestrel closes a request's body before it disposes of its reservation.
+        }
     }
 
     public void Dispose()

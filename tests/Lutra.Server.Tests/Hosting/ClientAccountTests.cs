@@ -137,6 +137,19 @@ public sealed class ClientAccountTests
     }
 
     [Fact]
+    public async Task An_abort_that_throws_does_not_escape_the_timer_or_spare_other_calls()
+    {
+        using var ending = await RequestAsync(Part / 2);
+        ending.BeginTransfer(() => throw new ObjectDisposedException("The request's body"));
+        var stalled = await RequestAsync(Part / 2);
+        stalled.BeginTransfer(stalled.Dispose);
+        time.Advance(TimeSpan.FromMinutes(3));
+        _ = RequestAsync(Part);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(0, stalled.Bytes);
+    }
+
+    [Fact]
     public async Task A_call_that_waits_for_the_cluster_is_not_aborted()
     {
         using var received = await RequestAsync(Part);
