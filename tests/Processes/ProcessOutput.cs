@@ -5,6 +5,8 @@ namespace Lutra.Testing;
 /// <summary>The output of a process on both streams.</summary>
 internal sealed class ProcessOutput
 {
+    private static readonly string[] CrashReports = ["Unhandled exception.", "Process terminated.", "Fatal error.", "Stack overflow."];
+
     private readonly List<(string Text, bool IsError)> lines = [];
 
     /// <param name="process">A started process with both streams redirected.</param>
@@ -24,9 +26,16 @@ internal sealed class ProcessOutput
     public string[] Arrived => Array.ConvertAll(Snapshot(), line => line.Text);
 
     /// <summary>Standard output followed by standard error, so that the order is the same in every run.</summary>
-    /// <param name="linesMax">The number of last lines to take from each.</param>
-    public string Text(int linesMax = int.MaxValue) =>
-        string.Join('\n', LinesOf(isError: false).TakeLast(linesMax).Concat(LinesOf(isError: true).TakeLast(linesMax)));
+    /// <param name="linesMax">The number of last lines to take from each. The report of a crash is never cut off.</param>
+    public string Text(int linesMax = int.MaxValue)
+    {
+        // Other threads keep logging between the runtime's report and the end of the process.
+        string[] errors = [.. LinesOf(isError: true)];
+        var lastErrors = errors.SkipWhile((line, at) => at < errors.Length - linesMax && !ReportsCrash(line));
+        return string.Join('\n', LinesOf(isError: false).TakeLast(linesMax).Concat(lastErrors));
+    }
+
+    private static bool ReportsCrash(string line) => CrashReports.Any(report => line.Contains(report, StringComparison.Ordinal));
 
     private IEnumerable<string> LinesOf(bool isError) => Snapshot().Where(line => line.IsError == isError).Select(line => line.Text);
 

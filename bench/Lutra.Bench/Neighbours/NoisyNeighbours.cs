@@ -35,7 +35,10 @@ internal static class NoisyNeighbours
         if (!options.Compares && (run.Failures > 0 || options.IsVerbose))
         {
             foreach (var (at, node) in cluster.Processes.Index())
-                Console.WriteLine($"Log of node {at + 1}:\n{node.Tail(20)}");
+            {
+                var state = node.HasExited ? $"exited with code {node.ExitCode}" : "is running";
+                Console.WriteLine($"Log of node {at + 1}, which {state}:\n{node.Tail(20)}");
+            }
         }
 
         Console.WriteLine(
