@@ -16,6 +16,9 @@ internal readonly struct EncodedValue
     /// <summary>Longer values are compressed only from <see cref="KeyspaceLimits.LongCompressionFeatureLevel"/> on.</summary>
     public const int ShortLengthMax = ushort.MaxValue;
 
+    // One byte of an LZ4 block extends a match by at most this much.
+    private const long ExpansionMax = 255;
+
     private EncodedValue(ReadOnlyMemory<byte> bytes, int length, bool isCompressed)
     {
         Bytes = bytes;
@@ -45,7 +48,7 @@ internal readonly struct EncodedValue
             [_, _, _, ..] and var span => BinaryPrimitives.ReadUInt16LittleEndian(span),
             _ => 0,
         };
-        return length > bytes.Length && length <= KeyspaceLimits.LargeCommandBytesMax
+        return length > bytes.Length && length <= Math.Min(ExpansionMax * bytes.Length, KeyspaceLimits.LargeCommandBytesMax)
             ? new(bytes, length, isCompressed: true)
             : throw new FormatException($"a compressed value of {bytes.Length} bytes has an invalid length");
     }

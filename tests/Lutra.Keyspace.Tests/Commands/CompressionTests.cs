@@ -101,6 +101,17 @@ public sealed class CompressionTests
     public void An_invalid_long_compressed_value_is_refused(string level, string length) => Assert.Throws<FormatException>(() =>
         CommandCodec.Decode(Convert.FromHexString("0101" + level + new string('0', 50) + "0110016b9102" + LongCompressed(length))));
 
+    [Theory]
+    [InlineData(EncodedValue.ShortLengthMax)]
+    [InlineData(KeyspaceLimits.LargeCommandBytesMax)]
+    public void The_most_compressible_value_is_accepted_but_not_with_half_of_its_block(int length)
+    {
+        var (zeros, buffer) = (new byte[length], new byte[length / 100]);
+        Assert.True(EncodedValue.TryCompress(zeros, buffer, out var sizeBytes));
+        Assert.True(EncodedValue.Compressed(buffer.AsMemory(0, sizeBytes)).Decode().Span.SequenceEqual(zeros));
+        Assert.Throws<FormatException>(() => EncodedValue.Compressed(buffer.AsMemory(0, sizeBytes / 2)));
+    }
+
     [Fact]
     public void Tables_have_format_3_from_feature_level_4_on_and_format_4_from_level_5_on()
     {
