@@ -135,7 +135,7 @@ public sealed class CommandCodecTests
         var payload = Convert.FromHexString(format + kind + level + "00" + new string('0', 48) + "00" + "0100016b00");
         var exception = Assert.ThrowsAny<FormatException>(() => CommandCodec.Decode(payload));
         Assert.Contains(message, exception.Message, StringComparison.Ordinal);
-        Assert.Equal(level == "04", exception is FeatureLevelException { Required: 4 });
+        Assert.Equal(level == "63", exception is FeatureLevelException { Required: 99 });
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Lutra.Keyspace;
 using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Auth;
@@ -5,6 +6,7 @@ using Lutra.Keyspace.Commands;
 using Lutra.Keyspace.Following;
 using Lutra.Node.Admission;
 using Lutra.Node.Peers;
+using Lutra.Raft;
 
 namespace Lutra.Node.Tests.Upgrades;
 
@@ -14,6 +16,10 @@ namespace Lutra.Node.Tests.Upgrades;
 /// </summary>
 public sealed class CommandTraitsTests
 {
+    // The feature level of the latest release, and a hash of the entries of all rows up to that level.
+    private const uint ReleasedLevel = 7;
+    private const string ReleasedHash = "2c3cedb24416881f";
+
     private const string AwaitsAuth = "Not all members have confirmed support for authentication yet.";
     private const string AwaitsAlarms = "Not all members have confirmed support for alarms yet.";
     private const string AwaitsFollowing = "Following needs release 0.4.0";
@@ -100,6 +106,38 @@ public sealed class CommandTraitsTests
         var commands = typeof(Command).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Command)) && !type.IsAbstract);
         var missing = commands.Except(Table.Select(row => row.Command.GetType())).Select(type => type.Name).ToArray();
         Assert.True(missing.Length == 0, $"The table lacks {string.Join(", ", missing)}. CONTRIBUTING.md shows how to add a command.");
+    }
+
+    [Fact]
+    public void A_released_level_gets_no_new_command_and_no_other_bytes()
+    {
+        var released = Encodable.Where(row => row.Level <= ReleasedLevel).SelectMany(row => CommandCodec.Encode(default, row.Command));
+        var hash = Convert.ToHexStringLower(SHA256.HashData([.. released]))[..16];
+        Assert.True(hash == ReleasedHash, $"""
+            The entries up to level {ReleasedLevel} have changed. A new command or field needs a higher level, or it stops older members.
+            Set {nameof(ReleasedHash)} to {hash} only if every release of that level can read them.
+            """);
+    }
+
+    [Fact]
+    public void Every_command_is_applied_without_an_exception() => Assert.All(Encodable, row =>
+    {
+        var keyspace = EmptyKeyspace.Open();
+        Command[] log = [new SetFeatureLevelCommand(KeyspaceLimits.FeatureLevel), row.Command];
+        foreach (var command in log)
+        {
+            var index = keyspace.Applied.Index.Next;
+            keyspace.Apply(new Entry(index, new Term(1), EntryKind.Command, CommandCodec.Encode(default, command)), wantResult: true);
+            keyspace.Publish();
+            Assert.Equal(index, keyspace.Applied.Index);
+        }
+    });
+
+    [Fact]
+    public void Only_grants_and_the_changes_of_a_source_grow_the_store_outside_the_quotas_of_prefixes()
+    {
+        var uncounted = Table.Where(row => CommandTraits.Of(row.Command) is { Grows: true, Operation: null });
+        Assert.Equal([typeof(GrantLeaseCommand), typeof(ChangesCommand)], uncounted.Select(row => row.Command.GetType()).Distinct());
     }
 
     [Fact]

@@ -1,51 +1,59 @@
 using Lutra.Keyspace;
+using Lutra.Keyspace.Alarms;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Context;
 using Lutra.Raft;
-using Lutra.Simulation.Disk;
-using Lutra.Simulation.Scheduling;
-using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Tests.Upgrades;
 
 public sealed class LeaderProposalsTests
 {
-    private static readonly Configuration alone = new([new Member(new MemberId(1), new NodeId(1), "1", "n1:1", "n1:1", MemberRole.Voter)], []);
+    private readonly KeyspaceStore keyspace = EmptyKeyspace.Open();
+    private readonly RaftNode raft;
+    private readonly LeaderProposals proposals;
+    private uint readByAll = KeyspaceLimits.FeatureLevel - 1;
 
-    private readonly RaftNode raft = new(new NodeId(1), new RaftOptions(), new Recovered(default, LogPosition.Zero, alone, LogPosition.Zero, [], []), new Random(1));
+    public LeaderProposalsTests()
+    {
+        var recovered = new Recovered(default, LogPosition.Zero, EmptyKeyspace.Alone, LogPosition.Zero, [], []);
+        raft = new(new NodeId(1), new RaftOptions(), recovered, new Random(1));
+        proposals = new(raft, keyspace, () => readByAll, origin: 7, new NodeClock(TimeProvider.System));
+        raft.Campaign();
+        raft.Tick();
+    }
 
     [Fact]
     public void A_leader_raises_the_log_to_what_all_members_read_and_further_when_the_last_one_was_replaced()
     {
-        var scheduler = new SimulatedScheduler(1);
-        var process = scheduler.StartProcess("node");
-        var rule = new KeyspaceMergeRule();
-        var events = new TableEvents(_ => { }, () => { }, failure => throw failure, _ => { });
-        var tables = TableStore.Open(new SimulatedDisk(scheduler, "node").Mount(process), process, new TableOptions(), rule, events);
-        var keyspace = KeyspaceStore.Open(tables, rule);
-        keyspace.Begin(alone);
-        var readByAll = KeyspaceLimits.FeatureLevel - 1;
-        var proposals = new LeaderProposals(raft, keyspace, () => readByAll, origin: 7, new NodeClock(process.Time));
-
-        raft.Campaign();
-        raft.Tick();
         Assert.Empty(Raised());
         Assert.Equal([readByAll], Raised());
         readByAll++;
         Assert.Equal([readByAll], Raised());
         readByAll++;
         Assert.Empty(Raised());
+    }
 
-        uint[] Raised()
-        {
-            for (var tick = 0; tick < 5; tick++)
-                proposals.Tick();
-            var entries = Committed();
-            foreach (var entry in entries)
-                keyspace.Apply(entry, wantResult: false);
-            keyspace.Publish();
-            return [.. entries.Where(entry => entry.Kind == EntryKind.Command).Select(LevelIn)];
-        }
+    [Theory]
+    [InlineData(2u, false)]
+    [InlineData(3u, true)]
+    public void A_leader_proposes_only_what_all_members_read(uint level, bool isProposed)
+    {
+        readByAll = level;
+        Assert.Empty(Raised());
+        Assert.Equal([level], Raised());
+        Assert.Equal(isProposed, proposals.Propose(new AlarmCommand(new Alarm(1, AlarmKind.NoSpace), Raises: true)));
+        Assert.Equal(isProposed, Committed().Count > 0);
+    }
+
+    private uint[] Raised()
+    {
+        for (var tick = 0; tick < 5; tick++)
+            proposals.Tick();
+        var entries = Committed();
+        foreach (var entry in entries)
+            keyspace.Apply(entry, wantResult: false);
+        keyspace.Publish();
+        return [.. entries.Where(entry => entry.Kind == EntryKind.Command).Select(LevelIn)];
     }
 
     private List<Entry> Committed()

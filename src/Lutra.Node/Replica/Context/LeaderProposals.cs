@@ -35,9 +35,16 @@ internal sealed class LeaderProposals(RaftNode raft, KeyspaceStore keyspace, Fun
     }
 
     /// <summary>
-    /// Appends a command without a waiting client; false if this node cannot append now. Numbers count down from the maximum, so that they
-    /// never match a client's.
+    /// Appends a command without a waiting client; false if this node cannot append now, or if some member may be unable to read it.
     /// </summary>
-    public bool Propose(Command command) =>
-        raft.Propose(CommandCodec.Encode(new CommandEnvelope(new ProposalId(origin, ulong.MaxValue - lastNumber++), clock.WallMillis), command)).Outcome == ProposeOutcome.Appended;
+    public bool Propose(Command command)
+    {
+        if (CommandTraits.Of(command).Feature.Level > Math.Max(keyspace.FeatureLevel, Feature.Basic.Level))
+            return false;
+
+        // Numbers count down from the maximum, so that they never match a client's.
+        var envelope = new CommandEnvelope(new ProposalId(origin, ulong.MaxValue - lastNumber), clock.WallMillis);
+        lastNumber++;
+        return raft.Propose(CommandCodec.Encode(envelope, command)).Outcome == ProposeOutcome.Appended;
+    }
 }
