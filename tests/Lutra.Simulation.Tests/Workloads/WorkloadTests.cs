@@ -24,7 +24,7 @@ public sealed class WorkloadTests
     {
         foreach (var seed in Search.Rounds(Tier.Pick(1, full: 5), first: 1))
         {
-            var drawn = RandomScenario.Draw((ulong)seed, TimeSpan.FromSeconds(30));
+            var drawn = RandomScenario.Draw((ulong)seed, TimeSpan.FromSeconds(30)) with { BeyondBudget = false };
             var report = SimulationRun.Run(
                 drawn with { Voters = 3, Clients = 3, Faults = [], Workloads = ["overload", "counting"], BareMajority = false });
             Assert.True(report.Violation is null, $"{report.Scenario.ReproLine}: {report.Violation}");

@@ -37,7 +37,7 @@ public sealed class TableModelTests
                         views.Clear();
                         var durable = fixture.Flushed.LastOrDefault();
                         fixture.Restart(random.Next(2) == 0 ? random : null);
-                        Assert.True(fixture.Store.Durable.Index >= durable.Index);
+                        Assert.True(fixture.Store.Durable.Index >= durable.Index, $"The flush at {durable} was lost.");
                         break;
                     case < 14:
                         for (var events = random.Next(30); events > 0; events--)
@@ -60,7 +60,11 @@ public sealed class TableModelTests
             fixture.Restart();
             fixture.AssertShown(random);
             fixture.Settle();
-            Assert.True(options != TableFixture.Small || fixture.TablePaths.Count <= options.TablesMax);
+
+            // Tables whose keys happen not to overlap form one run, so there can be more tables than runs.
+            using var settled = fixture.Store.Pin();
+            Assert.True(options != TableFixture.Small || settled.RunCount <= options.TablesMax, $"{settled.RunCount} runs are left.");
+            Assert.Equal(settled.Tables.Length, fixture.TablePaths.Count);
             Assert.Empty(fixture.Failures);
             Assert.Null(fixture.Crash);
         });
