@@ -109,7 +109,7 @@ public sealed class RunTests
     [Fact]
     public void Whatever_the_user_does_committed_entries_are_the_same_everywhere()
     {
-        for (var seed = 0; seed < 40; seed++)
+        foreach (var seed in Search.Rounds(40))
         {
             var random = new Random(seed);
             var run = new Run(seed);

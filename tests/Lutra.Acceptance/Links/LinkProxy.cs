@@ -19,6 +19,7 @@ internal sealed partial class LinkProxy : IDisposable
     private readonly int target;
     private readonly Weather weather;
     private readonly Func<int, int> nodeAt;
+    private int pumps;
 
     /// <param name="node">The node behind the proxy.</param>
     /// <param name="target">The port on this machine where that node listens.</param>
@@ -100,10 +101,12 @@ internal sealed partial class LinkProxy : IDisposable
         var (near, far) = (connection.From.GetStream(), connection.To.GetStream());
         LinkState Weather(bool inward) => connection.Dialler < 0 ? LinkState.Clear : inward ? weather[connection.Dialler, node] : weather[node, connection.Dialler];
         // The caller's HTTP header was read completely above. Frames follow.
-        var inward = new LinkPump(new PieceReader(near, isPeer, isPastHead: true), far, isPeer, () => Weather(true), new Random()) { Sees = piece => Identify(connection, piece) };
-        var outward = new LinkPump(new PieceReader(far, isPeer, isPastHead: false), near, isPeer, () => Weather(false), new Random());
+        var inward = new LinkPump(new PieceReader(near, isPeer, isPastHead: true), far, isPeer, () => Weather(true), NextRandom()) { Sees = piece => Identify(connection, piece) };
+        var outward = new LinkPump(new PieceReader(far, isPeer, isPastHead: false), near, isPeer, () => Weather(false), NextRandom());
         await await Task.WhenAny(inward.RunAsync(connection.Stop), outward.RunAsync(connection.Stop));
     }
+
+    private Random NextRandom() => new(Seeded.Base + (node << 16) + Interlocked.Increment(ref pumps));
 
     private bool Identify(Connection connection, byte[] hello)
     {

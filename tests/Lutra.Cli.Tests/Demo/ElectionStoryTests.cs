@@ -9,7 +9,7 @@ public sealed class ElectionStoryTests
     [InlineData(5)]
     public async Task Every_seed_ends_with_one_leader_and_one_value(int nodes)
     {
-        for (var seed = 0; seed < 30; seed++)
+        foreach (var seed in Search.Rounds(30))
         {
             var said = await TellAsync(nodes, seed);
             Assert.Contains($"== All {nodes} nodes agree: city = Bremen.", said, StringComparison.Ordinal);

@@ -72,7 +72,7 @@ public sealed class LiveElectionTests
     [CheckTier]
     public void Random_keys_never_crash_the_demo()
     {
-        for (var seed = 0; seed < 20; seed++)
+        foreach (var seed in Search.Rounds(20))
         {
             var random = new Random(seed);
             var played = new LiveElection(random.Next(3, 10), seed);

@@ -11,7 +11,7 @@ public sealed class RolloutRuleTests
     [Fact]
     [CheckTier]
     public Task The_rule_holds_through_random_changes_versions_crashes_and_outages() => Parallel.ForEachAsync(
-        Search.Rounds(Tier.Pick(24, full: 120)), new ParallelOptions { MaxDegreeOfParallelism = 24 }, async (seed, _) =>
+        Enumerable.Range(Seeded.Seed(0), Tier.Pick(24, full: 120)), new ParallelOptions { MaxDegreeOfParallelism = 24 }, async (seed, _) =>
         {
             await using var node = await LutraNode.StartInMemoryAsync();
             await using var service = new FakeService(node, new Random(seed));

@@ -122,7 +122,7 @@ public sealed class CompactionTests : IDisposable
     public void What_is_counted_as_readable_is_what_a_merge_of_everything_keeps()
     {
         var rule = new KeyspaceMergeRule();
-        for (var seed = 0; seed < 30; seed++)
+        foreach (var seed in Search.Rounds(30))
         {
             var random = new Random(seed);
             using var store = new KeyspaceFixture(KeyspaceFixture.Small, (ulong)seed);

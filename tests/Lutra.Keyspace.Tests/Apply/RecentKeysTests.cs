@@ -13,7 +13,7 @@ public sealed class RecentKeysTests
     {
         var recent = new RecentKeys(count);
         var said = new Dictionary<string, LiveKey>();
-        var random = new Random(count);
+        var random = new Random(Seeded.Seed(count));
         var found = 0;
         for (var step = 1; step <= 20_000; step++)
         {

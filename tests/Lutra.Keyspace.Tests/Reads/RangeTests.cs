@@ -153,7 +153,7 @@ public sealed class RangeTests : IDisposable
     [InlineData(SortTarget.CreateRevision)]
     public void A_limited_sort_finds_the_same_keys_as_a_full_one(SortTarget sort)
     {
-        var random = new Random(5);
+        var random = new Random(Seeded.Seed(5));
         for (var i = 0; i < 500; i++)
             fixture.Put($"k{random.Next(300):d3}");
         var whole = fixture.Range(All with { Sort = sort });

@@ -16,7 +16,7 @@ public sealed class RevisionHasherTests
     {
         const long floor = 40;
         using var store = new KeyspaceFixture(KeyspaceFixture.Small);
-        var random = new Random(memoryBytes);
+        var random = new Random(Seeded.Seed(memoryBytes));
         for (var write = 0; write < 50; write++)
         {
             store.Result<TransactionResult>(new TransactionOperation(

@@ -46,7 +46,7 @@ public sealed class PowerCutTests
     private static (List<UInt128> Hashes, List<string> Contents) Run(KeyspaceFixture reference)
     {
         var model = new ModelKeyspace();
-        var draw = new RandomCommands(new Random(11));
+        var draw = new RandomCommands(new Random(Seeded.Seed(11)));
         List<UInt128> hashes = [reference.Hash()];
         List<string> contents = [model.Read(everything)];
         for (var i = 0; i < 120; i++)
@@ -68,7 +68,7 @@ public sealed class PowerCutTests
 
     private static bool RunWithCrash(KeyspaceFixture reference, List<UInt128> hashes, List<string> contents, int crashIn)
     {
-        var random = new Random(crashIn);
+        var random = new Random(Seeded.Base + crashIn);
         using var fixture = new KeyspaceFixture(KeyspaceFixture.Small, seed: (ulong)crashIn);
         fixture.Disk.Faults.CrashIn = crashIn;
         foreach (var entry in reference.Log)

@@ -27,7 +27,7 @@ public sealed class CreationTests
     [InlineData(5, true)]
     public void A_node_lost_at_any_step_makes_no_second_cluster(int size, bool wipe)
     {
-        for (var seed = 0; seed < (size == 5 ? 1 : 4); seed++)
+        foreach (var seed in Search.Rounds(size == 5 ? 1 : 4))
         {
             var steps = StepsToSettle(seed, size);
             for (var at = 0; at <= steps; at += Tier.Pick(23, check: 7, full: 1))

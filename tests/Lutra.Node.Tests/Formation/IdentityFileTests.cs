@@ -55,7 +55,7 @@ public sealed class IdentityFileTests
     [Fact]
     public void D07_an_identity_that_a_restart_has_found_is_still_there_when_the_power_goes()
     {
-        for (var seed = 0; seed < 20; seed++)
+        foreach (var seed in Search.Rounds(20))
         {
             disk = new SimulatedDisk(scheduler, $"disk {seed}");
             disk.Faults.CrashOn = "rename of identity";
@@ -74,7 +74,7 @@ public sealed class IdentityFileTests
     [Fact]
     public void A_removed_node_loses_its_identity_and_its_data_together_wherever_the_power_fails()
     {
-        for (var seed = 0; seed < 100; seed++)
+        foreach (var seed in Search.Rounds(100))
         {
             disk = new SimulatedDisk(scheduler, $"disk {seed}");
             NodeId removed;

@@ -24,9 +24,9 @@ public sealed class RoughNetworkTests
     [InlineData(8)]
     [InlineData(9)]
     [InlineData(10)]
-    public void After_resets_stalls_cuts_and_kills_all_are_connected_again_and_nobody_living_was_told_to_be_dead(ulong seed)
+    public void After_resets_stalls_cuts_and_kills_all_are_connected_again_and_nobody_living_was_told_to_be_dead(int row)
     {
-        var (world, nodes, _) = RoughRun(seed);
+        var (world, nodes, _) = RoughRun((ulong)Seeded.Seed(row));
         world.Fabric.HealAll();
         world.Fabric.Faults = NetworkFaults.None;
         world.RunUntil(() => nodes.All(node => node.Connected.Count == 2), seconds: 15);

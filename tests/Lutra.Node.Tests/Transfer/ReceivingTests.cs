@@ -37,7 +37,7 @@ public sealed class ReceivingTests
     [Reaches("node: transfer chunk doubled")]
     public void S04_lost_doubled_and_disordered_pieces_end_in_the_right_bytes()
     {
-        for (var seed = 0; seed < 30; seed++)
+        foreach (var seed in Search.Rounds(30))
         {
             var random = new Random(seed);
             Begin(transfer: (ulong)seed + 1);
@@ -53,7 +53,7 @@ public sealed class ReceivingTests
     [Reaches("node: transfer files failed")]
     public void S04_one_wrong_bit_anywhere_is_never_handed_over()
     {
-        for (var seed = 0; seed < 40; seed++)
+        foreach (var seed in Search.Rounds(40))
         {
             var random = new Random(seed);
             var file = random.Next(tables.Length);
@@ -65,8 +65,8 @@ public sealed class ReceivingTests
             tables[file][offset] ^= bit;
         }
 
-        Begin(transfer: 1000);
-        Assert.True(Run(new Random(1), 1000, loss: 0));
+        Begin(transfer: int.MaxValue);
+        Assert.True(Run(new Random(1), int.MaxValue, loss: 0));
     }
 
     [Fact]

@@ -98,11 +98,11 @@ public sealed class WatchTests
     [Fact]
     public void K02_watches_that_come_and_are_read_at_any_moment_tell_all_of_what_they_want()
     {
-        for (var seed = 1UL; seed <= 20; seed++)
+        foreach (var seed in Search.Rounds(20, first: 1))
         {
-            var cluster = Started(seed, nodes: 1, options => options with { MemtableBytes = 64 * 1024 });
+            var cluster = Started((ulong)seed, nodes: 1, options => options with { MemtableBytes = 64 * 1024 });
             var node = cluster.Nodes[0];
-            var random = new Random((int)seed);
+            var random = new Random(seed);
             List<(Watcher Watcher, long From, StringBuilder Told)> watches = [];
             var (started, done) = (0, 0);
             while (done < 200)

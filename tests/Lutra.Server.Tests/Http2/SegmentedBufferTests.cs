@@ -12,7 +12,7 @@ public sealed class SegmentedBufferTests
     [InlineData(3)]
     public void Returns_what_was_written_in_order(int seed)
     {
-        var random = new Random(seed);
+        var random = new Random(Seeded.Seed(seed));
         var (buffer, moved) = (new SegmentedBuffer(), new SegmentedBuffer());
         var (bufferBytes, movedBytes) = (new List<byte>(), new List<byte>());
         for (var step = 0; step < 1000; step++)

@@ -59,14 +59,14 @@ public sealed class ListHistoryCheckerTests
     [Fact]
     public void Random_histories_of_a_store_that_does_one_thing_after_the_other_are_accepted()
     {
-        for (var seed = 0; seed < 200; seed++)
+        foreach (var seed in Search.Rounds(200))
             Assert.Null(ListHistoryChecker.Check(Serial(seed)));
     }
 
     [Fact]
     public void Random_histories_are_refused_when_a_read_that_was_acknowledged_last_is_put_back_in_time()
     {
-        for (var seed = 0; seed < 200; seed++)
+        foreach (var seed in Search.Rounds(200))
         {
             // It reads what nobody had requested yet.
             var history = Serial(seed).ToList();
@@ -81,7 +81,7 @@ public sealed class ListHistoryCheckerTests
     [Fact]
     public void Random_histories_are_refused_when_an_acknowledged_append_is_gone_from_all_reads()
     {
-        for (var seed = 0; seed < 200; seed++)
+        foreach (var seed in Search.Rounds(200))
         {
             var history = Serial(seed).ToList();
             var append = history.Where(transaction => !transaction.IsUnknown).SelectMany(transaction => transaction.Appends).FirstOrDefault();

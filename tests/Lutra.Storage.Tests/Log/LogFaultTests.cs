@@ -85,7 +85,7 @@ public sealed class LogFaultTests
     [Fact]
     public void D02_unsynced_pages_are_written_again_before_use_after_a_crash()
     {
-        for (var seed = 0; seed < 20; seed++)
+        foreach (var seed in Search.Rounds(20))
         {
             var node = new LogFixture((ulong)seed);
             node.Open();
@@ -100,7 +100,7 @@ public sealed class LogFaultTests
     [Fact]
     public void D06_old_records_of_a_recycled_segment_are_never_accepted()
     {
-        for (var seed = 0; seed < 40; seed++)
+        foreach (var seed in Search.Rounds(40))
         {
             var node = new LogFixture((ulong)seed);
             node.Open();

@@ -133,11 +133,12 @@ public sealed class CrashTests
     private static int Sweep(
         TableOptions options, Action<TableFixture> prepare, Action<TableFixture, Random> run, Action<TableFixture, Random> check)
     {
+        var seed = Seeded.Seed(0);
         for (var crashIn = 1; ; crashIn++)
         {
             for (var subset = 0; subset < SubsetsPerOperation; subset++)
             {
-                var random = new Random((crashIn * 31) + subset);
+                var random = new Random(seed + (crashIn * 31) + subset);
                 using var fixture = new TableFixture((ulong)random.Next(), options);
                 prepare(fixture);
                 fixture.Disk.Faults.CrashIn = crashIn;

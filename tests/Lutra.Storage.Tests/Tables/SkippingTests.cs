@@ -16,7 +16,7 @@ public sealed class SkippingTests
     [InlineData(5, 200, 1030)]
     public void Results_are_equal_with_and_without_skipping(int seed, int blockBytes, int prefixBytes)
     {
-        var random = new Random(seed);
+        var random = new Random(Seeded.Seed(seed));
         var rule = new DropBelowFloorRule();
         var options = TableFixture.Small with { BlockBytes = blockBytes, MemtableBytes = 3000 + (20 * prefixBytes) };
         using var fixture = new TableFixture((ulong)seed, options, rule);

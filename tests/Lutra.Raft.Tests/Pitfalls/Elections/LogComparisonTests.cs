@@ -24,7 +24,7 @@ public sealed class LogComparisonTests
     [Fact]
     public void E03_the_relation_is_the_lexicographic_order_over_10_000_random_pairs()
     {
-        var random = new Random(3);
+        var random = new Random(Seeded.Seed(3));
         for (var pair = 0; pair < 10_000; pair++)
         {
             var (one, other) = (Draw(random), Draw(random));
