@@ -191,6 +191,38 @@ public sealed class ChangingTests
         Assert.True(cluster.Converge(Long), cluster.Story());
     }
 
+    [Theory]
+    [InlineData("n4:2379")] // The leader.
+    [InlineData("n6:2379")] // A learner, which reports the leader's address.
+    public void A_node_that_moved_keeps_its_connection_to_a_leader_that_its_log_does_not_name(string listed)
+    {
+        var cluster = MemberWorld.Cluster(
+            5, voters: 3, standby: 3, options => options with { SegmentSizeBytes = 16 * 1024, MemtableBytes = 4096 });
+        var moved = cluster.Nodes.First(node => node != cluster.Leader);
+        var (leader, lost) = (cluster.Nodes[3], cluster.Nodes[4]);
+        moved.Kill();
+        cluster.MustChange(cluster.Leader!, new AddMember("n6:2379", Promotion: MemberPromotion.Manual));
+        foreach (var newcomer in cluster.Nodes.Skip(3))
+            newcomer.Start();
+        cluster.Becomes("1 2 3 4 5 6+");
+        cluster.MustChange(cluster.Leader!, new MoveLeader(leader.Label));
+        foreach (var founder in cluster.Nodes.Take(3).Except([moved]))
+            cluster.MustChange(leader, new RemoveMember(founder.Label));
+        cluster.Becomes($"{moved.Label} 4 5 6+");
+        // The node will need a snapshot, which takes several round trips.
+        for (var number = 0; number < 200; number++)
+            cluster.MustPut(leader, $"key{number}", new string('v', 500));
+        lost.Kill();
+        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Leader is null, Long), cluster.Story());
+
+        moved.MoveTo("n9:2379");
+        moved.ListPeers([listed]);
+        moved.Start();
+
+        Assert.True(cluster.Converge(Long), cluster.Story());
+        Assert.Equal($"{moved.Label} 4 5 6+", cluster.Members());
+    }
+
     [Fact]
     public void All_addresses_may_change_at_once_where_the_lists_say_the_new_ones()
     {
@@ -289,15 +321,15 @@ public sealed class ChangingTests
     [Fact]
     public void A_change_whose_leader_dies_is_done_by_the_next_one()
     {
-        for (var seed = 20ul; seed < 40; seed++)
+        foreach (var seed in Search.Rounds(20, first: 20))
         {
-            var cluster = MemberWorld.Cluster(seed, voters: 5, standby: 0);
+            var cluster = MemberWorld.Cluster((ulong)seed, voters: 5, standby: 0);
             var leader = cluster.Leader!;
             var asked = cluster.Nodes.First(node => node != leader);
             var gone = cluster.Nodes.Last(node => node != leader && node != asked);
             MemberChangeOutcome? answer = null;
             asked.Requests.ChangeMembers(new RemoveMember(gone.Label), ended => answer = ended);
-            cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(seed - 20));
+            cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(seed % 20));
             leader.Kill();
             Assert.True(cluster.Scheduler.RunUntil(() => answer is not null, Long));
             Assert.True(answer!.Error is null, $"seed {seed}: {answer.Error} {answer.Message}");

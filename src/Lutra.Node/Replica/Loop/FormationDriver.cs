@@ -26,7 +26,7 @@ internal sealed class FormationDriver : IDisposable
     private OpenedLog opened;
     private bool isStopping;
     private bool wantsToStop;
-    private bool hasLeader;
+    private bool hasFoundLeader;
     private ImmutableArray<Member> dialledReported = [];
     private ImmutableArray<PeerTarget> dialledSurveyed = [];
     private (FormationStage, LogIndex, ClusterId?, string?, DirectorySummary?) announced;
@@ -193,11 +193,14 @@ internal sealed class FormationDriver : IDisposable
     {
         if (raft.ConfigurationIndex <= raft.Commit)
             formation.Committed(raft.ConfigurationIndex, raft.Configuration);
-        if (!FindNewcomers(peers) && ReferenceEquals(Members.Current, raft.Configuration) && hasLeader == raft.Leader is not null)
+
+        // Until the log names the leader as a member, the only connection to it may be one that the search for a leader has opened.
+        var isLeaderMember = raft.Leader is { } leader && raft.Configuration.MemberOf(leader) is not null;
+        if (!FindNewcomers(peers) && ReferenceEquals(Members.Current, raft.Configuration) && hasFoundLeader == isLeaderMember)
             return;
         Members.Change(raft.Configuration);
         Urls?.Follow(raft.Configuration, Identity.Node);
-        hasLeader = raft.Leader is not null;
+        hasFoundLeader = isLeaderMember;
         Retarget(peers);
     }
 
@@ -217,8 +220,8 @@ internal sealed class FormationDriver : IDisposable
     }
 
     /// <summary>
-    /// Keeps connections to all members. Without a leader it also tries the configured addresses, since all members may have moved, and
-    /// newer members that others reported.
+    /// Keeps connections to all members. Without a leader among them it also tries the configured addresses, since all members may have
+    /// moved, and newer members that others reported.
     /// </summary>
     private void Retarget(PeerConnections peers)
     {
@@ -229,7 +232,7 @@ internal sealed class FormationDriver : IDisposable
         // member was removed. Otherwise it would create a second cluster.
         if (options.AutoMembership)
             targets.AddRange([.. targets.Select(target => target.Address).Union(formation.Targets, StringComparer.Ordinal).Select(address => new PeerTarget(address, null))]);
-        if (!hasLeader)
+        if (!hasFoundLeader)
         {
             // A newer member at the same address replaces the older one: a machine that lost its folder returns as another node, and may be
             // the leader.
@@ -333,7 +336,7 @@ internal sealed class FormationDriver : IDisposable
             peers.SetHello(Hello);
         }
 
-        if ((!hasLeader && dialledReported != Members.Reported) || dialledSurveyed != Guard.Surveyed)
+        if ((!hasFoundLeader && dialledReported != Members.Reported) || dialledSurveyed != Guard.Surveyed)
             Retarget(peers);
         ReportOutcome();
     }
