@@ -91,6 +91,7 @@ internal sealed class Recovery
     {
         foreach (var node in Core)
             context.Supervisor.Start(node);
+        new StrandedNodes(context, Core).Reconnect(until);
         if (!until(() => Leader?.Loop?.Replica?.Raft.CommittedInTerm == true, LeaderWithin))
             return Fail($"no leader within {LeaderWithin} of {after}: {Describe()}");
         if (!until(() => !context.Cluster.Nodes.Any(Waits), EqualWithin))
