@@ -7,7 +7,7 @@ namespace Lutra.Storage.Tests.Tables;
 /// <summary>Cuts the power at every disk operation. Whatever unsynced data survive, a published state is there again.</summary>
 public sealed class CrashTests
 {
-    private static readonly int SubsetsPerOperation = Tier.Pick(1, check: 3, full: 3);
+    private static readonly int Workloads = Tier.Pick(1, check: 3, full: 3);
 
     [Theory]
     [InlineData(false)]
@@ -128,23 +128,25 @@ public sealed class CrashTests
     ];
 
     /// <summary>
-    /// Runs it with a crash at the first operation, then the second, and so on until it succeeds. Returns the number of operations.
+    /// Runs each workload with a crash at the first operation, then the second, and so on until it succeeds. Returns the number of
+    /// operations of the longest.
     /// </summary>
     private static int Sweep(
         TableOptions options, Action<TableFixture> prepare, Action<TableFixture, Random> run, Action<TableFixture, Random> check)
     {
-        var seed = Seeded.Seed(0);
-        for (var crashIn = 1; ; crashIn++)
+        var operationsMax = 0;
+        foreach (var seed in Search.Rounds(Workloads))
         {
-            for (var subset = 0; subset < SubsetsPerOperation; subset++)
+            var random = new Random(seed);
+            var workloadSeed = random.Next();
+            for (var crashIn = 1; ; crashIn++)
             {
-                var random = new Random(seed + (crashIn * 31) + subset);
-                using var fixture = new TableFixture((ulong)random.Next(), options);
+                using var fixture = new TableFixture((ulong)workloadSeed, options);
                 prepare(fixture);
                 fixture.Disk.Faults.CrashIn = crashIn;
                 try
                 {
-                    run(fixture, random);
+                    run(fixture, new Random(workloadSeed));
                 }
                 catch (SimulatedCrashException)
                 {
@@ -155,7 +157,8 @@ public sealed class CrashTests
                     // The expected state is impossible after a crash.
                 }
                 if (fixture.Process.IsAlive)
-                    return crashIn - 1;
+                    break;
+                operationsMax = Math.Max(operationsMax, crashIn);
                 fixture.Disk.Faults.CrashIn = 0;
                 fixture.Restart(powerCut: random);
                 check(fixture, random);
@@ -170,5 +173,7 @@ public sealed class CrashTests
                 Assert.Empty(fixture.Failures);
             }
         }
+
+        return operationsMax;
     }
 }
