@@ -176,7 +176,7 @@ public sealed class StartAndStopTests
     public async Task Garbage_at_the_port_hurts_nobody()
     {
         await using var cluster = await RealCluster.StartAsync(3);
-        var random = new Random(1);
+        var random = new Random(Seeded.Seed(1));
         for (var round = 0; round < 60; round++)
         {
             using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);

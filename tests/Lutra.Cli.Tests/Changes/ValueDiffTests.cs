@@ -93,7 +93,7 @@ public sealed class ValueDiffTests
     [Fact]
     public void Every_difference_is_reported_in_whole_printable_characters()
     {
-        var random = new Random(1);
+        var random = new Random(Seeded.Seed());
         string[] pieces = ["a", " ", "\n", "\r", "\r\n", "\ufeff", "\e", "😀", "😁", Join(70, _ => "😀")];
         var strict = new UTF8Encoding(false, throwOnInvalidBytes: true);
         for (var round = 0; round < 5000; round++)

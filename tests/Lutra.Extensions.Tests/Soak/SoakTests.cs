@@ -30,10 +30,12 @@ public sealed class SoakTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task Disk_memory_unshared_leases_and_watches_stay_flat()
     {
         var (rounds, operations) = Tier.Pick((2, 1_000), (20, 250_000));
+        var firstSeed = Seeded.Seed(0);
         List<Usage> usage = [];
         for (var round = 1; round <= rounds; round++)
         {
-            await Task.WhenAll(Enumerable.Range(round * Callers, Callers).Select(seed => Task.Run(() => CallAsync(seed, operations / Callers))));
+            var seeds = Enumerable.Range(firstSeed + (round * Callers), Callers);
+            await Task.WhenAll(seeds.Select(seed => Task.Run(() => CallAsync(seed, operations / Callers))));
             await SettleAsync(round);
             usage.Add(await MeasureAsync());
             output.WriteLine($"{round * operations} operations, {interrupted} interrupted: {usage[^1]}");

@@ -66,7 +66,7 @@ public sealed class CountTests
                 Assert.Equal(view.Range(new RangeOperation(KeyRange.All)).KeyValues.Length, view.Range(new RangeOperation(KeyRange.All, Limit: 1)).Count);
             }
         })).ToArray();
-        var random = new Random(1);
+        var random = new Random(Seeded.Seed());
         for (var change = 0; change < 20_000 && !readers.Any(reader => reader.IsFaulted); change++)
         {
             var key = $"{random.Next(200)}";

@@ -17,7 +17,7 @@ public sealed class PieceHasherTests : IDisposable
     [InlineData(1_000_000)]
     public void S08_nodes_have_the_same_hashes_whatever_they_have_merged(long pieceBytes)
     {
-        var random = new Random(1);
+        var random = new Random(Seeded.Seed(1));
         var piecesMax = 0;
         for (var change = 1; change < 400; change++)
         {

@@ -56,7 +56,7 @@ public sealed class RangeCursorTests
     [Fact]
     public void Counts_that_abandoned_reads_build_in_slices_are_correct()
     {
-        var random = new Random(2);
+        var random = new Random(Seeded.Seed(2));
         using var fixture = new KeyspaceFixture(KeyspaceFixture.MergesAlways);
         for (var number = 0; number < 300; number++)
             fixture.Put($"k{number:d3}");

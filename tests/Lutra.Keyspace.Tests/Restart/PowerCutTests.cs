@@ -26,7 +26,7 @@ public sealed class PowerCutTests
     public void S02_D07_state_found_at_a_restart_survives_a_power_cut()
     {
         // Found by seed 200193. The process dies after the manifest was renamed and before the new name is durable; the machine stays up.
-        for (var seed = 0; seed < 20; seed++)
+        foreach (var seed in Search.Rounds(20))
         {
             using var fixture = new KeyspaceFixture(KeyspaceFixture.Small, seed: (ulong)seed);
             for (var number = 0; number < 5; number++)

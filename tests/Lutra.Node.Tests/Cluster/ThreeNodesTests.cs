@@ -21,9 +21,9 @@ public sealed class ThreeNodesTests
     [Fact]
     public void After_the_leaders_process_died_another_leads_without_waiting_for_the_timeout()
     {
-        for (var seed = 1ul; seed <= 10; seed++)
+        foreach (var seed in Search.Rounds(10, first: 1))
         {
-            var cluster = Started(seed, nodes: 3);
+            var cluster = Started((ulong)seed, nodes: 3);
             cluster.MustPut(cluster.Nodes[0], "name", "otter");
             var dead = cluster.Leader!;
             dead.Kill();

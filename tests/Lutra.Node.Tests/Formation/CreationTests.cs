@@ -119,7 +119,7 @@ public sealed class CreationTests
     {
         var followed = 0;
         var voided = 0;
-        for (var seed = 0; seed < 12; seed++)
+        foreach (var seed in Search.Rounds(12))
         {
             for (var late = 0; late < 160; late += 8)
             {

@@ -119,9 +119,9 @@ public sealed class IdentityFileTests
         FormationRecord[] story = [new Proposed(Subject.DraftOf(1, 1, 1, 2)), new Proposed(Subject.DraftOf(2, 1, 1, 2)), new Begun(Subject.DraftOf(2, 1, 1, 2))];
         var operations = Tell(story, crashIn: 0).Operations;
         Assert.InRange(operations, 20, 100);
-        for (var crashIn = 1; crashIn <= operations; crashIn++)
+        foreach (var seed in Search.Rounds(8))
         {
-            for (var seed = 0; seed < 8; seed++)
+            for (var crashIn = 1; crashIn <= operations; crashIn++)
             {
                 disk = new SimulatedDisk(scheduler, $"disk {crashIn} {seed}");
                 var (_, node, boots, reached) = Tell(story, crashIn);

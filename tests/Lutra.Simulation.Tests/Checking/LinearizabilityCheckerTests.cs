@@ -13,17 +13,17 @@ public sealed class LinearizabilityCheckerTests
     [Fact]
     public void Two_hundred_legal_histories_are_accepted()
     {
-        for (var seed = 0; seed < 200; seed++)
-            Assert.Equal(VerdictKind.Linearizable, Check(Legal(new Random(seed), operations: 20 + seed)).Kind);
+        foreach (var seed in Search.Rounds(200))
+            Assert.Equal(VerdictKind.Linearizable, Check(Legal(new Random(seed), operations: 20 + (seed % 200))).Kind);
     }
 
     [Fact]
     public void Two_hundred_illegal_histories_are_refused()
     {
-        for (var seed = 0; seed < 200; seed++)
+        foreach (var seed in Search.Rounds(200))
         {
             var random = new Random(seed);
-            var history = Legal(random, operations: 20 + (seed / 2));
+            var history = Legal(random, operations: 20 + (seed % 200 / 2));
             var end = history.Where(operation => !operation.IsUnknown).Max(operation => operation.Returned);
             switch (seed % 4)
             {

@@ -199,7 +199,7 @@ public sealed class LogDamageTests
     public void D12_a_torn_write_leaves_the_state_before_or_the_new_one()
     {
         HashSet<string> seen = [];
-        for (var seed = 0; seed < 60; seed++)
+        foreach (var seed in Search.Rounds(60))
         {
             node.Disk.Restore(saved);
             node.Open();

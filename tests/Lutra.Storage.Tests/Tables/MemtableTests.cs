@@ -59,7 +59,7 @@ public sealed class MemtableTests
     [Fact]
     public void Key_cursors_skip_old_versions_and_puts_that_the_view_does_not_see()
     {
-        var random = new Random(6);
+        var random = new Random(Seeded.Seed(6));
         var (store, model) = (OpenEmpty(), new ModelState());
         using var _ = store;
         var views = new List<(TableView View, ModelState State)>();

@@ -7,13 +7,13 @@ public sealed class TimerTests
     [Fact]
     public void E14_split_votes_end_because_timeouts_are_drawn_again()
     {
-        for (var seed = 0; seed < 1000; seed++)
+        foreach (var seed in Search.Rounds(1000))
         {
             // All five draw the same first timeout; later ones differ.
             var first = seed % 7;
             var cluster = new TestCluster
             {
-                RandomOf = (number, _) => new SameFirstDraw((seed * 31) + number, first),
+                RandomOf = (number, _) => new SameFirstDraw(unchecked((seed * 31) + number), first),
             }.With(5);
             cluster.RunUntilLeader(10);
         }
