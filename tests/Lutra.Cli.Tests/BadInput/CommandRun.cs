@@ -1,6 +1,7 @@
 namespace Lutra.Cli.Tests.BadInput;
 
 /// <summary>Runs one command line within this process, as the program does.</summary>
+/// <param name="Output">The text that it wrote. Raw bytes, such as the bare value of <c>get</c>, are not captured.</param>
 internal sealed record CommandRun(int Exit, string Output, string Errors)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

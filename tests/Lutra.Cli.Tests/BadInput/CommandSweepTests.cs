@@ -114,11 +114,11 @@ public sealed class CommandSweepTests
     }
 
     [Theory]
-    [InlineData("keys", "--prefix=", "--count")]
-    [InlineData("get", "--", "--key")]
-    [InlineData("get", "-5")]
-    [InlineData("keys", "--values=false")]
-    public async Task Unusual_but_valid_arguments_work(params string[] args)
+    [InlineData("2", "keys", "--prefix=", "--count")]
+    [InlineData("found", "get", "--output=json", "--", "--key")]
+    [InlineData("found", "get", "--output=json", "-5")]
+    [InlineData("--key", "keys", "--values=false")]
+    public async Task Unusual_but_valid_arguments_work(string expected, params string[] args)
     {
         var directory = Directory.CreateTempSubdirectory("lutra-cli-sweep-");
         try
@@ -134,9 +134,7 @@ public sealed class CommandSweepTests
             });
             var run = await CommandRun.OfAsync([args[0], "--endpoints", $"localhost:{server.Address.Port}", .. args[1..]]);
             Assert.True(run.Exit == 0, run.Errors);
-
-            // The value is written to the output of the process, byte by byte.
-            Assert.Contains(args[0] == "get" ? "" : args[1] == "--prefix=" ? "2" : "--key", run.Output, StringComparison.Ordinal);
+            Assert.Contains(expected, run.Output, StringComparison.Ordinal);
         }
         finally
         {
