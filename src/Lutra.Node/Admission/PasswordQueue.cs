@@ -25,11 +25,14 @@ internal sealed class PasswordQueue(int runningMax)
         cancellationToken.ThrowIfCancellationRequested();
         var waiter = Enqueue(name, client);
         using (cancellationToken.UnsafeRegister((_, token) => Cancel(waiter, token), null))
-            await waiter.Task.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await waiter.Task.ConfigureAwait(false);
         try
         {
             client.Load.Add(LoadCount.Slices);
-            return check();
+
+            // Each check starts the next. In the pool they would hold one thread, and the requests in its local queue, until none is left.
+            const TaskCreationOptions Options = TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously;
+            return await Task.Factory.StartNew(check, cancellationToken, Options, TaskScheduler.Default).ConfigureAwait(false);
         }
         finally
         {

@@ -38,6 +38,10 @@ public sealed class PasswordQueueTests
     }
 
     [Fact]
+    public async Task A_check_does_not_occupy_the_thread_pool_that_serves_requests() =>
+        Assert.False(await queue.RunAsync("shop", accounts.Embedded, () => Thread.CurrentThread.IsThreadPoolThread, default));
+
+    [Fact]
     public void Many_wrong_passwords_are_reported_and_only_root_learns_whose()
     {
         var failed = new FailedLogins();
