@@ -83,6 +83,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    [CheckTier]
     public async Task A_base_copy_from_after_the_compaction_does_not_hide_the_accident()
     {
         await using var busy = await BackedUpNode.StartAsync(copiesOften: true);
@@ -108,6 +109,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    [CheckTier]
     public async Task The_backup_of_another_cluster_is_used_only_if_its_timeline_is_named()
     {
         await using var other = await BackedUpNode.StartAsync();
@@ -122,6 +124,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    [CheckTier]
     public async Task A_revert_uses_the_timeline_that_the_cluster_writes_and_not_that_of_its_copy()
     {
         await node.Alice.PutAsync("app/a", "good");
@@ -145,6 +148,7 @@ public sealed class RevertCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    [CheckTier]
     public async Task A_revision_that_the_cluster_has_not_reached_is_used_only_if_its_timeline_is_named()
     {
         var folder = Directory.CreateTempSubdirectory("lutra-copied-");

@@ -34,6 +34,7 @@ public sealed class HostedBackupTests : IDisposable
     }
 
     [Fact]
+    [CheckTier]
     public async Task Replicas_restore_a_point_in_time_and_form_a_cluster()
     {
         var before = await BackUpDeletionAsync();
@@ -79,6 +80,7 @@ public sealed class HostedBackupTests : IDisposable
     }
 
     [Theory]
+    [CheckTier]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_cluster_that_starts_empty_says_if_the_backup_has_data(bool hasData)

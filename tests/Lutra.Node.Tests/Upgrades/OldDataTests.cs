@@ -87,6 +87,7 @@ public sealed class OldDataTests : IDisposable
     }
 
     [Theory]
+    [CheckTier]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
@@ -118,6 +119,7 @@ public sealed class OldDataTests : IDisposable
     }
 
     [Theory]
+    [CheckTier]
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
@@ -198,6 +200,7 @@ public sealed class OldDataTests : IDisposable
     }
 
     [Theory]
+    [CheckTier]
     [InlineData("0.4.0", "unstarted")]
     [InlineData("0.4.0", "restored")]
     [InlineData("0.5.0", "unstarted")]
@@ -223,6 +226,7 @@ public sealed class OldDataTests : IDisposable
     }
 
     [Theory]
+    [CheckTier]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
     [InlineData("0.6.0")]
@@ -238,6 +242,7 @@ public sealed class OldDataTests : IDisposable
     }
 
     [Theory]
+    [CheckTier]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
     [InlineData("0.6.0")]
@@ -263,6 +268,7 @@ public sealed class OldDataTests : IDisposable
     }
 
     [Theory]
+    [CheckTier]
     [InlineData("0.5.0", "")]
     [InlineData("0.5.0", "unstarted")]
     [InlineData("0.6.0", "")]
@@ -280,6 +286,7 @@ public sealed class OldDataTests : IDisposable
     }
 
     [Theory]
+    [CheckTier]
     [InlineData("0.6.0", "")]
     [InlineData("0.6.0", "unstarted")]
     [InlineData("0.7.0", "")]
@@ -295,6 +302,7 @@ public sealed class OldDataTests : IDisposable
 
     // A node starts even if it cannot read these two files, so the other tests would not notice.
     [Theory]
+    [CheckTier]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
     [InlineData("0.6.0")]
