@@ -235,11 +235,12 @@ public sealed class ReplicatedLog : IStage, IDisposable
     public bool Step() => writer.Step();
 
     /// <summary>Closes the files; queued entries are not written. The stages must have stopped.</summary>
+    /// <exception cref="DiskException">The end of the log could not be recorded. No entry is lost, and all files are closed.</exception>
     public void Dispose()
     {
-        writer.Close();
         spares.Close();
         durable.Close();
+        writer.Close();
     }
 
     private void RequireAppendable(in Entry entry)

@@ -83,6 +83,32 @@ public sealed class DiskErrorTests
         Assert.True(stopped > 0, "No write failed where it counts.");
     }
 
+    [Fact]
+    public void D02_a_node_closes_at_any_step_of_catching_up_although_its_disk_refuses_all_changes()
+    {
+        var cluster = Small(seed: 8);
+        var ledger = new Ledger(cluster);
+        var hasCaughtUp = false;
+        for (var at = 0; !hasCaughtUp; at += Tier.Pick(97, check: 23, full: 7))
+        {
+            var victim = Victim(cluster, ofTheLeader: false);
+            victim.Kill();
+            OutrunLogOf(victim, cluster, ledger);
+            var transfers = TransfersTo(victim);
+            var steps = 0;
+            victim.Start();
+            Assert.True(cluster.Scheduler.RunUntil(() => steps++ == at || TransfersTo(victim) > transfers, Long));
+            hasCaughtUp = TransfersTo(victim) > transfers;
+
+            victim.Disk.Faults.IsReadOnly = true;
+            victim.Loop!.Dispose();
+            victim.Kill();
+            victim.Disk.Faults.IsReadOnly = false;
+            victim.Start();
+            ledger.RequireHeld($"step {at}");
+        }
+    }
+
     [Theory]
     [CheckTier]
     [InlineData(2_000)]

@@ -143,19 +143,6 @@ public sealed class PowerCutTests
     private static SimulatedCluster Small(ulong seed) =>
         Started(seed, nodes: 3, options => options with { SegmentSizeBytes = 8 * 1024, MemtableBytes = 16 * 1024 });
 
-    private static void OutrunLogOf(SimulatedNode away, SimulatedCluster cluster, Ledger ledger)
-    {
-        Assert.True(cluster.ElectLeader(Long));
-        // The log is retained for a follower until it has been silent for an election timeout.
-        cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(away.Options.ElectionTimeoutMillis));
-        var last = cluster.Leader!.Loop!.Replica!.Raft.Last.Index;
-        for (var write = 0; cluster.Leader?.Loop?.Replica?.Log.Start.Index is not { } start || start <= last; write++)
-        {
-            Assert.True(write < 1000, $"The log was not cut while {away.Label} was away.");
-            ledger.MustWrite();
-        }
-    }
-
     private static void CutWhileWriting(SimulatedCluster cluster, Ledger ledger, bool ofTheLeader, Action<DiskFaults> arm, string where)
     {
         var victim = ofTheLeader ? cluster.Leader! : cluster.Nodes.First(node => node != cluster.Leader);
@@ -199,6 +186,4 @@ public sealed class PowerCutTests
         acknowledged is null || (found is not null && Number(found) >= Number(acknowledged));
 
     private static int Number(string value) => int.Parse(value.AsSpan(0, value.IndexOf(' ')), CultureInfo.InvariantCulture);
-
-    private static int TransfersTo(SimulatedNode node) => node.LogLines.Count(line => line.Text.Contains("Installed a snapshot", StringComparison.Ordinal));
 }

@@ -67,4 +67,20 @@ internal static class Requests
     }
 
     public static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
+
+    public static void OutrunLogOf(SimulatedNode away, SimulatedCluster cluster, Ledger ledger)
+    {
+        Assert.True(cluster.ElectLeader(Long));
+        // The log is retained for a follower until it has been silent for an election timeout.
+        cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(away.Options.ElectionTimeoutMillis));
+        var last = cluster.Leader!.Loop!.Replica!.Raft.Last.Index;
+        for (var write = 0; cluster.Leader?.Loop?.Replica?.Log.Start.Index is not { } start || start <= last; write++)
+        {
+            Assert.True(write < 1000, $"The log was not cut while {away.Label} was away.");
+            ledger.MustWrite();
+        }
+    }
+
+    public static int TransfersTo(SimulatedNode node) =>
+        node.LogLines.Count(line => line.Text.Contains("Installed a snapshot", StringComparison.Ordinal));
 }

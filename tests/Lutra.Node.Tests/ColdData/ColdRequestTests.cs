@@ -2,7 +2,6 @@ using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Node.Platform;
 using Lutra.Node.Tests.Embedding;
-using Lutra.Storage.Files;
 using Lutra.Storage.Tables;
 using static Lutra.Node.Tests.ColdData.ColdStore;
 
@@ -18,7 +17,10 @@ public sealed class ColdRequestTests
     {
         using ManualResetEventSlim writing = new(true), reading = new(true);
         var waiting = 0;
-        var files = new StallingFiles(new MemoryDirectory(), writing) { Opening = file => new ObservedFile(file, WaitIfReadAhead) };
+        var files = new StallingFiles(new MemoryDirectory(), writing)
+        {
+            Opening = file => new ObservedFile(file) { Reading = WaitIfReadAhead },
+        };
         await using var node = await LutraNode.StartAsync(new LutraNodeOptions
         {
             InMemory = true,
@@ -91,26 +93,5 @@ public sealed class ColdRequestTests
         Assert.True(ahead.LoadAsync(probes).IsCompletedSuccessfully);
         store.Keyspace.Dispose();
         Assert.True(ahead.LoadAsync(probes).IsCompletedSuccessfully);
-    }
-
-    private sealed class ObservedFile(IFile file, Action reading) : IFile
-    {
-        public string Path => file.Path;
-
-        public long Length => file.Length;
-
-        public int Read(Span<byte> target, long offset)
-        {
-            reading();
-            return file.Read(target, offset);
-        }
-
-        public void Write(ReadOnlySpan<byte> source, long offset) => file.Write(source, offset);
-
-        public void SetLength(long length) => file.SetLength(length);
-
-        public void Sync() => file.Sync();
-
-        public void Dispose() => file.Dispose();
     }
 }

@@ -5,7 +5,7 @@ namespace Lutra.Node.Tests.Embedding;
 /// <summary>A directory whose submitted writes block their thread while <paramref name="running"/> is not set.</summary>
 internal sealed class StallingFiles(IFiles files, ManualResetEventSlim running) : IFiles
 {
-    /// <summary>Wraps the files that are opened.</summary>
+    /// <summary>Wraps the files that are created or opened.</summary>
     public Func<IFile, IFile> Opening { get; init; } = file => file;
 
     public string Location => files.Location;
@@ -20,7 +20,7 @@ internal sealed class StallingFiles(IFiles files, ManualResetEventSlim running) 
 
     public void CreateDirectory(string path) => files.CreateDirectory(path);
 
-    public IFile Create(string path) => files.Create(path);
+    public IFile Create(string path) => Opening(files.Create(path));
 
     public IFile Open(string path, bool writable) => Opening(files.Open(path, writable));
 

@@ -1,6 +1,7 @@
 using Lutra.Keyspace;
 using Lutra.Node.Loop;
 using Lutra.Raft;
+using Lutra.Storage.Files;
 using Lutra.Storage.Log;
 using Lutra.Storage.Measures;
 using Lutra.Storage.Tables;
@@ -12,11 +13,13 @@ internal sealed class ReplicaStorage : IDisposable
 {
     private static readonly Revision FirstRevision = new(1);
 
+    private readonly NodeContext context;
     private readonly LogIndex lastAuthEntry;
 
     public ReplicaStorage(
         NodeContext context, LutraNodeOptions options, ReplicaIdentity identity, LogMeasures metrics, TableEvents tableEvents, LogEvents logEvents)
     {
+        this.context = context;
         var tuning = options.Tuning;
         var rule = new KeyspaceMergeRule();
         var tableOptions = tuning.TablesOf(options) with { Time = context.Clock.Time };
@@ -85,10 +88,19 @@ internal sealed class ReplicaStorage : IDisposable
     /// </summary>
     public bool CanBeRepaired => Keyspace.Configuration.Members.Length > 1 || Log.Start == LogPosition.Zero;
 
+    /// <summary>Throws no disk error, because the node must finish stopping, and a failed disk is often why it stops.</summary>
     public void Dispose()
     {
         Commits.Dispose();
-        Log.Dispose();
+        try
+        {
+            Log.Dispose();
+        }
+        catch (DiskException failure)
+        {
+            context.Log(NodeEventLevel.Warning, $"Could not record the end of the log, which by itself loses no write: {failure.Message}");
+        }
+
         Keyspace.Dispose();
         Tables.Dispose();
     }

@@ -99,16 +99,22 @@ internal sealed class LogWriter(
         }
     }
 
-    /// <summary>Called when no step runs any more.</summary>
+    /// <summary>Called when no step runs any more. Closes all files even if the last sync throws.</summary>
     public void Close()
     {
-        if (CanWrite)
-            confirmed.Write(lastBatch, sync: true);
-        hardStateFile.Dispose();
-        startFile.Dispose();
-        confirmed.Dispose();
-        current?.File.Dispose();
-        hasStopped = true;
+        try
+        {
+            if (CanWrite)
+                confirmed.Write(lastBatch, sync: true);
+        }
+        finally
+        {
+            hardStateFile.Dispose();
+            startFile.Dispose();
+            confirmed.Dispose();
+            current?.File.Dispose();
+            hasStopped = true;
+        }
     }
 
     private bool TrySubmitHardState()
