@@ -27,7 +27,9 @@ public sealed class CompletionTests
     public void The_completion_script_is_valid_in_its_shell(string shell, string check)
     {
         Tools.Require(shell);
-        using var run = Process.Start(new ProcessStartInfo(shell, [check]) { RedirectStandardInput = true, RedirectStandardError = true })!;
+        var start = new ProcessStartInfo(shell, [check]) { RedirectStandardInput = true, RedirectStandardError = true };
+        start.Environment["LC_ALL"] = "C"; // Bash warns if the user's locale is not installed.
+        using var run = Process.Start(start)!;
         run.StandardInput.Write(CompletionCommand.ScriptFor(shell));
         run.StandardInput.Close();
         Assert.Equal("", run.StandardError.ReadToEnd());

@@ -40,7 +40,7 @@ public sealed class EtcdFlagTests : IDisposable
     private static (ServeOptions Options, List<string> Errors, List<string> Notes) Parse(string line, IReadOnlyDictionary<string, string>? environment = null)
     {
         List<string> errors = [];
-        var options = EtcdCommand.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries), environment ?? Nothing, errors);
+        var options = EtcdCommand.Parse(Arguments.Of(line), environment ?? Nothing, errors);
         return (options, errors, [.. options.Notes]);
     }
 

@@ -167,7 +167,7 @@ public sealed class EtcdMeaningTests : IDisposable
     private static ServeOptions Parse(string line)
     {
         List<string> errors = [];
-        var options = EtcdCommand.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries), new Dictionary<string, string>(), errors);
+        var options = EtcdCommand.Parse(Arguments.Of(line), new Dictionary<string, string>(), errors);
         Assert.True(errors.Count == 0, string.Join('\n', errors));
         return options;
     }

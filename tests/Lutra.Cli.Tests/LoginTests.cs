@@ -94,5 +94,5 @@ public sealed class LoginTests : IAsyncLifetime
     }
 
     private Task<CommandRun> RunAsync(string line, params string[] more) =>
-        CommandRun.OfAsync([.. line.Split(' '), .. more, "-s", served.Address, "--timeout", "50"]);
+        CommandRun.OfAsync([.. Arguments.Of(line), .. more, "-s", served.Address, "--timeout", "50"]);
 }

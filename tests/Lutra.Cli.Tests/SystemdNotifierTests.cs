@@ -6,7 +6,7 @@ namespace Lutra.Cli.Tests;
 
 public sealed class SystemdNotifierTests : IDisposable
 {
-    private readonly string folder = Directory.CreateTempSubdirectory("lutra-notify-").FullName;
+    private readonly string folder = SocketFolder.Create("lutra-notify-");
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
 

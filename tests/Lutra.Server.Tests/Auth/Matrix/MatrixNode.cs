@@ -24,7 +24,7 @@ public enum Listener
 /// <summary>A node with every kind of listener and an access log, and the credentials of every <see cref="MatrixCaller"/>.</summary>
 public sealed class MatrixNode : IAsyncLifetime
 {
-    private readonly string folder = Directory.CreateTempSubdirectory("lutra-matrix-").FullName;
+    private readonly string folder = SocketFolder.Create("lutra-matrix-");
     private readonly CertificateAuthority authority = CertificateAuthority.Create("clients", DateTimeOffset.UtcNow, TimeSpan.FromDays(1));
     private readonly int[] ports = [.. Enum.GetValues<Listener>().Select(_ => LoopbackPorts.Next())];
     private FakeIssuer issuer = null!;
