@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lutra.Node.Restore;
 using Lutra.Storage.Files;
 
 namespace Lutra.Node.Tests.Embedding;
@@ -45,6 +46,18 @@ public sealed class FailingDiskTests : IDisposable
         await RequireDataAsync();
     }
 
+    [Fact]
+    public async Task D02_a_sync_that_fails_at_the_end_of_a_recovery_releases_the_directory()
+    {
+        await using (var node = await StartAsync())
+            await node.PutAsync("name", "otter");
+
+        using (Survivor.Open(Files()))
+            failing = ["log/confirmed"];
+
+        await RequireDataAsync();
+    }
+
     private async Task RequireDataAsync()
     {
         failing = [];
@@ -54,15 +67,16 @@ public sealed class FailingDiskTests : IDisposable
 
     private async Task<LutraNode> StartAsync()
     {
-        var files = new StallingFiles(new OsFiles(folder), running)
-        {
-            Opening = file => new ObservedFile(file) { Syncing = () => FailIfChosen(file.Path) },
-        };
-        var options = new LutraNodeOptions { Directory = folder, RequestTimeoutMillis = 120_000, Tuning = new() { Files = files } };
+        var options = new LutraNodeOptions { Directory = folder, RequestTimeoutMillis = 120_000, Tuning = new() { Files = Files() } };
         var node = await LutraNode.StartAsync(options, events.Enqueue);
         await node.WaitUntilReadyAsync();
         return node;
     }
+
+    private StallingFiles Files() => new(new OsFiles(folder), running)
+    {
+        Opening = file => new ObservedFile(file) { Syncing = () => FailIfChosen(file.Path) },
+    };
 
     private void FailIfChosen(string path)
     {

@@ -110,7 +110,15 @@ internal sealed class Survivor : IDisposable
 
     private static void Close(ReplicatedLog? log, KeyspaceStore? keyspace, TableStore? tables, IDisposable folderLock)
     {
-        log?.Dispose();
+        try
+        {
+            log?.Dispose();
+        }
+        catch (DiskException)
+        {
+            // Nothing was appended, so the log needs no new record of its end.
+        }
+
         if (keyspace is not null)
             keyspace.Dispose();
         else
