@@ -9,7 +9,7 @@ namespace Lutra.Acceptance.Gate;
 /// <summary>The logic of <c>./check</c>, with a fake <c>dotnet</c>.</summary>
 public sealed partial class CheckScriptTests : IDisposable
 {
-    private const string Hang = "sleep 600 & echo $! >$TMPDIR/child; echo hanging; wait";
+    private const string Hang = "sleep 600 & echo $! >tmp/child; echo hanging; wait";
     private const string Failure = "echo 'Failed: 1, Passed: 9, Skipped: 0, Total: 10'; exit 1";
 
     private readonly FakeCheckout checkout = new("check", "build/steps", "build/inputs");
@@ -178,7 +178,7 @@ public sealed partial class CheckScriptTests : IDisposable
             <UnitTestResult executionId="1" testName="Quick" computerName="a" duration="00:00:09.5000000" outcome="Passed" />
             <UnitTestResult executionId="2" testName="Slow(key: &quot;a b&quot;)" duration="00:01:02.0000000" outcome="Passed" />
             """);
-        FakeDotnet("^test", "mkdir ${*: -1}; cp $TMPDIR/results.trx ${*: -1}");
+        FakeDotnet("^test", "mkdir ${*: -1}; cp tmp/results.trx ${*: -1}");
         const string Durations = "   62.0 s  Slow(key: a b)\n    9.5 s  Quick\n";
         Assert.Contains(Durations, (await checkout.RunAsync("./check", "tests")).Output, StringComparison.Ordinal);
         Assert.Equal(Durations, await File.ReadAllTextAsync(checkout.PathOf("artifacts/test-durations/tests")));

@@ -45,7 +45,7 @@ internal sealed class FakeCheckout : IDisposable
 
     /// <param name="name">A path in the repository. The directory <c>bin</c> is the PATH.</param>
     public void Fake(string name, string script = "") =>
-        WriteProgram(name, $"#!/usr/bin/env bash\necho \"{Path.GetFileName(name)} $*\" >>\"$TMPDIR/calls\"\n{script}\n");
+        WriteProgram(name, $"#!/usr/bin/env bash\necho \"{Path.GetFileName(name)} $*\" >>'{PathOf("tmp/calls")}'\n{script}\n");
 
     public void Git(params string[] arguments) => Assert.Equal(0, Tool.Run("git", ["-C", folder.Path, .. arguments]).ExitCode);
 
