@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Lutra.Extensions.Tests.Upgrades;
 
-/// <summary>The keys of a state machine as earlier releases wrote them: a snapshot, and a command after it.</summary>
+/// <summary>The keys of a state machine as earlier releases wrote them: a snapshot, and commands and notes after it.</summary>
 public sealed class OldStateMachineTests
 {
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
@@ -11,6 +11,7 @@ public sealed class OldStateMachineTests
     [Theory]
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
+    [InlineData("0.8.0")]
     public async Task The_keys_of_a_release_are_read(string release) =>
         await AssertReadAsync(await File.ReadAllTextAsync(FileOf(release)));
 
@@ -25,8 +26,7 @@ public sealed class OldStateMachineTests
             await Poll.UntilAsync(async () => await node.GetAsync("seats/log/head") is { Version: > 1 });
         }
 
-        await using var second = await OpenAsync(node, Timeout.InfiniteTimeSpan);
-        await second.SubmitAsync(new Reserve("bob"));
+        await WriteNotesAsync(node);
 
         var changes = await node.History.ReadAsync(new HistoryQuery(KeyRange.All)).ToListAsync();
         var writes = changes.Select(each => new Write(
@@ -37,11 +37,32 @@ public sealed class OldStateMachineTests
         await AssertReadAsync(recorded);
     }
 
+    // Leaves the notes of a refused command, of a copy that differs, and of an invitation that no writer follows.
+    private static async Task WriteNotesAsync(LutraNode node)
+    {
+        await using (var writer = await OpenAsync(node, Timeout.InfiniteTimeSpan))
+        {
+            await writer.SubmitAsync(new Reserve("bob"));
+            await Assert.ThrowsAsync<InvalidOperationException>(async () => await writer.SubmitAsync(new Reserve("ann")));
+        }
+
+        await using (var canary = await OpenAsync<OneSeat>(node, Timeout.InfiniteTimeSpan))
+            await Assert.ThrowsAsync<InvalidOperationException>(async () => await canary.SubmitAsync(new Reserve("ann")));
+
+        var written = node.Revision;
+        await using var reader = await OpenAsync(node, snapshotAfter: TimeSpan.FromMilliseconds(1));
+        await Poll.UntilAsync(() => node.Revision > written);
+    }
+
     private static string FileOf(string release) =>
         Path.Combine(Repository.Root(), "tests", "Lutra.Extensions.Tests", "Upgrades", $"state-machine-{release}.json");
 
-    private static async Task<Replicated<Seats, Reserve, int>> OpenAsync(LutraNode node, TimeSpan snapshotAfter) =>
-        await node.ReplicateAsync<Seats, Reserve, int>(
+    private static Task<Replicated<Seats, Reserve, int>> OpenAsync(LutraNode node, TimeSpan snapshotAfter) =>
+        OpenAsync<Seats>(node, snapshotAfter);
+
+    private static async Task<Replicated<T, Reserve, int>> OpenAsync<T>(LutraNode node, TimeSpan snapshotAfter)
+        where T : Seats, new() =>
+        await node.ReplicateAsync<T, Reserve, int>(
             "seats/", new StateMachineOptions { SnapshotAfter = snapshotAfter, Timeout = TimeSpan.FromMinutes(2) });
 
     // The format uses the revisions and versions of the keys, so all writes are repeated.
@@ -65,14 +86,22 @@ public sealed class OldStateMachineTests
 
     private sealed record Reserve(string Customer);
 
-    private sealed class Seats : IStateMachine<Reserve, int>
+    private class Seats : IStateMachine<Reserve, int>
     {
         public List<string> Taken { get; set; } = [];
 
-        public int Apply(Reserve command, CommandContext context)
+        public virtual int Apply(Reserve command, CommandContext context)
         {
+            if (Taken.Contains(command.Customer))
+                throw new InvalidOperationException("The customer has a seat.");
             Taken.Add(command.Customer);
             return Taken.Count;
         }
+    }
+
+    private sealed class OneSeat : Seats
+    {
+        public override int Apply(Reserve command, CommandContext context) =>
+            Taken.Count == 0 ? base.Apply(command, context) : throw new InvalidOperationException("Sold out.");
     }
 }
