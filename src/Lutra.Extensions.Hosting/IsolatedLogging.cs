@@ -13,20 +13,11 @@ internal sealed class NodeLog
 /// <summary>Protects background work from the application's log sink, whose exception would end that work or stop the host.</summary>
 internal static class IsolatedLogging
 {
+    private static readonly Boundary Sink = new(static failure =>
+        Console.Error.WriteLine($"The log sink has missed a line of Lutra: {PrintableText.Of(failure.Message)}"));
+
     /// <summary>Returns a logger that does not throw when the sink does. In a host with a node, it does not wait for it either.</summary>
     public static ILogger Isolate(this IServiceProvider services, ILogger sink) => new Logger(sink, services.GetService<NodeLog>());
-
-    private static void WriteNow(Action write)
-    {
-        try
-        {
-            write();
-        }
-        catch (Exception failure)
-        {
-            Console.Error.WriteLine($"The log sink has missed a line of Lutra: {PrintableText.Of(failure.Message)}");
-        }
-    }
 
     private sealed class Logger(ILogger sink, NodeLog? node) : ILogger
     {
@@ -41,7 +32,7 @@ internal static class IsolatedLogging
             if (node?.Enqueue is { } enqueue)
                 enqueue(Write, formatter(state, exception).Length);
             else
-                WriteNow(Write);
+                Sink.Run(Write);
 
             void Write() => sink.Log(logLevel, eventId, state, exception, formatter);
         }

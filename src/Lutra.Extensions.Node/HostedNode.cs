@@ -103,6 +103,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
         {
             FailureExit.Register(failure);
             Node.Lifecycle.AbandonStart(failure);
+            await host.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The server may have its port already.
             await Node.Stopped.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // It flushes the log.
             throw;
         }

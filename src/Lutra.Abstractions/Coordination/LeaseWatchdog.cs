@@ -17,9 +17,9 @@ internal static class LeaseWatchdog
     {
         lock (Gate)
         {
+            // Without the thread, only their own timers watch the leases, until the next one tries again.
             if (!isRunning)
-                Start("Lutra lease watchdog", Run);
-            isRunning = true;
+                isRunning = Boundary.Unowned.TryStartThread("Lutra lease watchdog", Run) is not null;
             Leases.Add(lease);
         }
     }
@@ -39,15 +39,13 @@ internal static class LeaseWatchdog
                 Monitor.Wait(Gate, IntervalMillis);
                 foreach (var lease in Leases.Where(lease => lease.Remaining <= TimeSpan.Zero).ToArray())
                 {
-                    Leases.Remove(lease);
                     // A thread each, because the callbacks of one holder may block.
-                    Start("Lutra lease lost", lease.Lose);
+                    if (Boundary.Unowned.TryStartThread("Lutra lease lost", lease.Lose) is not null)
+                        Leases.Remove(lease);
                 }
             }
             while (Leases.Count > 0);
             isRunning = false;
         }
     }
-
-    private static void Start(string name, ThreadStart run) => new Thread(run) { Name = name, IsBackground = true }.UnsafeStart();
 }

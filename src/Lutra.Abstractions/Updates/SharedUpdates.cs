@@ -44,7 +44,7 @@ internal sealed class SharedUpdates(ILutraClient client)
     private async Task RunAsync(CallQueue queue)
     {
         if (await RunRoundAsync(queue).ConfigureAwait(false))
-            ThreadPool.UnsafeQueueUserWorkItem(next => _ = RunAsync(next), queue, preferLocal: true);
+            Boundary.Unowned.Queue(() => _ = RunAsync(queue));
     }
 
     /// <returns>Whether calls are left.</returns>

@@ -15,18 +15,20 @@ internal sealed class LeaderServiceHost(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        var store = services.GetStore(options.Store);
         while (!stoppingToken.IsCancellationRequested)
         {
             try
             {
-                await LeadAsync(stoppingToken).ConfigureAwait(false);
+                await LeadAsync(store, stoppingToken).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
             {
                 return;
             }
-            catch (LutraException failure)
+            catch (Exception failure)
             {
+                // An exception that left this method would stop the host.
                 logger.CannotLead(name, failure.Message);
             }
 
@@ -34,9 +36,9 @@ internal sealed class LeaderServiceHost(
         }
     }
 
-    private async Task LeadAsync(CancellationToken stoppingToken)
+    private async Task LeadAsync(ILutraClient store, CancellationToken stoppingToken)
     {
-        var leadership = await services.GetStore(options.Store).Elections.CampaignAsync(name, Environment.MachineName, hold, stoppingToken).ConfigureAwait(false);
+        var leadership = await store.Elections.CampaignAsync(name, Environment.MachineName, hold, stoppingToken).ConfigureAwait(false);
         await using (leadership.ConfigureAwait(false))
         {
             logger.Leads(name, leadership.FencingToken);

@@ -124,8 +124,8 @@ internal sealed class JobScheduler(
             logger.JobNeedsAttention(problem);
     }
 
-    private ITimer WarnOfOverrun(JobAttempt attempt, DateTimeOffset next) => time.CreateTimer(
-        _ => Warn($"The job '{name}' is still in its run of {attempt.Due:u}, which holds up the later ones."), null,
+    private ITimer WarnOfOverrun(JobAttempt attempt, DateTimeOffset next) => Boundary.Unowned.StartTimer(
+        time, () => Warn($"The job '{name}' is still in its run of {attempt.Due:u}, which holds up the later ones."),
         new TimeSpan(Math.Clamp((next - attempt.Started).Ticks, OverrunMin.Ticks, OverrunMax.Ticks)), Timeout.InfiniteTimeSpan);
 
     /// <returns>The record with the outcome of its running attempt.</returns>

@@ -31,8 +31,7 @@ internal sealed class PasswordQueue(int runningMax)
             client.Load.Add(LoadCount.Slices);
 
             // Each check starts the next. In the pool they would hold one thread, and the requests in its local queue, until none is left.
-            const TaskCreationOptions Options = TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously;
-            return await Task.Factory.StartNew(check, cancellationToken, Options, TaskScheduler.Default).ConfigureAwait(false);
+            return await Boundary.RunOnThreadAsync(check, cancellationToken).ConfigureAwait(false);
         }
         finally
         {

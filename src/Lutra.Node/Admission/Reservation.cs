@@ -35,7 +35,7 @@ internal sealed class Reservation(ReservationPool.Holder holder, long bytes, boo
         holder.Pool.EndTransfer(this);
     }
 
-    /// <summary>Never throws, because it runs in a timer, where an exception would end the process.</summary>
+    /// <summary>Never throws, because its caller goes on to abort other calls.</summary>
     public void AbortTransfer()
     {
         try

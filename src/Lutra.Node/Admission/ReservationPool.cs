@@ -78,7 +78,7 @@ internal sealed class ReservationPool(long capacityBytes, TimeProvider time, int
             Admit();
             if (place.Value.Task.IsCompleted)
                 return new(place.Value.Task);
-            checking ??= time.CreateTimer(static pool => ((ReservationPool)pool!).AbortStalled(), this, CheckInterval, CheckInterval);
+            checking ??= Boundary.Unowned.StartTimer(time, AbortStalled, CheckInterval, CheckInterval);
         }
 
         Throttled.Add();

@@ -34,9 +34,8 @@ internal sealed class SliceScheduler(int runningMax)
     /// <summary>Runs one slice in its turn, on a thread of its own, so that it can wait for the disk without blocking the pool.</summary>
     public async ValueTask<T> RunOnThreadAsync<T>(ClientAccount client, Func<T> slice, CancellationToken cancellationToken)
     {
-        const TaskCreationOptions Options = TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously;
         using var turn = await TurnAsync(client, cancellationToken).ConfigureAwait(false);
-        return await Task.Factory.StartNew(slice, cancellationToken, Options, TaskScheduler.Default).ConfigureAwait(false);
+        return await Boundary.RunOnThreadAsync(slice, cancellationToken).ConfigureAwait(false);
     }
 
     private async ValueTask<Turn> WaitAsync(
@@ -90,7 +89,7 @@ internal sealed class SliceScheduler(int runningMax)
         var next = waiting.Heads.First();
         waiting.Remove(next.Value.Client, next);
         running++;
-        ThreadPool.UnsafeQueueUserWorkItem(next.Value, preferLocal: false);
+        Boundary.Queue(next.Value);
     }
 
     /// <summary>The right to run one slice.</summary>
@@ -99,10 +98,10 @@ internal sealed class SliceScheduler(int runningMax)
         public void Dispose() => scheduler.EndTurn(client);
     }
 
-    private sealed class Waiter(ClientAccount client) : TaskCompletionSource, IThreadPoolWorkItem
+    private sealed class Waiter(ClientAccount client) : TaskCompletionSource, IPoolWork
     {
         public ClientAccount Client => client;
 
-        public void Execute() => SetResult();
+        public void Run() => SetResult();
     }
 }

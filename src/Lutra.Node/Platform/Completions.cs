@@ -6,7 +6,7 @@ namespace Lutra.Node.Platform;
 /// Completes finished requests on the thread pool, about sixteen per work item: one item for each costs more than the work itself. The
 /// stage that finished them must not run callers' code.
 /// </summary>
-internal sealed class Completions : IThreadPoolWorkItem
+internal sealed class Completions(Boundary boundary) : IPoolWork
 {
     private const int PerItem = 16;
 
@@ -14,17 +14,19 @@ internal sealed class Completions : IThreadPoolWorkItem
     private int added;
     private int scheduled;
 
+    public Boundary Boundary => boundary;
+
     public void Add(ICompletion completion)
     {
         finished.Enqueue(completion);
 
         // With a single work item, a burst would wait for the pool's whole queue once for every sixteen requests.
         if (Interlocked.Increment(ref added) % PerItem == 0)
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            Boundary.Queue(this);
         Schedule();
     }
 
-    public void Execute()
+    public void Run()
     {
         // From here on a second work item may run in parallel.
         Interlocked.Exchange(ref scheduled, 0);
@@ -40,7 +42,7 @@ internal sealed class Completions : IThreadPoolWorkItem
     private void Schedule()
     {
         if (Interlocked.Exchange(ref scheduled, 1) == 0)
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            Boundary.Queue(this);
     }
 }
 

@@ -10,14 +10,14 @@ internal static class DeferredWork
     private static bool isHolding;
 
     [ThreadStatic]
-    private static IThreadPoolWorkItem? held;
+    private static IPoolWork? held;
 
-    public static void Queue(IThreadPoolWorkItem work)
+    public static void Queue(IPoolWork work)
     {
         if (isHolding && held is null)
             held = work;
         else
-            ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+            Boundary.Queue(work);
     }
 
     /// <summary>Holds back what this thread queues until the result is disposed. The code in between must never block.</summary>

@@ -3,7 +3,7 @@ using Lutra.Storage.Scheduling;
 namespace Lutra.Node.Platform;
 
 /// <summary>Runs one stage: on one thread at a time, and once more if it was woken while it ran.</summary>
-internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, StageThread? thread) : IThreadPoolWorkItem
+internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, StageThread? thread) : IPoolWork
 {
     private const int Idle = 0;
     private const int Waiting = 1;
@@ -41,7 +41,7 @@ internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, Stage
     public void Offer()
     {
         if (Interlocked.CompareExchange(ref state, Running, Idle) == Idle)
-            Run();
+            TakeTurn();
         else
             Ready();
     }
@@ -53,13 +53,13 @@ internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, Stage
             DeferredWork.Queue(deferred ??= new Deferred(this));
     }
 
-    public void Execute()
+    public void Run()
     {
         Interlocked.Exchange(ref state, Running);
-        Run();
+        TakeTurn();
     }
 
-    private void Run()
+    private void TakeTurn()
     {
         var more = false;
         long? endMillis = stage.Kind is StageKind.Prompt or StageKind.Background ? Environment.TickCount64 + SharedTurnMillis : null;
@@ -100,14 +100,14 @@ internal sealed class StageRunner(ThreadScheduler scheduler, IStage stage, Stage
     private void Enqueue()
     {
         if (thread is null)
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            Boundary.Queue(this);
         else
             thread.Enqueue(this);
     }
 
-    private sealed class Deferred(StageRunner runner) : IThreadPoolWorkItem
+    private sealed class Deferred(StageRunner runner) : IPoolWork
     {
-        public void Execute()
+        public void Run()
         {
             Interlocked.Exchange(ref runner.isDeferred, 0);
             runner.Offer();

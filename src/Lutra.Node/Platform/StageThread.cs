@@ -10,11 +10,8 @@ internal sealed class StageThread : IDisposable
     private bool isSleeping;
     private volatile bool stopped;
 
-    public StageThread(string name)
-    {
-        thread = new Thread(Run) { IsBackground = true, Name = name };
-        thread.Start();
-    }
+    /// <exception cref="IOException">The thread cannot be started.</exception>
+    public StageThread(string name) => thread = Boundary.Unowned.StartThread(name, Run);
 
     public void Enqueue(StageRunner turn)
     {
@@ -48,7 +45,7 @@ internal sealed class StageThread : IDisposable
             if (turn is null)
                 wake.Wait();
             else
-                turn.Execute();
+                turn.Run();
         }
     }
 }

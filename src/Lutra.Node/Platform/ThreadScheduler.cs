@@ -7,6 +7,7 @@ namespace Lutra.Node.Platform;
 /// Runs the stages of a node: prompt stages on the thread pool, background stages on a shared thread, and all others on a thread each,
 /// which starts when the stage is first needed. See docs/decisions/stages-and-threads.md.
 /// </summary>
+/// <param name="failed">Takes the exception of a stage, or the reason why it has no thread. It must not throw.</param>
 internal sealed class ThreadScheduler(Action<IStage, Exception> failed) : IScheduler, IDisposable
 {
     private readonly Lock gate = new();
@@ -15,11 +16,11 @@ internal sealed class ThreadScheduler(Action<IStage, Exception> failed) : ISched
     private StageThread? background;
     private volatile bool stopped;
 
-    public void Ready(IStage stage) => TurnOf(stage).Ready();
+    public void Ready(IStage stage) => TurnOf(stage)?.Ready();
 
-    public void Offer(IStage stage) => TurnOf(stage).Offer();
+    public void Offer(IStage stage) => TurnOf(stage)?.Offer();
 
-    public void Defer(IStage stage) => TurnOf(stage).Defer();
+    public void Defer(IStage stage) => TurnOf(stage)?.Defer();
 
     public void After(TimeSpan delay, Action action) => _ = Task.Delay(delay).ContinueWith(
         _ => action(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
@@ -50,12 +51,21 @@ internal sealed class ThreadScheduler(Action<IStage, Exception> failed) : ISched
             failed(stage, exception);
     }
 
-    private StageRunner TurnOf(IStage stage)
+    // Null if the stage has no thread. Whoever wakes a stage may be in the middle of a change, and must not get that exception.
+    private StageRunner? TurnOf(IStage stage)
     {
         if (turns.TryGetValue(stage, out var known))
             return known;
-        lock (gate)
-            return turns.GetOrAdd(stage, added => new StageRunner(this, added, stopped ? null : ThreadFor(added)));
+        try
+        {
+            lock (gate)
+                return turns.GetOrAdd(stage, added => new StageRunner(this, added, stopped ? null : ThreadFor(added)));
+        }
+        catch (IOException failure)
+        {
+            Failed(stage, failure);
+            return null;
+        }
     }
 
     private StageThread? ThreadFor(IStage stage) => stage.Kind switch

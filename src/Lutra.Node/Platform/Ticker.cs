@@ -9,16 +9,12 @@ internal sealed class Ticker : IDisposable
     private readonly ManualResetEvent stopped = new(false);
     private readonly Thread thread;
 
-    public Ticker(string name, Func<int> intervalMillis, Action tick)
+    /// <exception cref="IOException">The thread cannot be started.</exception>
+    public Ticker(string name, Func<int> intervalMillis, Action tick, Boundary boundary) => thread = boundary.StartThread(name, () =>
     {
-        thread = new Thread(() =>
-        {
-            while (!stopped.WaitOne(intervalMillis()))
-                tick();
-        })
-        { IsBackground = true, Name = name };
-        thread.Start();
-    }
+        while (!stopped.WaitOne(intervalMillis()))
+            tick();
+    });
 
     /// <summary>After this returns no further call starts.</summary>
     public void Dispose()

@@ -13,7 +13,7 @@ internal sealed class WatchSignal : IValueTaskSource, WatchWakeups.IReader, IDis
     private const int Waiting = 2;
 
     private readonly long quietMillis;
-    private readonly Timer? timer;
+    private readonly ITimer? timer;
     private ManualResetValueTaskSourceCore<bool> source = new() { RunContinuationsAsynchronously = true };
     private int state;
     private bool isProgressRequested;
@@ -25,7 +25,7 @@ internal sealed class WatchSignal : IValueTaskSource, WatchWakeups.IReader, IDis
         if (quiet is not { } some)
             return;
         quietMillis = Math.Clamp((long)some.TotalMilliseconds, 1, int.MaxValue);
-        timer = new Timer(static wait => ((WatchSignal)wait!).Elapsed(), this, quietMillis, Timeout.Infinite);
+        timer = Boundary.Unowned.StartTimer(TimeProvider.System, Elapsed, TimeSpan.FromMilliseconds(quietMillis), Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Nothing was sent for the whole quiet interval.</summary>
@@ -85,13 +85,7 @@ internal sealed class WatchSignal : IValueTaskSource, WatchWakeups.IReader, IDis
         var quietSoFar = Environment.TickCount64 - Volatile.Read(ref sentMillis);
         if (quietSoFar >= quietMillis)
             Call();
-        try
-        {
-            timer?.Change(quietSoFar >= quietMillis ? quietMillis : quietMillis - quietSoFar, Timeout.Infinite);
-        }
-        catch (ObjectDisposedException)
-        {
-            // The reader has left.
-        }
+        var leftMillis = quietSoFar >= quietMillis ? quietMillis : quietMillis - quietSoFar;
+        timer?.Change(TimeSpan.FromMilliseconds(leftMillis), Timeout.InfiniteTimeSpan);
     }
 }

@@ -6,7 +6,7 @@ namespace Lutra.Node.Platform;
 /// Wakes the readers of watches in small groups on the thread pool. One write may wake ten thousand readers; queued all at once they would
 /// delay everything else in the process, and each would hold a copy of the events until all have run.
 /// </summary>
-internal sealed class WatchWakeups : IThreadPoolWorkItem
+internal sealed class WatchWakeups : IPoolWork
 {
     // A compromise between the delay for other work and the cost of requeueing.
     private const int PerTurn = 32;
@@ -30,13 +30,25 @@ internal sealed class WatchWakeups : IThreadPoolWorkItem
     {
         ready.Enqueue(wait);
         if (Interlocked.Exchange(ref scheduled, 1) == 0)
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            Boundary.Queue(this);
     }
 
-    public void Execute()
+    public void Run()
     {
-        for (var woken = 0; woken < PerTurn && ready.TryDequeue(out var wait); woken++)
-            wait.Wake();
+        try
+        {
+            for (var woken = 0; woken < PerTurn && ready.TryDequeue(out var wait); woken++)
+                wait.Wake();
+        }
+        finally
+        {
+            // All watches of the process depend on this.
+            ScheduleRest();
+        }
+    }
+
+    private void ScheduleRest()
+    {
         if (ready.IsEmpty)
         {
             Volatile.Write(ref scheduled, 0);
@@ -47,6 +59,6 @@ internal sealed class WatchWakeups : IThreadPoolWorkItem
                 return;
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        Boundary.Queue(this);
     }
 }

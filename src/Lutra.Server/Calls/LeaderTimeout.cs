@@ -16,7 +16,7 @@ internal sealed class LeaderTimeout : IDisposable
     public LeaderTimeout(Func<TimeSpan> without, TimeSpan electionTimeout, TimeProvider time)
     {
         (this.without, timeout) = (without, Elections * electionTimeout);
-        timer = time.CreateTimer(static state => ((LeaderTimeout)state!).Check(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        timer = Boundary.Unowned.StartTimer(time, Check, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Check();
     }
 

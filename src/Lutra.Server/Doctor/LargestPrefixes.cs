@@ -45,9 +45,8 @@ internal sealed class LargestPrefixes(Func<LutraNode?> node, TimeProvider time)
                     estimates.Remove(stale.Key);
                 if (estimates.Count >= UsersMax && key.Item1 is not null)
                     return [];
-                var reading = Task.Factory.StartNew(
-                    () => Read(local, auth.ReadableWithin(caller, KeyRange.All), withKeys),
-                    CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                var reading = Boundary.RunOnThreadAsync(
+                    () => Read(local, auth.ReadableWithin(caller, KeyRange.All), withKeys), CancellationToken.None);
                 var previous = current is { Reading.IsCompletedSuccessfully: true } ? current.Reading.Result : [];
                 estimates[key] = current = new Estimate(reading, time.GetTimestamp(), previous);
             }

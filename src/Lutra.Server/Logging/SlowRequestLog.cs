@@ -47,7 +47,7 @@ internal sealed class SlowRequestLog(ILogger logger, TimeProvider time, Func<Lut
             }
             count++;
             if (!isStopped)
-                timer ??= time.CreateTimer(static log => ((SlowRequestLog)log!).Flush(), this, Interval, Timeout.InfiniteTimeSpan);
+                timer ??= Boundary.Unowned.StartTimer(time, Flush, Interval, Timeout.InfiniteTimeSpan);
         }
     }
 

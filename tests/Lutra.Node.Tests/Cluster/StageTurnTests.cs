@@ -62,13 +62,13 @@ public sealed class StageTurnTests
         }
     }
 
-    private sealed class Work : IThreadPoolWorkItem
+    private sealed class Work : IPoolWork
     {
         private int runs;
 
         public int Runs => Volatile.Read(ref runs);
 
-        public void Execute() => Interlocked.Increment(ref runs);
+        public void Run() => Interlocked.Increment(ref runs);
     }
 
     private sealed class BackgroundStage(Func<bool> step) : IStage

@@ -2,12 +2,14 @@ using Lutra.Storage.Files;
 
 namespace Lutra.Node.Tests.Embedding;
 
-/// <summary>A file that calls the test before each read and each sync, so that the test can count, delay or fail them.</summary>
+/// <summary>A file that calls the test before each read and sync and after its close, so that it can count, delay or fail them.</summary>
 internal sealed class ObservedFile(IFile file) : IFile
 {
     public Action? Reading { get; init; }
 
     public Action? Syncing { get; init; }
+
+    public Action? Closed { get; init; }
 
     public string Path => file.Path;
 
@@ -29,5 +31,9 @@ internal sealed class ObservedFile(IFile file) : IFile
         file.Sync();
     }
 
-    public void Dispose() => file.Dispose();
+    public void Dispose()
+    {
+        file.Dispose();
+        Closed?.Invoke();
+    }
 }

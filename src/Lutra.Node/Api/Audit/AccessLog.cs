@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.ExceptionServices;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -28,7 +29,7 @@ internal sealed class AccessLog(IReadOnlyList<string> prefixes, Action<ReadOnlyS
     private readonly KeyRange[] selected = [.. prefixes.Select(static prefix => KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)))];
     private readonly Lock gate = new();
     private ArrayBufferWriter<byte> queue = new();
-    private Task? writing;
+    private Thread? writer;
     private long droppedInFile;
 
     public bool SelectsAll => selected.Length == 0;
@@ -39,9 +40,10 @@ internal sealed class AccessLog(IReadOnlyList<string> prefixes, Action<ReadOnlyS
     /// <summary>Throws if the file cannot be opened. A pipe that has no reader yet does not keep the node from starting.</summary>
     public void Open()
     {
-        var opening = OnOwnThread(() => append([]));
-        if (Task.WaitAny([opening], OpenTimeout) == 0)
-            opening.GetAwaiter().GetResult();
+        Exception? failure = null;
+        var opener = new Boundary(thrown => failure = thrown).StartThread("lutra access log", () => append([]));
+        if (opener.Join(OpenTimeout) && failure is not null)
+            ExceptionDispatchInfo.Throw(failure);
     }
 
     /// <summary>Whether the range may contain a key with one of the prefixes.</summary>
@@ -64,7 +66,7 @@ internal sealed class AccessLog(IReadOnlyList<string> prefixes, Action<ReadOnlyS
             if (queue.WrittenCount + line.Length <= QueueBytesMax)
             {
                 queue.Write(line);
-                writing ??= OnOwnThread(WriteBatches);
+                StartWriter();
                 return;
             }
         }
@@ -75,12 +77,20 @@ internal sealed class AccessLog(IReadOnlyList<string> prefixes, Action<ReadOnlyS
     /// <summary>Waits briefly for the queue to be written.</summary>
     public void Flush()
     {
-        if (Volatile.Read(ref writing)?.Wait(FlushTimeout) == false)
+        Thread? awaited;
+        lock (gate)
+        {
+            if (writer is null && queue.WrittenCount == 0)
+                return;
+            awaited = StartWriter();
+        }
+
+        if (awaited?.Join(FlushTimeout) != true)
             warn("the access log has unwritten lines, which are lost if the process ends now");
     }
 
-    private static Task OnOwnThread(Action work) =>
-        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    // Without a thread, the lines stay queued until the next call. The caller holds the lock.
+    private Thread? StartWriter() => writer ??= Boundary.Unowned.TryStartThread("lutra access log", WriteBatches);
 
     /// <summary>The result is valid until this thread formats another line.</summary>
     private ReadOnlySpan<byte> LineOf<T>(T state, Action<Utf8JsonWriter, T> writeFields)
@@ -108,7 +118,7 @@ internal sealed class AccessLog(IReadOnlyList<string> prefixes, Action<ReadOnlyS
             {
                 if (queue.WrittenCount == 0)
                 {
-                    (queue, writing) = (new(), null);
+                    (queue, writer) = (new(), null);
                     return;
                 }
 
@@ -131,7 +141,7 @@ internal sealed class AccessLog(IReadOnlyList<string> prefixes, Action<ReadOnlyS
 
             append(lines);
         }
-        catch (IOException fault)
+        catch (Exception fault)
         {
             Drop(lines.Count((byte)'\n'), fault.Message.TrimEnd('.'));
         }

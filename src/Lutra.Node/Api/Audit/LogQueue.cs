@@ -2,7 +2,7 @@ namespace Lutra.Node.Api;
 
 /// <summary>
 /// Passes log lines to the application in order, on a thread of its own, so that a sink that blocks or throws harms only the log.
-/// The thread runs only while there are lines. Thread-safe.
+/// The thread runs only while there are lines. If it cannot be started, they wait for the next line or flush. Thread-safe.
 /// </summary>
 internal sealed class LogQueue
 {
@@ -63,8 +63,7 @@ internal sealed class LogQueue
             lines.Enqueue(line);
             waitingBytes += line.Bytes;
             if (!hasThread)
-                new Thread(Run) { Name = "lutra log sink", IsBackground = true }.UnsafeStart();
-            hasThread = true;
+                hasThread = Boundary.Unowned.TryStartThread("lutra log sink", () => Run(IdleTimeout)) is not null;
             Monitor.Pulse(gate);
         }
     }
@@ -76,6 +75,11 @@ internal sealed class LogQueue
         {
             if (lines.Count == 0)
                 return AwaitSinkAsync(Task.CompletedTask);
+
+            // The lines may say why the node stops, so they are worth a thread of the pool.
+            if (!hasThread)
+                Boundary.Unowned.Queue(() => Run(idleTimeout: TimeSpan.Zero));
+            hasThread = true;
             if (flush is null)
             {
                 var emptied = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -104,9 +108,9 @@ internal sealed class LogQueue
         await writing.WaitAsync(LastResortTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private void Run()
+    private void Run(TimeSpan idleTimeout)
     {
-        while (WaitForLine() is { } line)
+        while (WaitForLine(idleTimeout) is { } line)
         {
             var failure = Call(line.Write, line.Context);
             if (failure is not null)
@@ -117,12 +121,12 @@ internal sealed class LogQueue
     }
 
     // Returns null if the thread is to end.
-    private Line? WaitForLine()
+    private Line? WaitForLine(TimeSpan timeout)
     {
         lock (gate)
         {
             if (lines.Count == 0)
-                Monitor.Wait(gate, IdleTimeout);
+                Monitor.Wait(gate, timeout);
             hasThread = lines.TryPeek(out var line);
             return line;
         }

@@ -19,7 +19,7 @@ internal sealed class RepeatedEvents(TimeProvider time, Action<string> log)
     {
         lock (gate)
         {
-            timer ??= time.CreateTimer(_ => Flush(), null, Interval, Timeout.InfiniteTimeSpan);
+            timer ??= Boundary.Unowned.StartTimer(time, Flush, Interval, Timeout.InfiniteTimeSpan);
             if (repeats.TryGetValue(kind, out var count))
             {
                 repeats[kind] = count + 1;

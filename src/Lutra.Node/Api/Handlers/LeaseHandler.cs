@@ -16,7 +16,7 @@ internal sealed class LeaseHandler(
     // JSON readers in JavaScript lose precision beyond 53 bits.
     private const long DrawnBelow = 1L << 52;
 
-    private readonly Completions completions = new();
+    private readonly Completions completions = new(loop.Boundary);
     private readonly SystemRandom random = new();
 
     /// <summary>The shortest time to live: a holder must be able to renew the lease after an election, as in etcd.</summary>

@@ -11,7 +11,7 @@ internal sealed class MemberHandler(NodeLoop loop, NodeClock clock, LutraNodeOpt
     /// <summary>A change may have to wait for other changes, for a leader and for two commits.</summary>
     private const int TimeoutMillisMin = 30_000;
 
-    private readonly Completions completions = new();
+    private readonly Completions completions = new(loop.Boundary);
 
     public async ValueTask<MemberChangeResult> ChangeAsync(MemberChange change, CancellationToken cancellationToken)
     {

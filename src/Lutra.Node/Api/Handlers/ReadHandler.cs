@@ -14,7 +14,7 @@ internal sealed class ReadHandler(NodeLoop loop, NodeClock clock, LutraNodeOptio
 
     private readonly ConcurrentQueue<PooledRead> pool = new();
     private readonly ReadAdmission admission = new(loop, options);
-    private readonly Completions completions = new();
+    private readonly Completions completions = new(loop.Boundary);
     private readonly RequestMetrics measures = loop.Metrics.Reads;
     private volatile bool wasUpToDate;
 

@@ -35,7 +35,7 @@ internal sealed class StreamAccess(
 
     /// <summary>Wakes an idle reader when its token expires. The timer repeats, because it does not follow the wall clock.</summary>
     public ITimer? WakeAtExpiry(Action wake) => expires is { } end && end - time.GetUtcNow() is var left && left < TimerMax
-        ? time.CreateTimer(static wake => ((Action)wake!)(), wake, left > TimeSpan.Zero ? left : TimeSpan.Zero, TimeSpan.FromSeconds(1))
+        ? Boundary.Unowned.StartTimer(time, wake, left > TimeSpan.Zero ? left : TimeSpan.Zero, TimeSpan.FromSeconds(1))
         : null;
 
     /// <summary>What the caller's credential was verified with.</summary>

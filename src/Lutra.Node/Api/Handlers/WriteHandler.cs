@@ -18,7 +18,7 @@ internal sealed class WriteHandler(NodeLoop loop, NodeClock clock, LutraNodeOpti
 
     private readonly ConcurrentQueue<PooledWrite> pool = new();
     private readonly WriteAdmission admission = new(loop, clock, options, origin);
-    private readonly Completions completions = new();
+    private readonly Completions completions = new(loop.Boundary);
     private readonly RequestMetrics measures = loop.Metrics.Writes;
 
     public RequestCounts Counts => admission.Counts;

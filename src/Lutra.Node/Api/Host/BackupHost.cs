@@ -7,7 +7,7 @@ namespace Lutra.Node.Api;
 
 /// <summary>
 /// Runs a node's <see cref="ContinuousBackup"/> on two threads of its own. They may hang in a dead network file system, so the node never
-/// waits for them for long.
+/// waits for them for long. What they throw after it has closed its files no longer concerns it.
 /// </summary>
 internal sealed class BackupHost : IDisposable
 {
@@ -30,7 +30,7 @@ internal sealed class BackupHost : IDisposable
     public BackupHost(NodeHost host, NodeLoop loop, NodeClock clock, BackupKey? key, Action<NodeEvent> log)
     {
         (this.host, this.loop, this.clock, this.key, this.log) = (host, loop, clock, key, log);
-        logThread = Start("lutra backup log", ShipLog);
+        logThread = loop.Boundary.StartThread("lutra backup log", ShipLog);
     }
 
     public BackupStatus Status => backup?.Status ?? new BackupStatus(Destination.Location, TimeSpan.FromMilliseconds(clock.NowMillis), IsRestorable: false) { KeyId = key?.Id };
@@ -74,7 +74,7 @@ internal sealed class BackupHost : IDisposable
 
             var context = new BackupContext(loop.Replica, host.Options, clock, CatchUp, log, stopping.Token);
             var running = backup = new ContinuousBackup(context, () => new Archive(Destination, key, new SystemRandom(), stopping.Token), Verify);
-            baseThread = Start("lutra backup base", () => Maintain(running));
+            baseThread = loop.Boundary.StartThread("lutra backup base", () => Maintain(running));
             Repeat(running.ShipLog);
             stopping.Token.ThrowIfCancellationRequested();
             running.FinishLog();
@@ -121,24 +121,5 @@ internal sealed class BackupHost : IDisposable
     {
         using var scratch = new ScratchDirectory(VerifyDirectory);
         return Verification.Run(new Survey(timeline), scratch.ContextOf(_ => { }, _ => { }, stopping.Token), new SystemRandom());
-    }
-
-    private Thread Start(string name, Action run)
-    {
-        var thread = new Thread(Run) { IsBackground = true, Name = name };
-        thread.Start();
-        return thread;
-
-        void Run()
-        {
-            try
-            {
-                run();
-            }
-            catch (Exception) when (stopping.IsCancellationRequested)
-            {
-                // The node has closed its files.
-            }
-        }
     }
 }

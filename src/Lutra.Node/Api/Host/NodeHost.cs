@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Lutra.Keyspace;
 using Lutra.Node.Backup;
 using Lutra.Node.Context;
@@ -13,7 +14,8 @@ using Lutra.Tls;
 namespace Lutra.Node.Api;
 
 /// <summary>Runs one node in a real process: its threads, clock, sockets and folder.</summary>
-internal sealed class NodeHost : IDisposable
+[SuppressMessage("Reliability", "CA1001", Justification = "StopAsync and a failure release it.")]
+internal sealed class NodeHost
 {
     public const long DrainMillis = 3000;
 
@@ -24,9 +26,8 @@ internal sealed class NodeHost : IDisposable
     private readonly NodeClock clock;
     private readonly NodeLoop loop;
     private readonly Action<NodeEvent> log;
-    private readonly Ticker ticker;
-    private readonly Ticker pauseTimer;
-    private readonly List<PeerListener> listeners = [];
+    private readonly Boundary boundary;
+    private readonly Teardown teardown = new();
     private readonly Lock making = new();
     private Exception? failure;
     private bool isMade;
@@ -40,38 +41,49 @@ internal sealed class NodeHost : IDisposable
         clock = new NodeClock(options.Tuning.Time ?? TimeProvider.System);
         var random = new SystemRandom();
         var origin = (ulong)random.NextInt64(long.MaxValue);
-        scheduler = new ThreadScheduler((stage, exception) => Fail(new InvalidOperationException($"The {stage.Name} failed: {exception.Message}", exception)));
+        boundary = new Boundary(Fail);
         tls = options.PeerTls is { } secured ? PeerTls.Open(secured, TimeProvider.System, Warn) : SecretTls.Of(options);
         if (PeerSecurity.WarningOf(options) is { } warning)
             Warn(warning);
-        network = new SocketNetwork(tls) { AllowsCleartext = address => loop!.Formation.Urls?.AllowsCleartext(address) == true };
+        network = teardown.Own(new SocketNetwork(tls)
+        {
+            AllowsCleartext = address => loop!.Formation.Urls?.AllowsCleartext(address) == true,
+            Boundary = boundary,
+        });
+
+        // These come before the scheduler, so that the files and the directory's lock are released only after the last step has ended.
+        var loopTeardown = teardown.Own(new Teardown());
+        teardown.Add(() => loop?.Dispose());
+        scheduler = teardown.Own(new ThreadScheduler((stage, exception) =>
+            boundary.Report(new InvalidOperationException($"The {stage.Name} failed: {exception.Message}", exception))));
         try
         {
             // Before anything is written, because a refused start must not leave a new cluster in the folder.
             var listenWarning = ListenForPeers(reporter);
-            loop = OpenLoop(options, random, origin, repair, backupKey, listenWarning);
+            loop = new NodeLoop(CreateContext(random, repair, backupKey, listenWarning, loopTeardown), options, origin);
+            Damage = new CorruptionGuard(TryRepair, Fail);
+            Reads = new ReadHandler(loop, clock, options);
+            Writes = new WriteHandler(loop, clock, options, origin, Reads);
+            CatchUp = new CatchUp(loop, Reads, clock, options);
+            Following = new FollowHandler(loop, clock, options, Writes, Damage);
+            Leases = new LeaseHandler(loop, clock, options, Writes, Reads, Following);
+            Watches = new WatchHandler(loop, Reads, Damage);
+            Snapshots = new SnapshotHandler(loop, options, Reads, Damage, PinDetached, this.log);
+            Users = new UserHandler(loop, options, Writes, Reads);
+            Alarms = new AlarmHandler(loop, Writes);
+            Members = new MemberHandler(loop, clock, options);
+            Reports = new ReportExchange(this, loop, clock, reporter, Warn);
+            teardown.Own(new Ticker("lutra ticks", () => options.HeartbeatIntervalMillis, loop.Tick, boundary));
+            teardown.Own(new Ticker("lutra pauses", loop.Pauses.Schedule, loop.Pauses.Fired, boundary));
+            Backup = options.Backup is null ? null : teardown.Own(new BackupHost(this, loop, clock, backupKey, this.log));
         }
         catch
         {
-            listeners.ForEach(listener => listener.Dispose());
+            Volatile.Write(ref stopping, 1);
+            Release();
             throw;
         }
 
-        Damage = new CorruptionGuard(TryRepair, Fail);
-        Reads = new ReadHandler(loop, clock, options);
-        Writes = new WriteHandler(loop, clock, options, origin, Reads);
-        CatchUp = new CatchUp(loop, Reads, clock, options);
-        Following = new FollowHandler(loop, clock, options, Writes, Damage);
-        Leases = new LeaseHandler(loop, clock, options, Writes, Reads, Following);
-        Watches = new WatchHandler(loop, Reads, Damage);
-        Snapshots = new SnapshotHandler(loop, options, Reads, Damage, PinDetached, this.log);
-        Users = new UserHandler(loop, options, Writes, Reads);
-        Alarms = new AlarmHandler(loop, Writes);
-        Members = new MemberHandler(loop, clock, options);
-        Reports = new ReportExchange(this, loop, clock, reporter, Warn);
-        ticker = new Ticker("lutra ticks", () => options.HeartbeatIntervalMillis, loop.Tick);
-        pauseTimer = new Ticker("lutra pauses", loop.Pauses.Schedule, loop.Pauses.Fired);
-        Backup = options.Backup is null ? null : new BackupHost(this, loop, clock, backupKey, this.log);
         loop.Start();
         lock (making)
         {
@@ -91,7 +103,7 @@ internal sealed class NodeHost : IDisposable
         {
             var listener = PeerListener.Start(
                 url.Address, AcceptOnceMadeAsync, url.IsTls ? tls : null, Warn, reporter.OverHttp, CalledByUnidentified);
-            listeners.Add(listener);
+            teardown.Own(listener);
 
             // Debian and Ubuntu map a machine's own name to 127.0.1.1. Binding more than the user named would be unsafe.
             if (listener.LoopbackOfName is not { } loopback)
@@ -104,21 +116,20 @@ internal sealed class NodeHost : IDisposable
         return warning;
     }
 
-    private NodeLoop OpenLoop(
-        LutraNodeOptions options, SystemRandom random, ulong origin, RepairException? repair, BackupKey? backupKey, string? listenWarning)
+    private NodeContext CreateContext(
+        SystemRandom random, RepairException? repair, BackupKey? backupKey, string? listenWarning, Teardown loopTeardown)
     {
-        var files = options.Tuning.Files
-            ?? (options.InMemory ? new MemoryDirectory() : new OsFiles(Path.Combine(options.Directory, Label.Parse(options.Label).Text)));
-        var history = new HistoryFile(files, write => ThreadPool.QueueUserWorkItem(_ => write()), Warn);
-        var context = new NodeContext(files, network, scheduler, clock, random, Fail, log)
+        var files = Options.Tuning.Files
+            ?? (Options.InMemory ? new MemoryDirectory() : new OsFiles(Path.Combine(Options.Directory, Label.Parse(Options.Label).Text)));
+        return new NodeContext(files, network, scheduler, clock, random, Fail, log)
         {
             Repair = repair,
-            HistoryFile = history,
+            Teardown = loopTeardown,
+            HistoryFile = new HistoryFile(files, boundary.Queue, Warn),
             ListenWarning = listenWarning,
-            Backup = BackupSettings.Of(options.Backup, backupKey?.Id),
+            Backup = BackupSettings.Of(Options.Backup, backupKey?.Id),
             ReportReceived = (from, frame) => Reports.Receive(from, frame),
         };
-        return new NodeLoop(context, options, origin);
     }
 
     public LutraNodeOptions Options { get; }
@@ -188,6 +199,9 @@ internal sealed class NodeHost : IDisposable
 
     /// <inheritdoc cref="HistoryAges.ExpiredRevision"/>
     public long ExpiredRevision => loop.Replica?.Maintenance.History.ExpiredRevision ?? 0;
+
+    /// <summary>A step of the stop that fails must not prevent the later ones.</summary>
+    private Boundary StopBoundary => new(failure => Warn($"A part of the node did not stop in order: {failure.Message}"));
 
     /// <param name="repair">Why the node that had this folder before stopped; null: nothing is to be repaired.</param>
     public static NodeHost Start(
@@ -275,6 +289,13 @@ internal sealed class NodeHost : IDisposable
             return;
         }
 
+        await StopBoundary.ObserveAsync(DrainAsync(drainMillis)).ConfigureAwait(false);
+        Release();
+        stopped.TrySetResult();
+    }
+
+    private async Task DrainAsync(long drainMillis)
+    {
         var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         loop.Post(() => loop.Shutdown.Drain(drainMillis, () => drained.TrySetResult()));
         using var deadline = new CancellationTokenSource(TimeSpan.FromMilliseconds(drainMillis + 500));
@@ -285,8 +306,6 @@ internal sealed class NodeHost : IDisposable
             await AwaitLogAsync(replica.Tables, deadline.Token).ConfigureAwait(false);
         if (!deadline.IsCancellationRequested && loop.Replica is { Storage.CanBeRepaired: false } alone)
             await FlushAsync(alone.Tables, deadline.Token).ConfigureAwait(false);
-        Dispose();
-        stopped.TrySetResult();
     }
 
     /// <summary>The directory of a node that has stopped in order should contain all that its clients have seen.</summary>
@@ -312,15 +331,7 @@ internal sealed class NodeHost : IDisposable
         if (Interlocked.Exchange(ref stopping, 1) != 0)
             return;
         reason = loop?.RepairFor(reason.InnerException ?? reason) ?? reason;
-        log(reason switch
-        {
-            YieldedException => new NodeEvent(NodeEventLevel.Information, reason.Message),
-            RepairException => new NodeEvent(NodeEventLevel.Warning, reason.Message),
-            DamagedFileException or { InnerException: DamagedFileException } => new NodeEvent(
-                NodeEventLevel.Error,
-                $"The node is stopping: {reason.Message}. If it has the only copy, 'lutra recover' salvages what is readable."),
-            _ => new NodeEvent(NodeEventLevel.Error, $"The node is stopping: {reason.Message}"),
-        });
+        Boundary.Unowned.Run(() => log(Describe(reason)));
         lock (making)
         {
             // The constructor has not finished; it stops the node at its end.
@@ -332,6 +343,16 @@ internal sealed class NodeHost : IDisposable
         EndAfter(reason);
     }
 
+    private static NodeEvent Describe(Exception reason) => reason switch
+    {
+        YieldedException => new NodeEvent(NodeEventLevel.Information, reason.Message),
+        RepairException => new NodeEvent(NodeEventLevel.Warning, reason.Message),
+        DamagedFileException or { InnerException: DamagedFileException } => new NodeEvent(
+            NodeEventLevel.Error,
+            $"The node is stopping: {reason.Message}. If it has the only copy, 'lutra recover' salvages what is readable."),
+        _ => new NodeEvent(NodeEventLevel.Error, $"The node is stopping: {reason.Message}"),
+    };
+
     private bool TryRepair(DamagedFileException damage)
     {
         var isRepairable = loop.TryRepair(damage);
@@ -342,14 +363,13 @@ internal sealed class NodeHost : IDisposable
 
     private void Warn(string line) => log(new NodeEvent(NodeEventLevel.Warning, line));
 
-    private void EndAfter(Exception reason) =>
-        ThreadPool.QueueUserWorkItem(_ =>
-        {
-            if (reason is DiskStuckException)
-                LeaveStuckDisk(reason);
-            Dispose();
-            stopped.TrySetException(reason);
-        });
+    private void EndAfter(Exception reason) => StopBoundary.Queue(() =>
+    {
+        if (reason is DiskStuckException)
+            StopBoundary.Run(() => LeaveStuckDisk(reason));
+        Release();
+        stopped.TrySetException(reason);
+    });
 
     /// <summary>
     /// The thread that waits for the disk may never return, and disposing waits for it. So requests and connections end first, and the
@@ -364,14 +384,5 @@ internal sealed class NodeHost : IDisposable
         stopped.TrySetException(reason);
     }
 
-    public void Dispose()
-    {
-        Backup?.Dispose();
-        ticker.Dispose();
-        pauseTimer.Dispose();
-        listeners.ForEach(listener => listener.Dispose());
-        scheduler.Dispose();
-        loop.Dispose();
-        network.Dispose();
-    }
+    private void Release() => StopBoundary.Run(teardown.Dispose);
 }

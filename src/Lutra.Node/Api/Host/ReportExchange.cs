@@ -1,6 +1,5 @@
 using Lutra.Node.Loop;
 using Lutra.Node.Peers;
-using Lutra.Node.Platform;
 using Lutra.Raft;
 
 namespace Lutra.Node.Api;
@@ -65,7 +64,7 @@ internal sealed class ReportExchange(NodeHost host, NodeLoop loop, NodeClock clo
             return;
         var status = StatusReport.Status(loop, host.Options);
         var metrics = NodeReporter.Report(host, loop, loopAnswered: true, NodeReporter.Consensus(loop, host.Options));
-        PeerSockets.StartThread("lutra report", () =>
+        var writer = loop.Boundary.TryStartThread("lutra report", () =>
         {
             var json = TryWrite(status, metrics, isForRoot);
             loop.Post(() =>
@@ -75,6 +74,10 @@ internal sealed class ReportExchange(NodeHost host, NodeLoop loop, NodeClock clo
                     loop.Peers.Send(peer, new ReportFrame(isForRoot, json));
             });
         });
+
+        // The peer asks again.
+        if (writer is null)
+            writing.Remove((peer, isForRoot));
     }
 
     private byte[]? TryWrite(NodeStatus status, NodeReport metrics, bool isForRoot)
@@ -86,9 +89,8 @@ internal sealed class ReportExchange(NodeHost host, NodeLoop loop, NodeClock clo
             var json = MemberReportJson.Write(report);
             return json.Length <= ReportFrame.JsonBytesMax ? json : throw new InvalidOperationException($"It has {json.Length} bytes.");
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
-            // An exception would end the process from this thread.
             warn($"The status report for a peer could not be written: {failure.Message}");
             return null;
         }

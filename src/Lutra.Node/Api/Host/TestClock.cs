@@ -17,7 +17,7 @@ internal sealed class TestClock : TimeProvider, IDisposable
     public TestClock(TimeProvider source, Func<Task> settleAsync)
     {
         (this.source, this.settleAsync, ticks) = (source, settleAsync, source.GetUtcNow().UtcTicks);
-        timer = source.CreateTimer(_ => Advanced(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        timer = Boundary.Unowned.StartTimer(source, Advanced, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         timer.Change(Resolution, Timeout.InfiniteTimeSpan);
     }
 

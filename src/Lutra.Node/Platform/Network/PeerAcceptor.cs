@@ -34,6 +34,28 @@ internal sealed class PeerAcceptor(
     /// <summary>Receives the host of each peer that failed the handshake.</summary>
     public Action<string>? PeerFailed { get; init; }
 
+    /// <summary>Whatever goes wrong with one connection, the others and the listener go on.</summary>
+    private Boundary Boundary => new(failure => Refuse($"Could not accept a connection: {failure.Message}"));
+
+    /// <summary>Repeats a step that accepts connections until its listener is closed, and pauses after each error.</summary>
+    public void AcceptUntil(Func<bool> isClosed, Action step)
+    {
+        while (!isClosed())
+        {
+            try
+            {
+                step();
+            }
+            catch (Exception fault)
+            {
+                // These two mean that the listener was closed, the connection broke before it was accepted, or too many files are open.
+                if (fault is not (SocketException or ObjectDisposedException))
+                    Boundary.Report(fault);
+                Thread.Sleep(10);
+            }
+        }
+    }
+
     /// <summary>Takes ownership of the socket.</summary>
     public void Take(Socket socket)
     {
@@ -55,7 +77,8 @@ internal sealed class PeerAcceptor(
             handshakes.Add(stream);
         }
 
-        PeerSockets.StartThread("lutra handshake", () => Serve(socket, stream));
+        if (Boundary.TryStartThread("lutra handshake", () => _ = Boundary.ObserveAsync(ServeAsync(socket, stream))) is null)
+            Close(stream);
     }
 
     /// <summary>Aborts all connections.</summary>
@@ -80,8 +103,8 @@ internal sealed class PeerAcceptor(
         return isPeer;
     }
 
-    /// <summary>Only the cleanup runs on the thread pool. Unexpected exceptions end the process.</summary>
-    private async void Serve(Socket socket, PeerStream stream)
+    /// <summary>Only the cleanup runs on the thread pool.</summary>
+    private async Task ServeAsync(Socket socket, PeerStream stream)
     {
         try
         {
@@ -96,14 +119,19 @@ internal sealed class PeerAcceptor(
         }
         finally
         {
-            lock (gate)
-            {
-                handshakes.Remove(stream);
-                established.Remove(stream);
-            }
-
-            await stream.DisposeAsync().ConfigureAwait(false);
+            Close(stream);
         }
+    }
+
+    private void Close(PeerStream stream)
+    {
+        lock (gate)
+        {
+            handshakes.Remove(stream);
+            established.Remove(stream);
+        }
+
+        stream.Dispose();
     }
 
     /// <returns>What the other end proved; null if it is not a peer, or failed.</returns>

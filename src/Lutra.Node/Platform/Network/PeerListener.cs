@@ -28,6 +28,7 @@ internal sealed class PeerListener : IDisposable
     /// <param name="tls">Null: no TLS.</param>
     /// <param name="refused">Receives a line for each peer that failed the TLS handshake.</param>
     /// <exception cref="PeerListenException">The address cannot be bound.</exception>
+    /// <exception cref="IOException">No thread can be started.</exception>
     /// <exception cref="FormatException">The address is invalid.</exception>
     public static PeerListener Start(
         string address, Func<Stream, string, PeerProof, Task> accept, IPeerTls? tls, Action<string> refused, PeerReports? reports = null,
@@ -42,16 +43,20 @@ internal sealed class PeerListener : IDisposable
         try
         {
             listener.Bind(HostAndPort.Parse(address));
+            foreach (var socket in listener.sockets)
+                Boundary.Unowned.StartThread("lutra accept", () => listener.AcceptAll(socket));
+            return listener;
         }
         catch (SocketException fault)
         {
             listener.Dispose();
             throw new PeerListenException(address, fault);
         }
-
-        foreach (var socket in listener.sockets)
-            PeerSockets.StartThread("lutra accept", () => listener.AcceptAll(socket));
-        return listener;
+        catch
+        {
+            listener.Dispose();
+            throw;
+        }
     }
 
     public void Dispose()
@@ -116,5 +121,5 @@ internal sealed class PeerListener : IDisposable
         Port = ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
-    private void AcceptAll(Socket listening) => PeerSockets.AcceptUntil(() => isDisposed, () => acceptor.Take(listening.Accept()));
+    private void AcceptAll(Socket listening) => acceptor.AcceptUntil(() => isDisposed, () => acceptor.Take(listening.Accept()));
 }

@@ -8,26 +8,6 @@ internal static class PeerSockets
 {
     private const int TcpNotSentLowWater = 25;
 
-    /// <summary>An unexpected exception on the thread ends the process.</summary>
-    public static void StartThread(string name, ThreadStart run) => new Thread(run) { IsBackground = true, Name = name }.UnsafeStart();
-
-    /// <summary>Repeats a step that accepts connections until its listener is closed, and pauses after each error.</summary>
-    public static void AcceptUntil(Func<bool> isClosed, Action accept)
-    {
-        while (!isClosed())
-        {
-            try
-            {
-                accept();
-            }
-            catch (Exception fault) when (fault is SocketException or ObjectDisposedException)
-            {
-                // The listener was closed, the connection broke before it was accepted, or there are too many open files.
-                Thread.Sleep(10);
-            }
-        }
-    }
-
     /// <summary>
     /// Sends without delay, detects dead machines, and keeps little unsent data in the kernel, because urgent frames cannot overtake what
     /// is already there.

@@ -1,5 +1,3 @@
-using System.Net.Sockets;
-using System.Security.Authentication;
 using Lutra.Node.Peers;
 
 namespace Lutra.Node.Platform;
@@ -8,7 +6,7 @@ namespace Lutra.Node.Platform;
 /// A peer connection that does not use the thread pool. The thread that calls <see cref="Run"/> reads. The caller of <see cref="Send"/>
 /// writes small buffers as long as the kernel takes the bytes; a writer thread, started when first needed, writes the rest.
 /// </summary>
-internal sealed class SocketConnection(PeerStream stream, string remote, IConnectionHandler handler) : IConnection
+internal sealed class SocketConnection(PeerStream stream, string remote, IConnectionHandler handler, Boundary boundary) : IConnection
 {
     private const int ReadBytes = 64 * 1024;
 
@@ -86,9 +84,6 @@ internal sealed class SocketConnection(PeerStream stream, string remote, IConnec
         handler.Closed(this, end!.Value.Reason, end.Value.Message);
     }
 
-    /// <summary>Any other exception is a bug and ends the process.</summary>
-    private static bool IsEndOfStream(Exception fault) => fault is IOException or SocketException or OperationCanceledException or AuthenticationException;
-
     private void ReadAll()
     {
         var buffer = new byte[ReadBytes];
@@ -98,7 +93,7 @@ internal sealed class SocketConnection(PeerStream stream, string remote, IConnec
                 handler.Received(this, buffer.AsSpan(0, count));
             End(CloseReason.Ended, "closed by the peer");
         }
-        catch (Exception fault) when (IsEndOfStream(fault))
+        catch (Exception fault)
         {
             End(CloseReason.Failed, fault.Message);
         }
@@ -126,7 +121,7 @@ internal sealed class SocketConnection(PeerStream stream, string remote, IConnec
                     return;
                 }
             }
-            catch (Exception fault) when (IsEndOfStream(fault))
+            catch (Exception fault)
             {
                 End(CloseReason.Failed, fault.Message);
                 continue;
@@ -179,7 +174,7 @@ internal sealed class SocketConnection(PeerStream stream, string remote, IConnec
             hasWriterThread = true;
         }
 
-        PeerSockets.StartThread("lutra peer send", () =>
+        boundary.StartThread("lutra peer send", () =>
         {
             while (WaitForTurnToWrite())
                 WriteAll(mayWait: true);

@@ -18,19 +18,32 @@ internal sealed class SocketNetwork(IPeerTls? tls = null, string pathPrefix = ""
     /// <summary>Whether an address may be dialled without TLS although there is a certificate. Called from any thread.</summary>
     public Func<string, bool>? AllowsCleartext { get; init; }
 
-    public void Dial(string address, IConnectionHandler handler) => PeerSockets.StartThread("lutra peer", () => RunDial(address, handler));
+    /// <summary>Takes what the handlers throw. All other trouble of a connection, also the lack of a thread, only ends it.</summary>
+    public Boundary Boundary { get; init; } = Boundary.Unowned;
+
+    public void Dial(string address, IConnectionHandler handler)
+    {
+        try
+        {
+            Boundary.StartThread("lutra peer", () => RunDial(address, handler));
+        }
+        catch (IOException fault)
+        {
+            handler.Closed(null, CloseReason.Failed, fault.Message);
+        }
+    }
 
     /// <summary>
     /// Takes over a stream that already carries frames. The task completes when the connection has ended and the stream is closed; errors
     /// are reported to <paramref name="handler"/>.
     /// </summary>
+    /// <exception cref="IOException">No thread can be started. The caller closes the stream.</exception>
     public Task AcceptAsync(Stream stream, string remote, IConnectionHandler handler)
     {
+        if (stream is not PeerStream socket)
+            return Boundary.ObserveAsync(RunUpgradedAsync(new StreamConnection(stream, remote, handler)));
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (stream is PeerStream socket)
-            PeerSockets.StartThread("lutra peer", () => Run(new SocketConnection(socket, remote, handler), first: default, ended));
-        else
-            RunUpgraded(new StreamConnection(stream, remote, handler), ended);
+        Boundary.StartThread("lutra peer", () => Run(new SocketConnection(socket, remote, handler, Boundary), first: default, ended));
         return ended.Task;
     }
 
@@ -64,28 +77,26 @@ internal sealed class SocketNetwork(IPeerTls? tls = null, string pathPrefix = ""
             handler.Closed(null, refused ? CloseReason.Refused : CloseReason.Failed, refused ? $"connection refused by {address}" : fault.Message);
             return;
         }
-        catch (Exception fault) when (fault is IOException or FormatException or AuthenticationException)
-        {
-            var reason = fault.InnerException is AuthenticationException ? CloseReason.Untrusted : CloseReason.Failed;
-            handler.Closed(null, reason, fault.Message);
-            return;
-        }
         catch (OperationCanceledException)
         {
             handler.Closed(null, CloseReason.Failed, stopping.IsCancellationRequested ? "this node is stopping" : $"the connection to {address} timed out");
             return;
         }
+        catch (Exception fault)
+        {
+            var reason = fault.InnerException is AuthenticationException ? CloseReason.Untrusted : CloseReason.Failed;
+            handler.Closed(null, reason, fault.Message);
+            return;
+        }
 
-        Run(new SocketConnection(stream, address, handler), behind);
+        Run(new SocketConnection(stream, address, handler, Boundary), behind);
     }
 
-    /// <summary>Unexpected exceptions end the process, because they are thrown on a pool thread.</summary>
-    private async void RunUpgraded(StreamConnection connection, TaskCompletionSource ended)
+    private async Task RunUpgradedAsync(StreamConnection connection)
     {
         Add(connection);
         await connection.RunAsync().ConfigureAwait(false);
         Remove(connection);
-        ended.SetResult();
     }
 
     private void Run(SocketConnection connection, ReadOnlySpan<byte> first, TaskCompletionSource? ended = null)

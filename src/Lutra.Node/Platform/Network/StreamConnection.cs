@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using System.Net.Sockets;
 using Lutra.Node.Peers;
 
 namespace Lutra.Node.Platform;
@@ -40,7 +39,7 @@ internal sealed class StreamConnection(Stream stream, string remote, IConnection
             isWriting = true;
         }
 
-        WriteAll();
+        _ = WriteAllAsync();
     }
 
     public void Pause()
@@ -117,7 +116,7 @@ internal sealed class StreamConnection(Stream stream, string remote, IConnection
                 handler.Received(this, buffer.AsSpan(0, count));
             }
         }
-        catch (Exception fault) when (IsEndOfStream(fault))
+        catch (Exception fault)
         {
             return (CloseReason.Failed, fault.Message);
         }
@@ -127,8 +126,7 @@ internal sealed class StreamConnection(Stream stream, string remote, IConnection
         }
     }
 
-    /// <summary>Unexpected exceptions end the process, because they are thrown on a pool thread.</summary>
-    private async void WriteAll()
+    private async Task WriteAllAsync()
     {
         while (TakeUnsent() is { } bytes)
         {
@@ -136,14 +134,13 @@ internal sealed class StreamConnection(Stream stream, string remote, IConnection
             {
                 await stream.WriteAsync(bytes, closing.Token).ConfigureAwait(false);
                 await stream.FlushAsync(closing.Token).ConfigureAwait(false);
+                handler.Sent(this, bytes.Length);
             }
-            catch (Exception fault) when (IsEndOfStream(fault))
+            catch (Exception fault)
             {
                 StopWriting(fault);
                 return;
             }
-
-            handler.Sent(this, bytes.Length);
         }
     }
 
@@ -185,10 +182,4 @@ internal sealed class StreamConnection(Stream stream, string remote, IConnection
         lock (gate)
             return resumed?.Task;
     }
-
-    /// <summary>
-    /// The exceptions with which streams report the end of a connection. Any other exception is a bug and ends the process.
-    /// </summary>
-    private static bool IsEndOfStream(Exception fault) =>
-        fault is IOException or SocketException or OperationCanceledException or ObjectDisposedException;
 }

@@ -21,6 +21,9 @@ public sealed record NodeContext(
     /// <summary>Why the node that had this folder before stopped: its tables are to be replaced first. Null: nothing is to be repaired.</summary>
     internal RepairException? Repair { get; init; }
 
+    /// <summary>Closes what the loop has opened. It must not be disposed while a stage can run.</summary>
+    internal Teardown Teardown { get; init; } = new();
+
     /// <summary>Null: the ages of revisions are not saved.</summary>
     internal HistoryFile? HistoryFile { get; init; }
 

@@ -8,8 +8,8 @@ using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Context;
 
-/// <summary>The log and the tables of a replica, opened together, and the keyspace in the tables.</summary>
-internal sealed class ReplicaStorage : IDisposable
+/// <summary>The log and the tables of a replica, opened together, and the keyspace in them. The node's teardown closes them.</summary>
+internal sealed class ReplicaStorage
 {
     private static readonly Revision FirstRevision = new(1);
 
@@ -23,9 +23,9 @@ internal sealed class ReplicaStorage : IDisposable
         var tuning = options.Tuning;
         var rule = new KeyspaceMergeRule();
         var tableOptions = tuning.TablesOf(options) with { Time = context.Clock.Time };
-        Tables = TableStore.Open(context.Files, context.Scheduler, tableOptions, rule, tableEvents);
+        Tables = context.Teardown.Own(TableStore.Open(context.Files, context.Scheduler, tableOptions, rule, tableEvents));
         Tables.Logged = Tables.Durable.Index;
-        Keyspace = KeyspaceStore.Open(Tables, rule, tuning.CountBucketKeys, tuning.RecentKeys);
+        Keyspace = context.Teardown.Own(KeyspaceStore.Open(Tables, rule, tuning.CountBucketKeys, tuning.RecentKeys));
         Keyspace.ClusterStartMillis = identity.ClusterStartMillis;
         var (jumps, restored) = (Keyspace.AwaitsJump, Keyspace.Revision.Value);
         if (!Keyspace.HasBegun)
@@ -39,10 +39,12 @@ internal sealed class ReplicaStorage : IDisposable
         Log = ReplicatedLog.Open(
             context.Files, context.Scheduler, new LogIdentity(identity.Cluster, identity.Node), tuning.LogOf(options), Tables.Durable,
             logEvents, metrics);
+        context.Teardown.Add(CloseLog);
         Recovered = LogRecovery.Recover(Log, Keyspace);
         Commits = new CommitFile(context.Files, context.Scheduler, new LogIdentity(identity.Cluster, identity.Node), failure => context.Log(
             NodeEventLevel.Warning,
             $"Could not save the commit position, so after a restart without a majority this node may serve old data: {failure.Message}"));
+        context.Teardown.Own(Commits);
         KnownCommitted = LogRecovery.Holds(Log, Commits.Recovered) ? Commits.Recovered : LogPosition.Zero;
         IsUnused = identity.Initial.Members.Length == 1 && Recovered.Configuration.Members.Length == 1
             && Recovered.Configuration.IsVoter(identity.Node) && Keyspace.Revision == FirstRevision && Keyspace.Auth.Revision == 1
@@ -89,9 +91,8 @@ internal sealed class ReplicaStorage : IDisposable
     public bool CanBeRepaired => Keyspace.Configuration.Members.Length > 1 || Log.Start == LogPosition.Zero;
 
     /// <summary>Throws no disk error, because the node must finish stopping, and a failed disk is often why it stops.</summary>
-    public void Dispose()
+    private void CloseLog()
     {
-        Commits.Dispose();
         try
         {
             Log.Dispose();
@@ -100,9 +101,6 @@ internal sealed class ReplicaStorage : IDisposable
         {
             context.Log(NodeEventLevel.Warning, $"Could not record the end of the log, which by itself loses no write: {failure.Message}");
         }
-
-        Keyspace.Dispose();
-        Tables.Dispose();
     }
 
     private void Begin(Configuration initial)

@@ -36,6 +36,9 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     private readonly FormationDriver formation;
     private readonly ReplicaOpener opener;
 
+    // The inputs that the current step has taken and not yet looked at. They remain if the step throws.
+    private LoopInput? undispatched;
+
     // Shared with other threads, like the inbox. The lifetime only moves forward.
     private volatile Lifetime lifetime;
     private volatile bool isAboutToCreate;
@@ -47,9 +50,13 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         this.options = options;
         Metrics = new NodeMetrics(context.Clock.Time);
         Pauses = new PauseMeter(context.Clock);
-        formation = FormationDriver.Open(context, options, origin, Post);
+        Boundary = new Boundary(context.Failed);
+        context.Teardown.Add(() => Refuse(inbox.TakeAll()));
+        context.Teardown.Add(() => Refuse(undispatched));
+        formation = context.Teardown.Own(FormationDriver.Open(context, options, origin, Post));
         peers = new PeerConnections(context.Network, formation.Hello, options.Tuning.Peers, this, context.Random, context.Clock.Time, Offer);
         opener = new ReplicaOpener(context, options, origin, formation, peers, Post, CreateReplica);
+        context.Teardown.Add(() => Repair?.Dispose());
         Shutdown = new Shutdown(context, formation, peers, opener);
         peers.SetTargets(formation.Targets);
         isAboutToCreate = formation.IsAboutToCreate;
@@ -73,6 +80,9 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
 
     /// <summary>Thread-safe.</summary>
     public NodeMetrics Metrics { get; }
+
+    /// <summary>Stops the node when one of its threads throws. Thread-safe.</summary>
+    public Boundary Boundary { get; }
 
     public PauseMeter Pauses { get; }
 
@@ -112,7 +122,7 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         {
             case Lifetime.Started when input is ClientWrite or ClientRead or ClientLeaseRequest: context.Scheduler.Defer(this); break;
             case Lifetime.Started: context.Scheduler.Ready(this); break;
-            case Lifetime.Disposed: RefuseAll(); break;
+            case Lifetime.Disposed: Refuse(inbox.TakeAll()); break;
         }
     }
 
@@ -153,12 +163,11 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     {
         var nowMillis = context.Clock.NowMillis;
         var more = peers.Step(nowMillis);
-        for (var input = inbox.TakeAll(); input is not null;)
+        for (undispatched = inbox.TakeAll(); undispatched is { } input;)
         {
-            var next = input.Earlier;
+            undispatched = input.Earlier;
             input.Earlier = null;
             Dispatch(input);
-            input = next;
         }
 
         if (Interlocked.Exchange(ref isTickDue, false))
@@ -318,12 +327,8 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
     public void Dispose()
     {
         lifetime = Lifetime.Disposed;
-        peers.Close();
-        Replica?.Stop();
-        Replica?.Dispose();
-        Repair?.Dispose();
-        formation.Dispose();
-        RefuseAll();
+        using (context.Teardown)
+            peers.Close();
     }
 
     private void Offer()
@@ -338,9 +343,9 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         Offer();
     }
 
-    private void RefuseAll()
+    private static void Refuse(LoopInput? first)
     {
-        for (var input = inbox.TakeAll(); input is not null;)
+        for (var input = first; input is not null;)
         {
             var next = input.Earlier;
             input.Earlier = null;

@@ -22,7 +22,7 @@ namespace Lutra.Node.Loop;
 /// One member's copy of the replicated state. Connects replication, state machine and maintenance, which do not know each other, and
 /// routes the loop's inputs to them. Loop only; work finished by other threads comes back through the loop's inbox.
 /// </summary>
-internal sealed class Replica : IDisposable
+internal sealed class Replica
 {
     private readonly ReplicaContext context;
     private readonly FormationDriver formation;
@@ -45,6 +45,12 @@ internal sealed class Replica : IDisposable
         Requests = new ReplicaRequests(context, Raft, Maintenance.Space, State, AutoMembership, () => formation.Hello);
         Requests.Applied(Keyspace.Applied.Index);
         status = new ReplicaStatus(Raft, Cluster, context.Node.Clock);
+        var teardown = context.Node.Teardown;
+        teardown.Own(Backup);
+        teardown.Own(Maintenance);
+        teardown.Own(Replication);
+        teardown.Add(State.Stop);
+        teardown.Add(Requests.Stop);
     }
 
     public ReplicaStorage Storage { get; }
@@ -159,14 +165,6 @@ internal sealed class Replica : IDisposable
     {
         Requests.Stop();
         State.Stop();
-    }
-
-    public void Dispose()
-    {
-        Replication.Dispose();
-        Maintenance.Dispose();
-        Backup.Dispose();
-        Storage.Dispose();
     }
 
     private ReplicaStorage OpenStorage(Func<DamagedFileException, bool> repair)

@@ -96,6 +96,7 @@ internal sealed class Reads(RaftNode raft, NodeClock clock, LutraNodeOptions opt
     {
         LeaderChanged();
         gathering.AddRange(refused);
+        refused.Clear();
         while (applying.TryDequeue(out var waiting, out _))
             gathering.AddRange(waiting.Reads);
         foreach (var read in gathering)

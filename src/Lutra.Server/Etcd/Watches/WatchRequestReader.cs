@@ -16,7 +16,7 @@ internal sealed class WatchRequestReader(MessageReader messages, ClientAccount c
     public Pb.WatchRequest? TryTake()
     {
         if (next is null && (next = ReadAsync()) is { IsCompleted: false })
-            next.GetAwaiter().UnsafeOnCompleted(wake);
+            next.GetAwaiter().UnsafeOnCompleted(() => Boundary.Unowned.Run(wake));
         if (!next.IsCompleted || next.GetAwaiter().GetResult() is not { } request)
             return null;
         next = null;

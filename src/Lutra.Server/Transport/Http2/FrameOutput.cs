@@ -14,7 +14,7 @@ namespace Lutra.Server.Transport.Http2;
 /// <param name="becameWritable">Called under the lock after each flush.</param>
 /// <param name="socket">The transport, or what lies below its TLS layer; null if there is no socket.</param>
 internal sealed class FrameOutput(PipeWriter transport, SocketWriter? socket, Lock gate, ClientAccount client, Action becameWritable)
-    : IThreadPoolWorkItem
+    : IPoolWork
 {
     // After a pause. The next ones depend on the memory that is free by then.
     private const int FirstFlushBytes = AdmissionLimits.ChunkBytes / 4;
@@ -86,7 +86,7 @@ internal sealed class FrameOutput(PipeWriter transport, SocketWriter? socket, Lo
     /// <summary>Called without the lock.</summary>
     public void Flush() => _ = FlushAsync();
 
-    void IThreadPoolWorkItem.Execute() => Flush();
+    void IPoolWork.Run() => Flush();
 
     private void WriteNumbers(FrameType type, int stream, params ReadOnlySpan<int> numbers)
     {
@@ -111,7 +111,7 @@ internal sealed class FrameOutput(PipeWriter transport, SocketWriter? socket, Lo
         if (isFlushQueued)
             return;
         isFlushQueued = true;
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        Boundary.Queue(this);
     }
 
     private async Task FlushAsync()

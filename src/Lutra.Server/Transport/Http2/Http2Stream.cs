@@ -6,7 +6,7 @@ namespace Lutra.Server.Transport.Http2;
 
 /// <summary>One request and its response. A subclass is its handler.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "A token source without timer or link holds nothing to dispose of.")]
-internal abstract class Http2Stream : IThreadPoolWorkItem
+internal abstract class Http2Stream : IPoolWork
 {
     /// <summary>Smaller buffers are part of the overhead.</summary>
     public const int ChargeStepBytes = 1024;
@@ -66,7 +66,7 @@ internal abstract class Http2Stream : IThreadPoolWorkItem
         if (aborted.IsCancellationRequested || (StartsInline && Body.IsComplete))
             _ = RunAsync();
         else
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            Boundary.Queue(this);
     }
 
     /// <summary>Sends a part of the response, and waits while the client is too slow. Returns false if the stream was reset.</summary>
@@ -115,7 +115,7 @@ internal abstract class Http2Stream : IThreadPoolWorkItem
         ChargedBytes = bytes;
     }
 
-    void IThreadPoolWorkItem.Execute() => _ = RunAsync();
+    void IPoolWork.Run() => _ = RunAsync();
 
     /// <summary>Reads the request and sends the response. If it does not end the response, the stream is reset.</summary>
     protected abstract Task HandleAsync();

@@ -27,7 +27,15 @@ internal sealed class SharedPortListener : ClientListener
     {
         this.peers = peers;
         listening.Blocking = false;
-        PeerSockets.StartThread("lutra accept", Run);
+        try
+        {
+            Boundary.Unowned.StartThread("lutra accept", Run);
+        }
+        catch
+        {
+            listening.Dispose();
+            throw;
+        }
     }
 
     public override async ValueTask DisposeAsync()
@@ -44,7 +52,7 @@ internal sealed class SharedPortListener : ClientListener
 
     private void Run()
     {
-        PeerSockets.AcceptUntil(() => IsUnbound, Step);
+        peers.AcceptUntil(() => IsUnbound, Step);
         silent.ForEach(waiting => PassToKestrel(waiting.Socket));
         queued.Writer.TryComplete();
     }
