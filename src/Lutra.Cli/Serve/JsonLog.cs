@@ -2,13 +2,14 @@ using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Lutra.Server.Logging;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
 
 namespace Lutra.Cli.Serve;
 
-/// <summary>Formats an event as a line of JSON, with the fields of .NET's console log.</summary>
+/// <summary>Formats an event as a line of JSON, with <c>level</c> and the fields of .NET's console log.</summary>
 /// <param name="hasEtcdFields">The line begins with the fields that every line of etcd has.</param>
 internal sealed class JsonLog(bool hasEtcdFields) : ConsoleFormatter(nameof(JsonLog))
 {
@@ -37,21 +38,12 @@ internal sealed class JsonLog(bool hasEtcdFields) : ConsoleFormatter(nameof(Json
         var other => JsonValue.Create(Convert.ToString(other, CultureInfo.InvariantCulture)),
     });
 
-    private static string EtcdNameOf(LogLevel level) => level switch
-    {
-        <= LogLevel.Debug => "debug",
-        LogLevel.Information => "info",
-        LogLevel.Warning => "warn",
-        LogLevel.Error => "error",
-        _ => "fatal",
-    };
-
     private JsonObject Fields(LogLevel level, string source, string message, Exception? failure)
     {
         var time = Now();
-        var line = new JsonObject();
+        var line = new JsonObject { ["level"] = LevelFormatter.NameOf(level) };
         if (hasEtcdFields)
-            (line["level"], line["ts"], line["caller"], line["msg"]) = (EtcdNameOf(level), time, source, message);
+            (line["ts"], line["caller"], line["msg"]) = (time, source, message);
         (line["Timestamp"], line["LogLevel"], line["Category"], line["Message"]) = (time, level.ToString(), source, message);
         if (failure is not null)
             line["Exception"] = failure.ToString();

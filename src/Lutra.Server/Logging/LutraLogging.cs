@@ -1,7 +1,9 @@
 using Lutra.Node.Api;
 using Lutra.Server.Logging;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
+using Microsoft.Extensions.Options;
 
 namespace Lutra.Server.Diagnostics;
 
@@ -18,6 +20,8 @@ public enum LogFormat
 public static class LutraLogging
 {
     private const string Timestamp = "yyyy-MM-dd'T'HH:mm:ss.fff'Z '";
+
+    private static bool HasJournal => JournalStream.Error.IsConnected || JournalStream.Output.IsConnected;
 
     /// <summary>Sets up logging for a server process; its host and its node share it. The journal gets each line's priority.</summary>
     public static ILoggingBuilder AddLutraConsole(this ILoggingBuilder logging, LogFormat format, LogLevel minimum = LogLevel.Information)
@@ -42,8 +46,8 @@ public static class LutraLogging
             });
         }
 
-        if (JournalStream.Error.IsConnected || JournalStream.Output.IsConnected)
-            JournalFormatter.WrapAll(logging.Services);
+        if (format == LogFormat.Json || HasJournal)
+            WrapFormatters(logging.Services);
         return logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
     }
 
@@ -54,4 +58,20 @@ public static class LutraLogging
     internal static ILoggingBuilder SetLevels(this ILoggingBuilder logging, LogLevel minimum) =>
         logging.SetMinimumLevel(minimum).AddFilter(AuditLog.Category, LogLevel.Information)
             .AddFilter("Microsoft", LogLevel.Warning).AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
+
+    /// <summary>Replaces the console's provider with one that wraps all formatters, also those that are registered later.</summary>
+    private static void WrapFormatters(IServiceCollection services)
+    {
+        if (services.FirstOrDefault(service => service.ImplementationType == typeof(ConsoleLoggerProvider)) is not { } usual)
+            return;
+        services.Remove(usual);
+        services.AddSingleton<ILoggerProvider, ConsoleLoggerProvider>(static provider =>
+        {
+            var console = provider.GetRequiredService<IOptionsMonitor<ConsoleLoggerOptions>>();
+            var formatters = provider.GetServices<ConsoleFormatter>()
+                .Select(formatter => formatter.Name == ConsoleFormatterNames.Json ? new LevelFormatter(formatter) : formatter)
+                .Select(formatter => HasJournal ? new JournalFormatter(formatter, console) : formatter);
+            return new(console, formatters);
+        });
+    }
 }

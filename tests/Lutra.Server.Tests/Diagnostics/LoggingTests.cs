@@ -23,6 +23,7 @@ public sealed class LoggingTests
         var lines = Capture(LogFormat.Json);
         Assert.Single(lines);
         var entry = JsonDocument.Parse(lines[0]).RootElement;
+        Assert.Equal("warn", entry.GetProperty("level").GetString());
         Assert.Equal("Warning", entry.GetProperty("LogLevel").GetString());
         Assert.Equal("Lutra.Node", entry.GetProperty("Category").GetString());
         Assert.Equal(7, entry.GetProperty("State").GetProperty("Number").GetInt32());
