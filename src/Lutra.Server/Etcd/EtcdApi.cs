@@ -33,8 +33,7 @@ internal sealed class EtcdApi
         Options = options;
         Stopping = stopping;
         Methods = AllMethods().ToFrozenDictionary(method => method.Path, StringComparer.Ordinal);
-        Counters = new GrpcCounters(
-            Methods.Values.Select(method => (method.Path, method is StreamingMethod, method.IsShort)), options.Time);
+        Counters = new GrpcCounters(Methods.Values.Select(method => (method.Path, method is StreamingMethod)), options.Time);
         Services = Counters.InOrder.Select(method => method.Service).ToFrozenSet(StringComparer.Ordinal);
     }
 

@@ -14,12 +14,18 @@ internal sealed class GrpcCounters
             .SelectMany(file => file.Services).SelectMany(service => service.Methods)
             .ToFrozenDictionary(method => $"/{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);
 
+    // These wait for other clients, hash a password, go through the whole store, or wait for a change of leader or members. etcd's alert
+    // etcdGRPCRequestsSlow takes any unary call of more than 150 ms for a fault, so they are not timed.
+    private static readonly FrozenSet<string> SlowByDesign = FrozenSet.Create(
+        StringComparer.Ordinal, "Lock", "Campaign", "Authenticate", "UserAdd", "UserChangePassword", "Compact", "Defragment", "Hash",
+        "HashKV", "MoveLeader", "MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote");
+
     private readonly FrozenDictionary<string, GrpcMethodCounters> byPath;
 
-    public GrpcCounters(IEnumerable<(string Path, bool IsStreaming, bool IsShort)> methods, TimeProvider time)
+    public GrpcCounters(IEnumerable<(string Path, bool IsStreaming)> methods, TimeProvider time)
     {
         byPath = methods
-            .Select(method => (method.Path, Counters: new GrpcMethodCounters(method.Path, TypeOf(method), method.IsShort, this, time)))
+            .Select(method => (method.Path, Counters: new GrpcMethodCounters(method.Path, TypeOf(method), IsTimed(method.Path), this, time)))
             .ToFrozenDictionary(method => method.Path, method => method.Counters, StringComparer.Ordinal);
         InOrder = [.. byPath.OrderBy(one => one.Key, StringComparer.Ordinal).Select(one => one.Value)];
     }
@@ -33,7 +39,9 @@ internal sealed class GrpcCounters
     /// <returns>Null for an unknown method.</returns>
     public GrpcMethodCounters? Of(string path) => byPath.GetValueOrDefault(path);
 
-    private static string TypeOf((string Path, bool IsStreaming, bool IsShort) method) => Descriptors.GetValueOrDefault(method.Path) switch
+    private static bool IsTimed(string path) => !(Descriptors.TryGetValue(path, out var method) && SlowByDesign.Contains(method.Name));
+
+    private static string TypeOf((string Path, bool IsStreaming) method) => Descriptors.GetValueOrDefault(method.Path) switch
     {
         { IsClientStreaming: true, IsServerStreaming: true } => "bidi_stream",
         { IsServerStreaming: true } => "server_stream",
@@ -45,7 +53,7 @@ internal sealed class GrpcCounters
 
 /// <summary>The counters of one method.</summary>
 /// <param name="type">The name that Prometheus' gRPC libraries use, such as "unary".</param>
-internal sealed class GrpcMethodCounters(string path, string type, bool isShort, GrpcCounters all, TimeProvider time)
+internal sealed class GrpcMethodCounters(string path, string type, bool isTimed, GrpcCounters all, TimeProvider time)
 {
     private readonly Counter[] handled = [.. Enum.GetValues<GrpcStatusCode>().Select(_ => new Counter())];
 
@@ -61,8 +69,8 @@ internal sealed class GrpcMethodCounters(string path, string type, bool isShort,
 
     public Counter MessagesSent { get; } = new();
 
-    /// <summary>Null for a unary method that waits for other clients, such as Lock: alerts take any long unary call for slowness.</summary>
-    public DurationHistogram? Duration { get; } = isShort || type != "unary" ? new(time) : null;
+    /// <summary>Null for a method that is not timed.</summary>
+    public DurationHistogram? Duration { get; } = isTimed ? new(time) : null;
 
     public long Handled(GrpcStatusCode code) => handled[(int)code].Value;
 

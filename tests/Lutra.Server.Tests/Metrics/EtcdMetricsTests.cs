@@ -58,6 +58,19 @@ public sealed class EtcdMetricsTests(EtcdNode node) : IClassFixture<EtcdNode>
         double Since(string name) => lines.GetValueOrDefault($"grpc_server_{name}") - before.GetValueOrDefault($"grpc_server_{name}");
     }
 
+    [Theory]
+    [InlineData("auth/authenticate", "Authenticate", false)]
+    [InlineData("auth/user/add", "UserAdd", false)]
+    [InlineData("cluster/member/promote", "MemberPromote", false)]
+    [InlineData("kv/range", "Range", true)]
+    public async Task Only_methods_that_are_slow_by_design_are_not_timed(string path, string method, bool isTimed)
+    {
+        await RawHttp.SendAsync(new Uri($"http://{node.Served.Address}").Port, "POST", $"/v3/{path}", body: "{}"u8.ToArray());
+        var lines = (await ScrapeAsync()).Where(line => line.Key.Contains($"grpc_method=\"{method}\"", StringComparison.Ordinal)).ToList();
+        Assert.Contains(lines, line => line.Key.StartsWith("grpc_server_started_total", StringComparison.Ordinal) && line.Value > 0);
+        Assert.Equal(isTimed, lines.Exists(line => line.Key.StartsWith("grpc_server_handling_seconds", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task Metrics_used_by_common_alerts_have_values()
     {
