@@ -1,10 +1,28 @@
-# Alerting rules for Prometheus, described in docs/reference/metrics.md. A cluster is the targets with the same job and namespace.
+# Alerting rules for Prometheus, described in docs/operating/monitor.md. A cluster is the targets with the same job and namespace.
+# A rule on a state that can pass by itself waits for at least 30 seconds, so that a single scrape during a restart does not raise it.
 groups:
   - name: lutra
     rules:
+      # A dead cluster exports nothing, so other evidence must show that it should exist: the usual job name, an answer within the last
+      # hour, or this alert itself for as long as the cluster still has a target that is down, or a StatefulSet that wants pods.
+      - alert: LutraClusterDown
+        expr: |
+          group by (namespace, job) (
+            up{job="lutra"} == 0
+            or last_over_time(lutra_info[1h])
+            or last_over_time(ALERTS{alertname="LutraClusterDown"}[1h]) and on (namespace, job) (
+              up == 0 or label_replace(kube_statefulset_replicas > 0, "job", "$1", "statefulset", "(.+)")
+            )
+          )
+          unless on (namespace, job) lutra_info
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No node of {{ $labels.job }} answers Prometheus. The cluster is down, or its metrics cannot be reached."
       - alert: LutraNoMajority
         expr: max by (namespace, job) (lutra_has_leader) == 0
-        for: 10s
+        for: 30s
         labels:
           severity: critical
         annotations:
@@ -25,16 +43,32 @@ groups:
           summary: "No node of {{ $labels.job }} is connected to member {{ $labels.peer }}."
       - alert: LutraNodeHangs
         expr: lutra_loop_up == 0
+        for: 30s
         labels:
           severity: critical
         annotations:
           summary: "The event loop of {{ $labels.instance }} does not respond."
-      - alert: LutraDiskFull
-        expr: lutra_out_of_space == 1
+      - alert: LutraDiskHangs
+        expr: max without (code, level) (lutra_findings{code="disk_stalled"}) > 0
+        for: 30s
         labels:
           severity: critical
         annotations:
-          summary: "The disk of {{ $labels.instance }} is full."
+          summary: "The disk of {{ $labels.instance }} does not complete writes. Check the storage that the nodes share."
+      - alert: LutraDiskFull
+        expr: lutra_out_of_space == 1 unless lutra_quota_reached == 1
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full, or has no free inodes. Run lutra doctor."
+      - alert: LutraQuotaReached
+        expr: max by (namespace, job) (lutra_quota_reached) == 1
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "The store of {{ $labels.job }} has reached its quota. Delete keys and compact, or raise --quota."
       - alert: LutraHistoryFillsDisk
         expr: lutra_history_bytes > lutra_disk_free_bytes
         for: 5m
@@ -56,44 +90,61 @@ groups:
           severity: critical
         annotations:
           summary: "The data of {{ $labels.instance }} is corrupt, and no other member has replaced it."
+      # Unlike the counter of leader changes, the finding leaves out the successor of a leader that shuts down.
       - alert: LutraFrequentElections
-        expr: increase(lutra_leader_changes_total[15m]) > 3
+        expr: max without (code, level) (lutra_findings{code="frequent_elections"}) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} saw more than three leader changes in 15 minutes."
+          summary: "{{ $labels.instance }} saw more than three elections in 15 minutes. Run lutra doctor."
+      # A process forgets its elections, and a member that keeps crashing is never down for long.
+      - alert: LutraFrequentRestarts
+        expr: changes(process_start_time_seconds[30m]) > 5 and last_over_time(lutra_loop_up[30m])
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times in 30 minutes. Its log has the reason."
+      # An idle node syncs so rarely that one slow sync is its 99th percentile.
       - alert: LutraSlowDisk
-        expr: histogram_quantile(0.99, rate(lutra_log_fsync_seconds_bucket[5m])) > 0.1
+        expr: |
+          histogram_quantile(0.99, rate(lutra_log_fsync_seconds_bucket[5m])) > 0.1
+          and increase(lutra_log_fsync_seconds_count[5m]) - ignoring (le) increase(lutra_log_fsync_seconds_bucket{le="0.1"}[5m]) > 3
+        for: 10m
         labels:
           severity: warning
         annotations:
           summary: "The disk of {{ $labels.instance }} is slow, which delays writes."
       - alert: LutraWritesFail
-        expr: rate(lutra_proposals_failed_total{reason!="quota_exceeded"}[5m]) > 0
+        expr: rate(lutra_proposals_failed_total{reason!="quota_exceeded"}[2m]) > 0
+        for: 5m
         labels:
           severity: warning
         annotations:
           summary: "Writes on {{ $labels.instance }} fail ({{ $labels.reason }})."
       - alert: LutraApplyLags
         expr: lutra_apply_lag_entries > 10000
+        for: 5m
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} applies changes more slowly than the cluster commits them."
       - alert: LutraApplyStalled
         expr: lutra_apply_stalled_seconds > 5
+        for: 30s
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has stopped applying changes. Check its data disk."
       - alert: LutraSnapshotStalled
         expr: lutra_peer_snapshot_stalled_seconds > 30
+        for: 1m
         labels:
           severity: warning
         annotations:
           summary: "The snapshot from {{ $labels.instance }} to member {{ $labels.peer }} makes no progress."
       - alert: LutraManyConnections
         expr: lutra_client_connections / lutra_client_connections_limit > 0.8
+        for: 5m
         labels:
           severity: warning
         annotations:
@@ -165,8 +216,15 @@ groups:
           severity: warning
         annotations:
           summary: "The prefix {{ $labels.prefix }} of {{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota."
+      # Throughout a rolling restart some member is unreachable, so that finding counts only while it is about the same member.
       - alert: LutraDoctorFinding
-        expr: max by (namespace, job, code, level) (lutra_findings{level!="note"}) > 0
+        expr: |
+          max by (namespace, job, code, level) (
+            lutra_findings{level!="note", code!="unreachable"}
+            or lutra_findings{code="unreachable"} and ignoring (code, level, peer) (
+              lutra_peer_connected == 0 and lutra_peer_connected offset 1m == 0
+            )
+          ) > 0
         for: 5m
         labels:
           severity: warning

@@ -53,7 +53,12 @@ internal static class ConsensusMetrics
             text.Sample(now.Learners, "kind", "learner");
         }
 
-        text.One("lutra_out_of_space", MetricKind.Gauge, "1 if the disk is full, otherwise 0.", now is null ? null : Flag(now.OutOfSpace));
+        text.One(
+            "lutra_out_of_space", MetricKind.Gauge, "1 if the disk is full or the quota is reached, otherwise 0.",
+            now is null ? null : Flag(now.OutOfSpace));
+        text.One(
+            "lutra_quota_reached", MetricKind.Gauge, "1 if the store has reached its quota, otherwise 0.",
+            now is null ? null : Flag(now.IsQuotaReached));
         WritePeers(text, now);
         text.Family("lutra_member_slow", MetricKind.Gauge, "1 if the member is much slower than the others for this cause, otherwise 0.");
         foreach (var name in now?.Peers.Select(peer => peer.Label).Prepend(report.Label).Distinct() ?? [])

@@ -29,6 +29,54 @@ public sealed class AlertTests
     }
 
     [Fact]
+    public async Task A_cluster_that_loses_all_nodes()
+    {
+        await using var cluster = await RealCluster.StartAsync(3, Small);
+        using var prometheus = Scrape(cluster);
+        await prometheus.QuietAsync("LutraClusterDown");
+
+        cluster.KillAll();
+        await prometheus.FiresAsync("LutraClusterDown");
+
+        cluster.Start(0);
+        await prometheus.QuietAsync("LutraClusterDown");
+    }
+
+    [Fact]
+    public async Task A_node_that_keeps_crashing_and_whose_disk_then_hangs()
+    {
+        await using var cluster = await RealCluster.StartAsync(1, Small);
+        using var prometheus = Scrape(cluster);
+        await prometheus.QuietAsync("LutraFrequentRestarts", "LutraDiskHangs");
+        for (var restarts = 1; restarts <= 6; restarts++)
+        {
+            cluster.Kill(0);
+            cluster.Start(0);
+            await prometheus.UntilAsync($"changes(process_start_time_seconds[1h]) == {restarts}");
+        }
+
+        await prometheus.FiresAsync("LutraFrequentRestarts");
+
+        // The node keeps its leadership, so the alerts about leaders stay silent although nothing can be written.
+        await cluster.ReadyAsync(0);
+        await using var client = cluster.Connect(cluster.Urls, TimeSpan.FromSeconds(5));
+        await using (await FaultyCalls.AttachAsync(cluster.Process(0).Id, "fdatasync", Hang))
+            await prometheus.FiresAsync("LutraDiskHangs", async () => await client.PutAsync("name", "otter"));
+        await prometheus.QuietAsync("LutraDiskHangs");
+    }
+
+    [Fact]
+    public async Task A_store_at_its_quota()
+    {
+        await using var cluster = await RealCluster.StartAsync(1, [.. Small, "--quota=2MiB"]);
+        using var prometheus = Scrape(cluster);
+        await prometheus.QuietAsync("LutraQuotaReached");
+
+        await prometheus.FiresAsync("LutraQuotaReached", () => FillAsync(cluster.Client, megabytes: 3));
+        await prometheus.QuietAsync("LutraDiskFull");
+    }
+
+    [Fact]
     public async Task A_full_prefix()
     {
         await using var cluster = await RealCluster.StartAsync(3, [.. Small, "--auto-compaction-size=1GiB"]);

@@ -4,22 +4,29 @@ using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Alerts;
 
-/// <summary>A real Prometheus with the shipped rules. Only a <c>for</c> of minutes is shortened, to as many seconds.</summary>
+/// <summary>A real Prometheus with the shipped rules.</summary>
 internal sealed partial class Prometheus : IDisposable
 {
     private readonly ProcessFolder folder = new();
     private readonly HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{LoopbackPorts.Next()}") };
 
+    /// <summary>Shortens a <c>for</c> of minutes to as many seconds, and one of seconds to a little more than a scrape interval.</summary>
     public Prometheus(params IEnumerable<string> targets)
+        : this(Minutes().Replace(Seconds().Replace(Rules, "5s"), "s"), ("", targets))
     {
-        File.WriteAllText(Path.Combine(folder.Path, "alerts.yaml"), Minutes().Replace(Rules, "s"));
+    }
+
+    /// <param name="clusters">They share the job. An empty namespace is no label.</param>
+    public Prometheus(string rules, params (string Namespace, IEnumerable<string> Targets)[] clusters)
+    {
+        var groups = clusters.Select(cluster => new { targets = cluster.Targets, labels = new { @namespace = cluster.Namespace } });
+        File.WriteAllText(Path.Combine(folder.Path, "alerts.yaml"), rules);
         File.WriteAllText(Path.Combine(folder.Path, "prometheus.yaml"), $$"""
             global: { scrape_interval: 4s, scrape_timeout: 4s, evaluation_interval: 1s }
             rule_files: [alerts.yaml]
             scrape_configs:
               - job_name: lutra
-                static_configs:
-                  - targets: {{JsonSerializer.Serialize(targets)}}
+                static_configs: {{JsonSerializer.Serialize(groups)}}
             """);
         folder.Add(LutraProcess.Run(
             ["prometheus", $"--config.file={folder.Path}/prometheus.yaml", $"--storage.tsdb.path={folder.Path}/data", $"--web.listen-address={http.BaseAddress!.Authority}"]));
@@ -53,6 +60,14 @@ internal sealed partial class Prometheus : IDisposable
         }
     }
 
+    /// <summary>The series of an instant query.</summary>
+    /// <exception cref="HttpRequestException">The query is invalid, or Prometheus is still starting.</exception>
+    public async Task<JsonElement[]> QueryAsync(string query)
+    {
+        var response = JsonElement.Parse(await http.GetStringAsync($"/api/v1/query?query={Uri.EscapeDataString(query)}"));
+        return [.. response.GetProperty("data").GetProperty("result").EnumerateArray()];
+    }
+
     public void Dispose()
     {
         http.Dispose();
@@ -63,8 +78,7 @@ internal sealed partial class Prometheus : IDisposable
     {
         try
         {
-            var response = JsonElement.Parse(await http.GetStringAsync($"/api/v1/query?query={Uri.EscapeDataString(query)}"));
-            return response.GetProperty("data").GetProperty("result").GetArrayLength() > 0;
+            return (await QueryAsync(query)).Length > 0;
         }
         catch (HttpRequestException)
         {
@@ -75,4 +89,7 @@ internal sealed partial class Prometheus : IDisposable
 
     [GeneratedRegex(@"(?<=for: \d+)m")]
     private static partial Regex Minutes();
+
+    [GeneratedRegex(@"(?<=for: )\d+s")]
+    private static partial Regex Seconds();
 }
