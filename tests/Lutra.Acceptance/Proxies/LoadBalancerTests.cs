@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
+using System.Text.RegularExpressions;
 using Lutra.Acceptance.Browser;
 using Lutra.Acceptance.Links;
 using Lutra.Acceptance.Processes;
@@ -98,6 +100,25 @@ public sealed class LoadBalancerTests : IDisposable
         await active.DisposeAsync();
         await TokenAsync(standby);
         Assert.Empty(await cluster.ClientOf(other).ListAsync("scheduler/").ToListAsync());
+    }
+
+    [Fact]
+    public async Task Nginx_passes_a_long_token_and_seldom_tries_a_dead_node()
+    {
+        Tools.Require("nginx");
+        await using var cluster = await RealCluster.StartAsync(3);
+        var url = $"{await LoadBalancer.StartAsync("nginx", null, cluster, folder)}/version";
+        using var http = new HttpClient();
+        http.DefaultRequestHeaders.Authorization = new("Bearer", new string('x', 16_000));
+        cluster.Kill(2);
+        await cluster.LeaderAsync(except: 2);
+
+        var started = Stopwatch.GetTimestamp();
+        for (var request = 0; request < 60; request++)
+            await http.GetStringAsync(url);
+
+        var attempts = Regex.Count(folder.Started[^1].Output, $@"connect\(\) failed.*:{cluster.Url(2).Port}/");
+        Assert.InRange(attempts, 0, 2 + (Stopwatch.GetElapsedTime(started).TotalSeconds / 10));
     }
 
     [Fact]
