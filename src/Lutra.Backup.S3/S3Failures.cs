@@ -36,6 +36,9 @@ internal static class S3Failures
     private static string Explain(AmazonS3Exception refusal, string permission) => refusal switch
     {
         { ErrorCode: "NoSuchBucket" } => "The bucket does not exist. Create it, or check its name and the endpoint.",
+
+        // A missing object is no failure. This is a listing, whose bucket the service took for the name of an object.
+        { ErrorCode: "NoSuchKey" } => "The endpoint seems to include the bucket. Remove the bucket's name from AWS_ENDPOINT_URL.",
         { ErrorCode: "InvalidAccessKeyId" } => "The access key is unknown. Check AWS_ACCESS_KEY_ID and the endpoint.",
         { ErrorCode: "SignatureDoesNotMatch" } => "The signature was rejected. Check AWS_SECRET_ACCESS_KEY.",
         { ErrorCode: "ExpiredToken" or "InvalidToken" or "InvalidTokenId" } => "The session token is invalid or has expired. Check AWS_SESSION_TOKEN.",

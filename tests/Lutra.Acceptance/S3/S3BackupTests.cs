@@ -76,6 +76,7 @@ public sealed class S3BackupTests
 
         await FailsAsync("set AWS_CA_BUNDLE", Url);
         await FailsAsync("The bucket does not exist", "s3://missing", trust);
+        await FailsAsync("Remove the bucket's name", Url, trust, $"AWS_ENDPOINT_URL={minio.Endpoint}bucket");
         await FailsAsync("must be a URL", Url, $"AWS_ENDPOINT_URL_S3=https://user:hunter2@{minio.Endpoint.Authority}");
         await FailsAsync("must be a URL", Url, $"AWS_ENDPOINT_URL={minio.Endpoint.Authority}");
 
