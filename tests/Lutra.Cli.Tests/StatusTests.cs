@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Lutra.Cli.Tests.BadInput;
+using Lutra.Keyspace;
 
 namespace Lutra.Cli.Tests;
 
@@ -83,8 +84,19 @@ public sealed class StatusTests : IAsyncLifetime
         nodes.Add(await ServedNode.StartAsync());
         var down = UnusedAddress();
         var doctor = await CommandRun.OfAsync(["doctor", "-s", $"{nodes[0].Address},http://{nodes[0].Address},{down}", "--timeout", "50"]);
-        Assert.DoesNotContain("different clusters", doctor.Output, StringComparison.Ordinal);
+        Assert.DoesNotMatch("different clusters|copies", doctor.Output);
         Assert.Contains($"{down} did not say which cluster", doctor.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_feature_level_is_shown()
+    {
+        nodes.Add(await ServedNode.StartAsync());
+        string[] status = ["status", "-s", nodes[0].Address, "--timeout", "50"];
+        await Poll.UntilAsync(async () => (await CommandRun.OfAsync(status)).Errors
+            .Contains($"The feature level is {KeyspaceLimits.FeatureLevel}.", StringComparison.Ordinal));
+        var rows = JsonNode.Parse((await CommandRun.OfAsync([.. status, "-o", "json"])).Output)!;
+        Assert.Equal(KeyspaceLimits.FeatureLevel, (uint?)rows[0]!["feature_level"]);
     }
 
     private static string UnusedAddress() => $"127.0.0.1:{LoopbackPorts.Next()}";

@@ -56,6 +56,12 @@ public sealed record NodeStatus(
     /// <summary>Null without a quota, and for etcd and releases before 0.5.0.</summary>
     internal long? QuotaBytes { get; init; }
 
+    /// <summary>The feature level that the node has applied. Null without a cluster, over gRPC and before 0.9.0.</summary>
+    internal long? FeatureLevel { get; init; }
+
+    /// <summary>Tells apart two processes that run on copies of one data folder. Null like <see cref="FeatureLevel"/>.</summary>
+    internal string? Run { get; init; }
+
     /// <summary>The disk is full: writes fail, reads work.</summary>
     public bool OutOfSpace { get; init; }
 

@@ -30,7 +30,7 @@ internal sealed class DoctorCommand : ClientCommand
         if (writer.IsJson)
         {
             var report = JsonObject.Create(json)!;
-            foreach (var finding in separate)
+            foreach (var finding in Enumerable.Reverse(separate))
                 report["findings"]!.AsArray().Insert(0, JsonSerializer.SerializeToNode(finding, OperatorJson.Default.Finding));
             ResultWriter.Json(report);
         }
@@ -40,26 +40,27 @@ internal sealed class DoctorCommand : ClientCommand
             foreach (var line in findings.SelectMany(finding => finding.Lines(width)))
                 Console.Out.WriteLine(line);
             var members = Plural.Of(reply.Members, "member is", "members are");
-            Console.Out.WriteLine($"{reply.Answering} of {members} reachable.{(findings.Length == 0 ? " No problems found." : "")}");
+            var isHealthy = findings.All(finding => finding.Level == FindingLevel.Note);
+            Console.Out.WriteLine($"{reply.Answering} of {members} reachable.{(isHealthy ? " No problems found." : "")}");
         }
 
         return findings.Any(finding => finding.Level == FindingLevel.Problem) ? ExitCode.Error : ExitCode.Ok;
     }
 
-    private static async Task<(string Address, string? Cluster)> AskAsync(
-        OperatorClient reports, string address, CancellationToken cancellationToken)
+    private static async Task<EndpointIdentity> AskAsync(OperatorClient reports, string address, CancellationToken cancellationToken)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         late.CancelAfter(Patience);
         try
         {
-            return (address, (await reports.StatusAsync(address, late.Token)).Reply.Cluster);
+            var status = (await reports.StatusAsync(address, late.Token)).Reply;
+            return new EndpointIdentity(address, status.Cluster, status.Id, status.Run);
         }
         catch (Exception failure) when (failure is LutraException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
             ErrorOutput.Note($"{address} did not say which cluster it belongs to.");
-            return (address, null);
+            return new EndpointIdentity(address);
         }
     }
 }

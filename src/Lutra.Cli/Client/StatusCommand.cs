@@ -37,7 +37,8 @@ internal sealed class StatusCommand : ClientCommand
         foreach (var line in NotesOf(rows).SelectMany(text => TextLayout.Wrap(text, writer.Width)))
             ErrorOutput.Hint(line);
         var report = fault is null && reporting is not null ? await reporting : null;
-        var findings = SeparateClusters.Among(rows.Select(row => (row.Address, row.Status?.Cluster))).Concat(report?.Findings ?? []);
+        var answers = rows.Select(row => new EndpointIdentity(row.Address, row.Status?.Cluster, row.Status?.Node, row.Status?.Run));
+        var findings = SeparateClusters.Among([.. answers]).Concat(report?.Findings ?? []);
         WriteReport([.. findings.SelectMany(finding => finding.Lines(writer.Width)), .. report?.Facts.Lines(writer.Width) ?? []], writer);
         return fault is null ? ExitCode.Ok : ErrorOutput.ExitCodeOf(fault);
     }

@@ -60,6 +60,8 @@ internal sealed record StatusRow(string Address, NodeStatus? Status, LutraExcept
         json["revision"] = status.Revision.Value;
         json["cluster"] = status.Cluster;
         json["version"] = status.Version;
+        if (status.FeatureLevel is { } level)
+            json["feature_level"] = level;
         json["health"] = status.Health;
         if (ReportedBy is not null)
             json["reported_by"] = ReportedBy;
@@ -72,7 +74,10 @@ internal sealed record StatusRow(string Address, NodeStatus? Status, LutraExcept
     private static NodeStatus StatusOf(MemberReport own, NodeRole role, ClusterReply report) => new(
         own.Name, own.Id, report.Cluster, own.ClusterName, role, own.Term, own.Leader, LeaderAddress: null,
         own.CommitIndex, own.AppliedIndex, own.LastIndex, new Revision(own.Revision), new Revision(own.CompactRevision),
-        report.Members.Length, own.Version, own.Health, [.. own.Waiting]);
+        report.Members.Length, own.Version, own.Health, [.. own.Waiting])
+    {
+        FeatureLevel = own.FeatureLevel,
+    };
 }
 
 internal sealed record MissingMember(string? Cluster, ClusterMember Member);

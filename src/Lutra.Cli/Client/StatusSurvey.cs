@@ -53,7 +53,8 @@ internal sealed class StatusSurvey(Func<Uri, ILutraClient> connect, TimeSpan? ti
 
     private StatusRow[] RowsOf(Uri[] given, Dictionary<Uri, StatusRow> answers)
     {
-        var rows = given.Select(endpoint => answers[endpoint]).DistinctBy(row => row.Status?.Node ?? row.Address).ToList();
+        var rows = given.Select(endpoint => answers[endpoint]).DistinctBy(row => (row.Status?.Node ?? row.Address, row.Status?.Run))
+            .ToList();
         foreach (var ((cluster, _), (member, endpoint)) in members)
         {
             var there = answers[endpoint];

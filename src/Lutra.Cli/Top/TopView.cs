@@ -36,7 +36,7 @@ internal static class TopView
                 yield return new StyledLine(line, Problem);
         }
 
-        var state = findings.Length == 0 ? Good : StyleOf(findings[0].Level);
+        var state = findings is [{ Level: not FindingLevel.Note } worst, ..] ? StyleOf(worst.Level) : Good;
         var time = look.Time.ToString("HH:mm:ss", CultureInfo.InvariantCulture);
         foreach (var line in TextLayout.Wrap($"{time} {ResultWriter.Text(look.Report.Headline)}", width))
             yield return new StyledLine(line, look.Fault is null ? state : Style.Faint);

@@ -34,6 +34,8 @@ internal static class ReplyReader
     {
         OutOfSpace = reply.OutOfSpace,
         QuotaBytes = reply.QuotaBytes,
+        FeatureLevel = reply.FeatureLevel,
+        Run = reply.Run,
         Alarms = [.. reply.Alarms.Select(ToAlarm)],
     };
 

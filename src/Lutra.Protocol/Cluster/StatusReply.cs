@@ -58,6 +58,14 @@ public sealed record StatusReply
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? QuotaBytes { get; init; }
 
+    /// <summary>The cluster's feature level, as far as the node has applied it. Null until the cluster is created.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? FeatureLevel { get; init; }
+
+    /// <summary>A random id, in hexadecimal, that is new at each start of the node. Null until the cluster is created.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Run { get; init; }
+
     public IReadOnlyList<AlarmReply> Alarms { get; init; } = [];
 
     /// <summary>Until the cluster is created: what the node waits for, one line each.</summary>

@@ -60,6 +60,8 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
             yield return new ClusterFact("Largest", $"{string.Join(", ", prefixes)}.");
         yield return new ClusterFact("Certificates", Certificates(reports));
         yield return new ClusterFact("Backup", BackupCheck.Summary(cluster) ?? Snapshots(cluster.Own, reports));
+        if (reports.Max(node => node.FeatureLevel) is { } level)
+            yield return new ClusterFact("Version", $"{Versions(reports)}. The feature level is {level}.");
     }
 
     private static string Speed(IReadOnlyList<MemberReport> reports)
@@ -108,6 +110,9 @@ internal sealed record ClusterSummary(string Headline, string Detail, IReadOnlyL
         return $"{cleartext}{TlsCheck.NameOf(node, first)} expires {(all.Length > 1 ? "first, " : "")}on {Figures.Date(first.End)}"
             + (left > TimeSpan.Zero ? $", in {Figures.Duration(left)}." : ": it has expired.");
     }
+
+    private static string Versions(IReadOnlyList<MemberReport> reports) =>
+        ClusterView.Differences(reports, node => node.Version, node => node.Version) ?? reports[0].Version;
 
     private static string Snapshots(MemberReport own, IReadOnlyList<MemberReport> reports)
     {

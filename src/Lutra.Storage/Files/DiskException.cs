@@ -14,7 +14,11 @@ public class DiskException(string path, string operation, string reason, Excepti
 /// <summary>The disk is full: nothing or only a part was written.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DiskFullException(string path, string operation, Exception? inner = null)
-    : DiskException(path, operation, "no space left on the device", inner);
+    : DiskException(path, operation, $"no space left on the device. {OtherCauses.TrimEnd('.')}", inner)
+{
+    /// <summary>Advice for every message about a full disk, because the operating system reports these causes in the same way.</summary>
+    internal const string OtherCauses = "If df shows free space, check the inodes (df -i) and the user's disk quota.";
+}
 
 /// <summary>An operation has not returned for <paramref name="seconds"/>. Whether it was done is unknown.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

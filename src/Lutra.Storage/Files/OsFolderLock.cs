@@ -10,6 +10,8 @@ namespace Lutra.Storage.Files;
 internal sealed class OsFolderLock : IDisposable
 {
     private const int HolderBytesMax = 20;
+    private const string ReadOnlyAdvice = "the file system is read-only. Make it writable, or use a copy of the directory on a writable disk";
+
     private readonly FileStream stream;
 
     private OsFolderLock(FileStream stream) => this.stream = stream;
@@ -44,6 +46,8 @@ internal sealed class OsFolderLock : IDisposable
             stream?.Dispose();
             if (IsHeldByAnother(exception))
                 throw new FolderInUseException(location, ReadHolder(path));
+            if (!OperatingSystem.IsWindows() && UnixCalls.IsReadOnly(exception.HResult))
+                throw new DiskException(path, "lock", ReadOnlyAdvice, exception);
             throw OsErrors.Of(path, "lock", exception);
         }
     }

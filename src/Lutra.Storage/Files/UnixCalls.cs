@@ -29,6 +29,8 @@ internal static partial class UnixCalls
 
     public static bool IsNoPermission(int error) => error is 1 or 13;
 
+    public static bool IsReadOnly(int error) => error == 30;
+
     /// <summary>EBUSY, EXDEV, EINVAL or ENOTSUP.</summary>
     public static bool IsUnsupported(int error) => error is 16 or 18 or 22 || error == (OperatingSystem.IsMacOS() ? MacNotSupported : 95);
 

@@ -103,11 +103,11 @@ internal sealed partial class DoctorCluster : IAsyncDisposable
             await Client(1).MoveLeaderAsync("1");
     }
 
-    /// <summary>The findings of one run, without those about the disk of the machine that runs the test.</summary>
+    /// <summary>The findings of one run, without those about the disk of this machine and the backup that tests do not make.</summary>
     public async Task<Finding[]> FindingsAsync(int at = 1)
     {
         var reply = await Http().GetFromJsonAsync<Reply>(new Uri(Url(at), "/doctor"));
-        return [.. reply!.Findings.Where(finding => !AboutTheMachine().IsMatch(finding.Text))];
+        return [.. reply!.Findings.Where(finding => !AboutTheSetup().IsMatch(finding.Text))];
     }
 
     /// <summary>Waits for a finding whose text and advice match the patterns.</summary>
@@ -178,8 +178,8 @@ internal sealed partial class DoctorCluster : IAsyncDisposable
         }
     }
 
-    [GeneratedRegex(@"^The disk of node \S+ (is slow|is nearly full|will be full)")]
-    private static partial Regex AboutTheMachine();
+    [GeneratedRegex(@"^The disk of node \S+ (is slow|is nearly full|will be full)|^The cluster has no backup")]
+    private static partial Regex AboutTheSetup();
 
     private sealed record Reply(Finding[] Findings);
 }

@@ -22,7 +22,9 @@ internal sealed class SmallDisk : IDisposable
 
     public int UsedMegabytes => (int)((new DriveInfo(Path).TotalSize - new DriveInfo(Path).TotalFreeSpace) >> 20);
 
-    public void Resize(int megabytes) => Assert.Equal((0, ""), Tool.Run("mount", "-o", $"remount,size={megabytes}m", Path));
+    public void Resize(int megabytes) => Remount($"size={megabytes}m");
+
+    public void Remount(string option) => Assert.Equal((0, ""), Tool.Run("mount", "-o", $"remount,{option}", Path));
 
     public void Dispose()
     {

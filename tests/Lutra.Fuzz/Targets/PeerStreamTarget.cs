@@ -126,6 +126,8 @@ internal sealed class PeerStreamTarget : FuzzTarget
 
         public void HelloReceived(Hello hello, string? address) => Require(hello.Node != own.Node, "a node heard itself");
 
+        public void FoundCopy(Hello copy, string address) => throw new InvalidOperationException("A caller was believed to be a copy.");
+
         public void FoundSelf(string address)
         {
             // No connection was requested.

@@ -124,6 +124,10 @@ public sealed class HandshakeTests
         AssertStrangers(one, copy);
         Assert.Equal(0, one.Count("self"));
         Assert.Contains(one.Events, line => line.Contains("a data directory was copied", StringComparison.Ordinal));
+
+        // Whoever calls has proved nothing yet.
+        Assert.Contains("copy at n2:1", one.Events);
+        Assert.Equal(0, copy.Count("copy"));
     }
 
     [Fact]

@@ -99,6 +99,8 @@ internal sealed class PeerNode : IPeerEvents, IStage
 
     void IPeerEvents.FoundSelf(string address) => Events.Add($"self at {address}");
 
+    void IPeerEvents.FoundCopy(Hello copy, string address) => Events.Add($"copy at {address}");
+
     void IPeerEvents.Received(NodeId from, PeerFrame frame) => Frames.Add((from, frame));
 
     void IPeerEvents.Lost(NodeId peer) => Events.Add($"lost {peer}");

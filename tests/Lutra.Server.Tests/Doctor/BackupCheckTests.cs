@@ -61,6 +61,21 @@ public sealed class BackupCheckTests
     }
 
     [Fact]
+    public void A_short_new_gap_does_not_hide_a_longer_one()
+    {
+        BackupGap[] two = [new(Now.AddHours(-2), Now.AddHours(-2).AddMinutes(12)), new(Now.AddSeconds(-16), Now)];
+        const string Longest = "from 2026-03-14 10:00:00 UTC to 2026-03-14 10:12:00 UTC";
+        Finds(
+            [$"Problem: The backup cannot restore 2 periods: {Longest}; from 2026-03-14 11:59:44 UTC to 2026-03-14 12:00:00 UTC."],
+            Leader with { Gaps = two }, Follower);
+
+        var many = Members(Leader with { Gaps = [two[0], .. Enumerable.Repeat(two[1], 999)] }, Follower);
+        var text = Assert.Single(BackupCheck.Of(View(many))).Text;
+        Assert.StartsWith($"The backup cannot restore 1000 periods. The longest are {Longest};", text, StringComparison.Ordinal);
+        Assert.Equal(5, text.Split(';').Length);
+    }
+
+    [Fact]
     public void Members_that_differ_are_found()
     {
         Finds(["Warning: Continuous backup is not configured on node 2."], Leader, null);

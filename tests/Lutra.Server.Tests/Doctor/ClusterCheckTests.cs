@@ -13,7 +13,8 @@ public sealed class ClusterCheckTests
 {
     private const long Now = 1_000_000_000_000, Day = 86_400_000;
     private const string Healthy = """
-        "leader":"1","role":"follower","health":"ok","version":"0.2.0","now":1000000000000,"up_seconds":100,"disk_free":500000000000,"disk_total":1000000000000
+        "leader":"1","role":"follower","health":"ok","version":"0.2.0","now":1000000000000,"up_seconds":100,"last_snapshot":999999999000,
+        "disk_free":500000000000,"disk_total":1000000000000
         """;
 
     [Fact]
@@ -237,13 +238,40 @@ public sealed class ClusterCheckTests
     }
 
     [Fact]
-    public void A_week_without_a_backup_is_a_warning()
+    public void A_missing_backup_is_a_note_at_once_and_a_warning_after_a_week()
     {
-        const string Old = $"{Healthy},\"up_seconds\":1000000";
+        const string New = $"{Healthy},\"last_snapshot\":null", Old = $"{New},\"up_seconds\":1000000";
+        var note = Assert.Single(Check(Old, New, Old));
+        Assert.Equal(("no_backup", FindingLevel.Note, null), (note.Code, note.Level, note.Over));
+        Assert.DoesNotContain(Check(New, null, New), finding => finding.Code == "no_backup");
         Assert.Contains(Check(Old, Old, Old), finding => finding.Text == "No backup has been taken in the last week.");
         Assert.Empty(Check(Old, $"{Old},\"last_snapshot\":999999999000", Old));
-        Assert.Empty(Check(Old, Healthy, Old));
+        Assert.Empty(Check(New, Healthy, New));
         Assert.Contains(Check($"{Healthy},\"last_snapshot\":1"), finding => finding.Text == "No backup has been taken in the last week.");
+    }
+
+    [Theory]
+    [InlineData(813, 882, false)]
+    [InlineData(200, 882, true)]
+    [InlineData(1_100, 10_000, false)]
+    [InlineData(1_000, 10_000, true)]
+    [InlineData(4_000, 100_000, true)]
+    public void What_is_nearly_full_depends_on_the_size_of_the_disk(long freeMiB, long totalMiB, bool isNearlyFull) =>
+        Assert.Equal(isNearlyFull, Check($"{Healthy},\"disk_free\":{freeMiB << 20},\"disk_total\":{totalMiB << 20}").Count > 0);
+
+    [Theory]
+    [InlineData("\"disk_full\":true", "df -i")]
+    [InlineData("\"recent_elections\":4", "MTU")]
+    public void Advice_names_a_cause_that_is_easily_overlooked(string fault, string cause) =>
+        Assert.Contains(cause, Assert.Single(Check($"{Healthy},{fault}")).Advice, StringComparison.Ordinal);
+
+    [Fact]
+    public void The_summary_has_the_versions_and_the_feature_level()
+    {
+        const string New = $"{Healthy},\"version\":\"0.9.0\",\"feature_level\":7";
+        Assert.Contains(new ClusterFact("Version", "0.9.0. The feature level is 7."), Summary(New, New).Facts);
+        Assert.Contains(
+            new ClusterFact("Version", "0.9.0 on node 1; 0.2.0 on node 2. The feature level is 7."), Summary(New, Healthy).Facts);
     }
 
     [Fact]

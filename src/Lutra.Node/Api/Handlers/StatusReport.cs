@@ -32,6 +32,8 @@ internal static class StatusReport
             MembershipNotReady = replica.AutoMembership?.NotReady,
             IsDiskStalled = replica.Replication.Disk.IsStalled,
             OutOfSpace = !replica.Maintenance.Space.HasRoom,
+            FeatureLevel = replica.Keyspace.FeatureLevel,
+            Run = $"{formation.Hello.Run:x16}",
             Alarms = replica.Keyspace.Alarms.All,
             Warnings = [.. UnreachableVoters(loop, replica), .. replica.Maintenance.Capacity.Warnings.Select(warning => warning.ToString())],
         };

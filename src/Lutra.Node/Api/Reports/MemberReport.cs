@@ -21,6 +21,9 @@ internal sealed record MemberReport
 
     public string Version { get; set; } = "";
 
+    /// <summary>Null before there is a cluster. Since 0.9.0.</summary>
+    public long? FeatureLevel { get; set; }
+
     /// <summary>A <see cref="NodeRole"/> in snake case.</summary>
     public string? Role { get; set; }
 
@@ -214,7 +217,7 @@ internal sealed record MemberReport
 
     public string? BackupVerifyFailure { get; set; }
 
-    /// <summary>Since 0.4.0, like the rest.</summary>
+    /// <summary>Since 0.4.0, like the rest unless stated.</summary>
     public string? BackupVerifyInterruption { get; set; }
 
     public string? BackupTimeline { get; set; }
@@ -229,6 +232,12 @@ internal sealed record MemberReport
     public DateTimeOffset? BackupNewGapFrom { get; set; }
 
     public DateTimeOffset? BackupNewGapTo { get; set; }
+
+    /// <summary>The number of such gaps. Since 0.9.0, like the next.</summary>
+    public int? BackupNewGaps { get; set; }
+
+    /// <summary>The longest of them, oldest first.</summary>
+    public ReportedGap[]? BackupLongestNewGaps { get; set; }
 
     /// <summary>Their names, separated by commas.</summary>
     public string? BackupOtherTimelines { get; set; }

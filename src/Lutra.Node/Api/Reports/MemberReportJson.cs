@@ -38,7 +38,7 @@ internal sealed partial class MemberReportJson : JsonSerializerContext
             report.FailingIssuers,
             report.Waiting, report.Alarms, report.Peers, report.Different, report.Capacity, report.Clients, report.Certificates,
             report.CertificateFaults, report.Refusals, report.StalledSnapshots, report.SavedCopies, report.Following?.Obstacles,
-            report.SlowMembers, report.ClientUses,
+            report.SlowMembers, report.ClientUses, report.BackupLongestNewGaps,
         ];
         return !lists.Any(list => list?.Any(item => item is null) == true);
     }

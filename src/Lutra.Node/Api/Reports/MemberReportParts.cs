@@ -147,3 +147,6 @@ internal sealed record ReportedSamples
 
     public double?[] DiskFree { get; set; } = [];
 }
+
+/// <summary>A period that the backup cannot restore.</summary>
+internal sealed record ReportedGap(DateTimeOffset From, DateTimeOffset To);

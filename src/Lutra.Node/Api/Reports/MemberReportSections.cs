@@ -10,6 +10,7 @@ namespace Lutra.Node.Api;
 internal static class MemberReportSections
 {
     private const string Withheld = "The reason is shown only to root.";
+    private const int GapsMax = 5;
 
     // A trust file may be a bundle of hundreds of CAs. Only a few that expire around now are of interest.
     private const int OtherCasMax = 8;
@@ -21,6 +22,7 @@ internal static class MemberReportSections
         Name = status.Label,
         ClusterName = status.ClusterName,
         Version = status.Version,
+        FeatureLevel = status.FeatureLevel,
         Role = JsonNamingPolicy.SnakeCaseLower.ConvertName(status.Role.ToString()),
         Term = status.Term,
         Leader = status.LeaderLabel,
@@ -108,8 +110,7 @@ internal static class MemberReportSections
         report.BackupWriter = backup.IsWriter;
         report.BackupSettingsDiffer = backup.SettingsDiffer;
         report.BackupOtherTimelines = backup.OtherTimelines.Count > 0 ? string.Join(", ", backup.OtherTimelines) : null;
-        if (backup.Gaps.LastOrDefault(each => each is { To: not null, IsAcknowledged: false }) is { } unacknowledged)
-            (report.BackupNewGapFrom, report.BackupNewGapTo) = (unacknowledged.From, unacknowledged.To);
+        report.AddNewGaps(backup);
         if (backup.Gaps is not [.., var gap])
             return;
         report.BackupGaps = backup.Gaps.Count;
@@ -133,6 +134,18 @@ internal static class MemberReportSections
                 Generated = one.IsGenerated,
                 Weakness = one.Weakness,
             };
+    }
+
+    private static void AddNewGaps(this MemberReport report, BackupStatus backup)
+    {
+        var unacknowledged = backup.Gaps.Where(gap => gap is { To: not null, IsAcknowledged: false });
+        ReportedGap[] gaps = [.. unacknowledged.Select(gap => new ReportedGap(gap.From, gap.To!.Value))];
+        if (gaps is not [.., var newest])
+            return;
+        report.BackupNewGapFrom = newest.From;
+        report.BackupNewGapTo = newest.To;
+        report.BackupNewGaps = gaps.Length;
+        report.BackupLongestNewGaps = [.. gaps.OrderByDescending(gap => gap.To - gap.From).Take(GapsMax).OrderBy(gap => gap.From)];
     }
 
     private static ReportedPeer PeerOf(PeerReport peer) => new()

@@ -26,11 +26,16 @@ internal sealed class RecentRefusals(ClusterMembers members, OptionNames names)
             return;
         var address = kind == RefusalKind.Clone ? peer.Location : peer.PeerAddress;
         var report = new RefusalReport(kind, PrintableText.Of(label), PrintableText.Of(address), PrintableText.Of(message), default);
-        refusals.RemoveAll(each => each.Node == peer.Node && each.Report.Kind == kind && each.Report.PeerAddress == report.PeerAddress);
-        if (refusals.Count == CountMax)
-            refusals.RemoveAt(0);
         var isElsewhere = kind == RefusalKind.Clone && members.Current.MemberOf(peer.Node)?.PeerAddress != address;
-        refusals.Add((peer.Node, report, nowMs, isElsewhere ? address : null));
+        Keep(peer.Node, report, nowMs, isElsewhere ? address : null);
+    }
+
+    /// <summary>Another process has answered as this node at <paramref name="address"/>.</summary>
+    public void AddOwnCopy(Hello copy, string address, long nowMs)
+    {
+        const string Message = "It runs on a copy of this node's data directory.";
+        var report = new RefusalReport(RefusalKind.OwnCopy, PrintableText.Of(copy.Label), PrintableText.Of(address), Message, default);
+        Keep(copy.Node, report, nowMs, cloneElsewhere: null);
     }
 
     /// <summary>Once a member runs where a clone or another cluster ran, nobody must be told to delete the directory there.</summary>
@@ -48,9 +53,18 @@ internal sealed class RecentRefusals(ClusterMembers members, OptionNames names)
         published = [.. refusals.Select(each => each.Report with { Age = TimeSpan.FromMilliseconds(nowMs - each.AtMs) })];
     }
 
+    private void Keep(NodeId node, RefusalReport report, long nowMs, string? cloneElsewhere)
+    {
+        refusals.RemoveAll(each => each.Node == node && each.Report.Kind == report.Kind && each.Report.PeerAddress == report.PeerAddress);
+        if (refusals.Count == CountMax)
+            refusals.RemoveAt(0);
+        refusals.Add((node, report, nowMs, cloneElsewhere));
+    }
+
     private bool Stands(NodeId node, RefusalReport report, long ageMs, Func<NodeId, bool> isAccepted) => report.Kind switch
     {
         RefusalKind.Clone => ageMs < CloneKeptMs,
+        RefusalKind.OwnCopy => ageMs < KeptMs,
         RefusalKind.OlderCopy => members.IsMember(node) && !isAccepted(node),
         RefusalKind.EmptyNode or RefusalKind.RestoredNode =>
             ageMs < KeptMs && OwnerOf(report.PeerAddress, node) is { Node: { } owner } && !isAccepted(owner),

@@ -8,6 +8,9 @@ internal enum RefusalKind
     /// <summary>A second process ran as a member that is running.</summary>
     Clone,
 
+    /// <summary>A process at an address that this node dials runs on a copy of this node's directory, and keeps running.</summary>
+    OwnCopy,
+
     /// <summary>The node belongs to another cluster.</summary>
     ForeignCluster,
 

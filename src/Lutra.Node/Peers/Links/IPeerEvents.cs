@@ -26,6 +26,9 @@ internal interface IPeerEvents
     /// <summary>This node answered at <paramref name="address"/>, which is not dialled again.</summary>
     void FoundSelf(string address);
 
+    /// <summary>Another process answered as this node at <paramref name="address"/>. Repeated for each attempt.</summary>
+    void FoundCopy(Hello copy, string address);
+
     /// <summary>
     /// A frame from an accepted peer. Frames other than <see cref="FormationFrame"/> only come from members of the same cluster.
     /// </summary>

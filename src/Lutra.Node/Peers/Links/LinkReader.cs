@@ -135,9 +135,7 @@ internal sealed class LinkReader(LinkSet links, IPeerEvents events)
     {
         if (!Handshake.IsSameProcess(links.Own, hello))
         {
-            var text = $"Another process runs as node {hello.Node} (started {hello.Boots} and {links.Own.Boots} times): "
-                + "a data directory was copied.";
-            links.Refuse(link, new PeerRefusal(RefusalCause.Other, text), peer: null);
+            MeetCopy(link, hello);
         }
         else if (link.Target is { } target)
         {
@@ -156,6 +154,29 @@ internal sealed class LinkReader(LinkSet links, IPeerEvents events)
             link.Outgoing.TryAddHello(links.Own);
             links.CloseOnceSent(link, "the connection came from this node itself");
         }
+    }
+
+    /// <summary>
+    /// Only the end that dialled reports the copy, because only it has checked the other's certificate. Neither process stops, since each
+    /// may have writes that the other lacks.
+    /// </summary>
+    private void MeetCopy(PeerLink link, Hello copy)
+    {
+        if (link.Target is { } target)
+        {
+            // An answered probe is repeated soon, which keeps the finding alive.
+            if (target.IsProbe)
+                target.Attempts = 0;
+            events.FoundCopy(copy, target.Address);
+        }
+        else
+        {
+            link.Outgoing.TryAddHello(links.Own);
+        }
+
+        var text = $"Another process runs as node {copy.Node} (started {copy.Boots} and {links.Own.Boots} times): "
+            + "a data directory was copied.";
+        links.Refuse(link, new PeerRefusal(RefusalCause.Other, text), peer: null);
     }
 
     private void OnPong(PeerLink link, ulong token)

@@ -135,6 +135,8 @@ internal sealed class IdentityGuard
         refusals.Add(peer, refusal, byPeer, context.Clock.NowMillis);
     }
 
+    public void FoundCopy(Hello copy, string address) => refusals.AddOwnCopy(copy, address, context.Clock.NowMillis);
+
     public void Lost(NodeId peer)
     {
         olderReleases.Note(peer, raft);

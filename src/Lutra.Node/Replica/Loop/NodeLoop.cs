@@ -271,6 +271,8 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
 
     void IPeerEvents.FoundSelf(string address) => formation.FoundSelf(address);
 
+    void IPeerEvents.FoundCopy(Hello copy, string address) => formation.Guard.FoundCopy(copy, address);
+
     void IPeerEvents.Received(NodeId from, PeerFrame frame)
     {
         if (frame is FormationFrame { Message: JoinRequest asked } && Replica is not null

@@ -31,7 +31,7 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
     /// <summary>The message for refused writes.</summary>
     public string Refusal =>
         $"The disk of {files.Location} is full. Nothing was changed. Free disk space to resume writes; reads, deletes and compactions "
-        + "still work.";
+        + $"still work. {DiskFullException.OtherCauses}";
 
     /// <summary>As of the last tick; null if it is unknown.</summary>
     public long? FreeBytes => freeBytes == DiskRoom.Unknown.FreeBytes ? null : freeBytes;

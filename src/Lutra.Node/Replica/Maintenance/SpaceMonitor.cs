@@ -2,6 +2,7 @@ using Lutra.Keyspace.Commands;
 using Lutra.Node.Context;
 using Lutra.Node.Peers;
 using Lutra.Raft;
+using Lutra.Storage.Files;
 
 namespace Lutra.Node.Maintenance;
 
@@ -86,7 +87,7 @@ internal sealed class SpaceMonitor(
         return Refusal(
             IsShortageRecent && garbage.CompactRevision > 0,
             $"The disks of {CountFullVoters()} of {raft.Configuration.Voters.Count} members are full. Nothing was changed. "
-                + "Free disk space to resume writes; reads still work.");
+                + $"Free disk space to resume writes; reads still work. {DiskFullException.OtherCauses}");
     }
 
     /// <summary>Whether a follower's log has space for entries of this size.</summary>

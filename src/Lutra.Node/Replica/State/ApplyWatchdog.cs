@@ -21,7 +21,7 @@ internal sealed class ApplyWatchdog(TableStore tables, LutraNodeOptions options,
     private long LimitTicks => (long)StalledElectionTimeouts * options.ElectionTicks;
 
     private string Advice => tables.WriteFailure is DiskFullException
-        ? "The disk of the data directory is full. Free disk space, and the node continues by itself."
+        ? $"The disk of the data directory is full. Free disk space, and the node continues by itself. {DiskFullException.OtherCauses}"
         : "Check the disk of the data directory.";
 
     /// <param name="progress">Changes whenever the applier advances, also within one entry.</param>

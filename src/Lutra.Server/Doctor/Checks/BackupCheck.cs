@@ -24,7 +24,7 @@ internal static class BackupCheck
         MemberReport[] backups = [.. cluster.Reports.Where(HasBackup)];
         Finding?[] found =
         [
-            OfAge(cluster, best), OfFailures(best, backups), OfNewGap(best), OfGaps(best), OfOtherTimelines(best),
+            OfAge(cluster, best), OfFailures(best, backups), OfNewGaps(best), OfGaps(best), OfOtherTimelines(best),
             OfVerification(cluster, best), OfInterruption(best), .. OfSettings(cluster, backups), OfFollowers(best, backups),
         ];
         return found.OfType<Finding>();
@@ -87,17 +87,25 @@ internal static class BackupCheck
                 $"The backup is failing on {Nodes(failing)}.", best.BackupFailure ?? first.BackupFailure!)
             : null;
 
-    private static Finding? OfNewGap(MemberReport best) => best is { BackupNewGapFrom: { } from, BackupNewGapTo: { } to }
-        ? new Finding(
-            "backup_new_gap", null, FindingLevel.Problem,
-            $"The backup cannot restore the period from {Figures.Time(from)} to {Figures.Time(to)}.",
+    private static Finding? OfNewGaps(MemberReport best)
+    {
+        if (best is not { BackupNewGapFrom: { } from, BackupNewGapTo: { } to })
+            return null;
+
+        // Releases before 0.9.0 report only the newest gap.
+        var gaps = best.BackupLongestNewGaps ?? [new ReportedGap(from, to)];
+        var count = best.BackupNewGaps ?? 1;
+        var periods = count == 1 ? "the period" : count == gaps.Length ? $"{count} periods:" : $"{count} periods. The longest are";
+        var list = string.Join("; ", gaps.Select(gap => $"from {Figures.Time(gap.From)} to {Figures.Time(gap.To)}"));
+        return new Finding(
+            "backup_new_gap", null, FindingLevel.Problem, $"The backup cannot restore {periods} {list}.",
             "Its objects are lost or corrupt, or were never uploaded. 'lutra backup list' shows what can be restored. "
             + "Find the cause, and then acknowledge the gap, so that the next one is reported.",
             Acknowledge)
         {
             Over = "The backup has no unacknowledged gap.",
-        }
-        : null;
+        };
+    }
 
     private static Finding? OfOtherTimelines(MemberReport best) => best.BackupOtherTimelines is { } others
         ? new Finding(

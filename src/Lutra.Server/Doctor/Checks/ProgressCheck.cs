@@ -77,7 +77,8 @@ internal static class ProgressCheck
         var time = peer.Behind > LagMax ? $" and at least {Figures.Duration(peer.Behind.Value)}" : "";
         return new Finding(
             "follower_behind", peer.Name, FindingLevel.Warning, $"Node {peer.Name} is {peer.Lag} entries{time} behind.",
-            "It usually catches up by itself. If the lag grows, its disk or network is too slow, or its connection keeps breaking.")
+            "It usually catches up by itself. If the lag grows, its disk or network is too slow, or its connection keeps breaking. "
+            + ElectionCheck.MtuAdvice)
         {
             Over = $"Node {peer.Name} has caught up.",
         };
@@ -100,7 +101,7 @@ internal static class ProgressCheck
 
         return new Finding(
             "transfer_stuck", peer.Name, FindingLevel.Problem,
-            text, "Check its disk and its link to the leader. Both must keep up with the write rate.")
+            text, $"Check its disk and its link to the leader. Both must keep up with the write rate. {ElectionCheck.MtuAdvice}")
         {
             Over = $"The snapshot for node {peer.Name} is no longer stuck.",
         };

@@ -75,6 +75,14 @@ internal static class RefusalCheck
         {
             Over = $"No second process runs as node {refusal.Name} any more.",
         },
+        RefusalKind.OwnCopy => new Finding(
+            "clone", refusal.Address, FindingLevel.Problem,
+            $"The node at {refusal.Address} runs on a copy of the directory of node {refusal.Name}, as on a cloned machine.",
+            "The two do not replicate to each other, so each may have writes that the other lacks. Keep clients away from one of them, "
+            + "and see docs/operating/troubleshooting.md#separate-clusters.")
+        {
+            Over = $"No copy of node {refusal.Name} runs at {refusal.Address} any more.",
+        },
         RefusalKind.ForeignCluster => new Finding(
             "foreign_cluster", refusal.Address, FindingLevel.Problem,
             $"Node {refusal.Name} at {refusal.Address} belongs to another cluster, but one of the two calls the other.",

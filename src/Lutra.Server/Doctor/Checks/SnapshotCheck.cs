@@ -14,16 +14,8 @@ internal static class SnapshotCheck
     {
         foreach (var node in cluster.Reports.Where(node => node.StalledSnapshots.Length > 0))
             yield return Stalled(node);
-        if (!IsOverdue(cluster))
-            yield break;
-        yield return new Finding(
-            "no_backup", null, FindingLevel.Warning, "No backup has been taken in the last week.",
-            $"Set {cluster.Names[OptionTable.BackupTo]} on all nodes for a continuous backup, "
-            + "or save a snapshot and keep it on another machine:",
-            $"lutra snapshot save lutra-{cluster.Own.Revision}.snapshot")
-        {
-            Over = "A backup was taken.",
-        };
+        if (OfMissingBackup(cluster) is { } missing)
+            yield return missing;
     }
 
     private static Finding Stalled(MemberReport node)
@@ -41,14 +33,27 @@ internal static class SnapshotCheck
         };
     }
 
-    // Each node knows only of the snapshots that it sent itself. A new cluster is given time for its first one.
-    private static bool IsOverdue(ClusterView cluster)
+    private static Finding? OfMissingBackup(ClusterView cluster)
     {
+        // Each node knows only of the snapshots that it sent itself.
         var reports = cluster.Reports;
         if (reports.Count == 0 || reports.Count < cluster.Members.Count || reports.Any(node => node.BackupId is not null))
-            return false;
-        return reports.Max(node => node.LastSnapshot) is { } last
-            ? cluster.Own.Now - last > Interval
-            : reports.All(node => node.UpSeconds > Interval.TotalSeconds);
+            return null;
+        var last = reports.Max(node => node.LastSnapshot);
+        if (cluster.Own.Now - last <= Interval)
+            return null;
+
+        var advice = $"Set {cluster.Names[OptionTable.BackupTo]} on all nodes for a continuous backup, "
+            + "or save a snapshot and keep it on another machine:";
+        var command = $"lutra snapshot save lutra-{cluster.Own.Revision}.snapshot";
+
+        // A new cluster is given time for its first snapshot before that raises an alert.
+        var isNew = last is null && reports.Any(node => node.UpSeconds <= Interval.TotalSeconds);
+        return isNew
+            ? new Finding("no_backup", null, FindingLevel.Note, "The cluster has no backup.", advice, command)
+            : new Finding("no_backup", null, FindingLevel.Warning, "No backup has been taken in the last week.", advice, command)
+            {
+                Over = "A backup was taken.",
+            };
     }
 }

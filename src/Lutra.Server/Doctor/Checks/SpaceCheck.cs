@@ -2,6 +2,7 @@ using Lutra.Node;
 using Lutra.Node.Api;
 using Lutra.Protocol;
 using Lutra.Server.Logging;
+using Lutra.Storage.Files;
 
 namespace Lutra.Server.Doctor.Checks;
 
@@ -41,12 +42,15 @@ internal static class SpaceCheck
             var effect = withSpace < cluster.Majority
                 ? "Writes that need space are refused."
                 : "Writes continue on the other nodes, but this one falls behind and cannot stand in for them.";
-            return new Finding("disk_space", node.Name, FindingLevel.Problem, $"{disk} is full.", $"{effect} {Cure}");
+            return new Finding(
+                "disk_space", node.Name, FindingLevel.Problem, $"{disk} is full.", $"{effect} {Cure} {DiskFullException.OtherCauses}");
         }
 
         if (node is not { DiskFree: { } free, DiskTotal: > 0 and var total })
             return null;
-        if (free < Math.Max(total / 20, DiskFreeMin))
+
+        // A small disk never has as much free as a large one should keep.
+        if (free < Math.Max(total / 20, Math.Min(total / 4, DiskFreeMin)))
         {
             return new Finding(
                 "disk_space", node.Name, FindingLevel.Warning,

@@ -78,6 +78,8 @@ internal static class StatusRoutes
             Health = status.Health,
             OutOfSpace = status.OutOfSpace,
             QuotaBytes = status.QuotaBytes,
+            FeatureLevel = status.FeatureLevel,
+            Run = status.Run,
             Alarms = [.. status.Alarms.Select(alarm => new AlarmReply(alarm.Member.ToString("x16", CultureInfo.InvariantCulture), AlarmKindNames.Of(alarm.Kind)))],
             Waiting = status.Waiting.IsDefault ? [] : status.Waiting,
         };

@@ -92,6 +92,8 @@ internal sealed class SocketPeer : IPeerEvents, IDisposable
 
     void IPeerEvents.FoundSelf(string address) => Note($"self {address}");
 
+    void IPeerEvents.FoundCopy(Hello copy, string address) => Note($"copy {address}");
+
     void IPeerEvents.Received(NodeId from, PeerFrame frame)
     {
         Frames.Enqueue(frame);
