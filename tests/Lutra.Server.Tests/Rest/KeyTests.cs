@@ -189,6 +189,15 @@ public sealed class KeyTests
     }
 
     [Fact]
+    public async Task A_put_may_have_the_media_type_that_fetch_sends_by_default()
+    {
+        await using var server = await RunningServer.StartAsync();
+        var put = await server.SendAsync("PUT", "/key/a", "Content-Type: text/plain;charset=UTF-8\r\n", """{"value":"otter"}""");
+        Assert.Equal(200, put.Status);
+        Assert.Equal("otter", (await server.SendAsync("GET", "/key/a", "Accept: application/octet-stream\r\n")).Text);
+    }
+
+    [Fact]
     public async Task Refusals_name_the_fault()
     {
         await using var server = await RunningServer.StartAsync();

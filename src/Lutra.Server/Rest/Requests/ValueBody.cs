@@ -14,13 +14,16 @@ internal static class ValueBody
 {
     private const string Shape = "The body must be {\"value\":\"text\"} or {\"value_base64\":\"…\"}; send raw bytes with Content-Type: application/octet-stream.";
 
+    // JavaScript's fetch sends this for a string. Some generated clients set no media type for a route that accepts two.
+    private const string FetchDefault = "text/plain;charset=UTF-8";
+
     /// <param name="withKey">Whether the body contains the key.</param>
     public static ValueTask<ParsedPut> ReadAsync(RestCall call, bool withKey = false)
     {
         var contentType = call.Http.Request.ContentType;
         if (!withKey && RequestBody.HasMediaType(contentType, MediaTypes.Bytes))
             return RequestBody.ReadAsync(call, call.Api.Options.RequestSizeBytesMax, static (body, _) => new ParsedPut(body.ToArray(), null, null, null));
-        if (RequestBody.MayBeJson(contentType))
+        if (RequestBody.MayBeJson(contentType) || (!withKey && contentType == FetchDefault))
         {
             return withKey
                 ? RequestBody.ReadAsync(call, RequestBody.JsonSizeBytesMax(call.Api.Options), static (body, its) => ParseJson(body, its, withKey: true))
