@@ -20,9 +20,9 @@ internal static class ConsoleFiles
     /// <summary>Whether ./pack has added CodeMirror.</summary>
     public static bool HasEditor => Files.ContainsKey("codemirror.js");
 
+    /// <summary>The query is ignored, because mail programs and trackers add one to links.</summary>
     public static async Task SendAsync(RestCall call, string name)
     {
-        call.RequireNoQuery();
         if (!Files.TryGetValue(name, out var file))
             throw new RefusedException(Problem.NoSuchPath);
         var response = call.Http.Response;

@@ -27,7 +27,6 @@ internal sealed class LabFiles
 
     public Task SendAsync(RestCall call)
     {
-        call.RequireNoQuery();
         var name = call.Path.First is { Length: > 0 } given ? given.ToString() : "index.html";
         if (!paths.TryGetValue(name, out var path) || !File.Exists(path))
             throw new RefusedException(Problem.NoSuchPath);

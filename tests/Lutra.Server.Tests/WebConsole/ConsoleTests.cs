@@ -16,6 +16,13 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    public async Task A_link_may_have_a_query()
+    {
+        await using var server = await RunningServer.StartAsync(options => options with { Console = true });
+        Assert.Equal(200, (await server.SendAsync("GET", "/console/?utm_source=mail", Browser)).Status);
+    }
+
+    [Fact]
     public async Task Without_it_there_is_nothing()
     {
         await using var server = await RunningServer.StartAsync(options => options with { Console = false });
