@@ -5,7 +5,7 @@ import { shortcutOf } from '../../src/Lutra.Server/WebConsole/Files/data.js';
 import { abridge, describeChanges } from '../../src/Lutra.Server/WebConsole/Files/difference.js';
 import { setText } from '../../src/Lutra.Server/WebConsole/Files/field.js';
 import { indentJson, jsonFault, layOutLike } from '../../src/Lutra.Server/WebConsole/Files/json.js';
-import { languageOf } from '../../src/Lutra.Server/WebConsole/Files/syntax.js';
+import { faultOf, languageOf, syntaxNotes } from '../../src/Lutra.Server/WebConsole/Files/syntax.js';
 
 const documents = [
   '{"id":12345678901234567890,"rate":1.10,"host":"blue","tags":[],"text":"a, \\"b\\": {\\u00e9}"}',
@@ -37,6 +37,22 @@ test('invalid JSON stays as it was typed, and its error does not quote it', () =
 test('an error in JSON names its line, also where the parser does not', () => {
   for (const wrong of ['[1,]', 'False', "'blue'", 'tru'])
     assert.match(jsonFault(`\ufeff{\n"a": true,\n"b": ${wrong}\n}\n`), /^Line 3: Unexpected token/, wrong);
+});
+
+test('JSON may have the comments and trailing commas of a settings file', async () => {
+  const text = '// "a\n{"url": "http://a/*,]", /* b\n*/ "list": [1, 2,], }';
+  assert.equal(languageOf('a', text), 'json');
+  assert.equal(await faultOf('json', text), null);
+  for (const wrong of ['[,]', '[1,,]', '[1] /* open', '["open]'])
+    assert.notEqual(await faultOf('json', wrong), null, wrong);
+  assert.match(await faultOf('json', text.replace('2', 'two')), /^Line 3/);
+});
+
+test('a save gets a note if it breaks JSON, or makes strict JSON depend on a lenient reader', async () => {
+  const noteOf = async (before, after) => (await syntaxNotes([{ key: encode('a'), before: encode(before), after: encode(after) }])).join();
+  assert.equal(await noteOf('[1,]', '[2,]'), '');
+  assert.match(await noteOf('[1,]', '[2'), /not valid JSON/);
+  assert.match(await noteOf('[1]', '[1,]'), /was strict JSON/);
 });
 
 test('shortcuts follow the letters of a Latin keyboard, and the positions of another', () => {

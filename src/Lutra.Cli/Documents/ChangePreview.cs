@@ -16,7 +16,7 @@ internal sealed record PreviewedChange(string Name, string? Before, string? Afte
     public static PreviewedChange Of(KeyDifference change) =>
         new(ResultWriter.Text(change.Key.Span), TextOf(change.Before), TextOf(change.After)) { Versions = change };
 
-    private static string? TextOf(KeyValue? version) => version is null ? null : ResultWriter.Text(version.Value.Span);
+    private static string? TextOf(KeyValue? version) => version is null ? null : ResultWriter.Text(DiffView.Masked(version).Value.Span);
 }
 
 /// <summary>Shows what applying a file, or copying keys, would change.</summary>

@@ -4,6 +4,7 @@ using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Documents;
+using Lutra.Server.Changes;
 
 namespace Lutra.Cli.Editing;
 
@@ -56,10 +57,11 @@ internal sealed class ApplyCommand : ClientCommand
         var plan = await SettingsPreview.CreateAsync(client, given, document, parsed.GetValue(prune), cancellationToken);
 
         // This comes before the preview, which could show the plain value.
-        List<string> faults = [.. SecretCheck.FaultsOf(document, plan, SettingNames.Folder(given))];
-        if (faults.Count > 0 && parsed.GetValue(checkSecrets))
+        var review = ChangeReview.Of(document, SettingNames.Folder(given), plan.Changes, plan.Kept);
+        if (review.DamagesSecrets && parsed.GetValue(checkSecrets))
         {
-            faults.ForEach(ErrorOutput.Write);
+            foreach (var note in review.Notes)
+                ErrorOutput.Write(note);
             ErrorOutput.Hint("Nothing was written. Encrypt the plain values with: lutra secret encrypt");
             return ExitCode.Usage;
         }
@@ -68,7 +70,7 @@ internal sealed class ApplyCommand : ClientCommand
         var text = writer.IsJson ? Console.Error : Console.Out;
         var changes = plan.Changes.Select(PreviewedChange.Of);
         ChangePreview.Write(text, changes, plan.Unchanged, confirmation.IsDryRun(parsed), showValues.Of(parsed));
-        foreach (var note in faults.Concat(NotesOf(plan, document, CanUndo(client))))
+        foreach (var note in review.Notes.Concat(NotesOf(plan, document, CanUndo(client))))
             ErrorOutput.Note(note);
 
         var writes = plan.Changes.Count > 0 && !confirmation.IsDryRun(parsed);

@@ -14,6 +14,7 @@ internal sealed class CopyCommand : ClientCommand
     private readonly Argument<string> target = new("target") { Description = "The new name, or the folder that receives the keys" };
     private readonly Option<bool> isPrefix = new("--prefix") { Description = "Take both names as prefixes, even without / or :" };
     private readonly Option<bool> overwrite = new("--overwrite") { Description = "Replace keys that exist with another value" };
+    private readonly Option<bool> onlyMissing = new("--only-missing") { Description = "Leave keys that exist as they are" };
     private readonly Confirmation confirmation = new("List every change");
     private readonly ShowValuesOption showValues = new();
     private readonly bool moves;
@@ -26,6 +27,8 @@ internal sealed class CopyCommand : ClientCommand
         Add(target);
         Add(isPrefix);
         Add(overwrite);
+        if (!moves)
+            Add(onlyMissing);
         confirmation.AddTo(this);
         Add(showValues);
     }
@@ -33,8 +36,14 @@ internal sealed class CopyCommand : ClientCommand
     protected override async Task<ExitCode> RunAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
+        if (parsed.GetValue(onlyMissing) && parsed.GetValue(overwrite))
+            throw new UsageException("--only-missing cannot be combined with --overwrite.");
         var names = KeyPair.Of(parsed.GetRequiredValue(source), parsed.GetRequiredValue(target), parsed.GetValue(isPrefix));
-        var request = new CopyRequest(TextFormat.ToBytes(names.From), TextFormat.ToBytes(names.To), names.IsPrefix) { Moves = moves };
+        var request = new CopyRequest(TextFormat.ToBytes(names.From), TextFormat.ToBytes(names.To), names.IsPrefix)
+        {
+            Moves = moves,
+            OnlyMissing = parsed.GetValue(onlyMissing),
+        };
         var plan = await CopyPlan.CreateAsync(client, request, Revision.None, cancellationToken);
         if (plan.SourceKeys == 0)
             throw new LutraException(LutraError.KeyNotFound, names.DescribeMissing(names.From));
@@ -48,6 +57,8 @@ internal sealed class CopyCommand : ClientCommand
         if (plan.Overwritten > 0 && !parsed.GetValue(overwrite))
         {
             ErrorOutput.Write($"This would replace {Plural.Of(plan.Overwritten, "key")}, which needs --overwrite. Nothing was written.");
+            if (!moves)
+                ErrorOutput.Hint("To add only the keys that the target lacks, use --only-missing.");
             return ExitCode.CompareFailed;
         }
 

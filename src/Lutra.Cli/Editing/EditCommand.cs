@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.ComponentModel;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
@@ -8,13 +7,19 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
-using Lutra.Secrets;
+using Lutra.Server.Changes;
 
 namespace Lutra.Cli.Editing;
 
 internal sealed class EditCommand : ClientCommand
 {
     private const int ChangedLinesShown = 40;
+
+    private static readonly JsonDocumentOptions AsInSettingsFiles = new()
+    {
+        CommentHandling = JsonCommentHandling.Skip,
+        AllowTrailingCommas = true,
+    };
 
     private readonly Argument<string> key = new("key") { Description = "The key; it is created if it does not exist" };
 
@@ -41,8 +46,8 @@ internal sealed class EditCommand : ClientCommand
             if (!hasUnsavedText)
                 return Report(writer, before.ModRevision, hasChanged: false);
             var view = writer.IsTable ? DiffView.OnTerminal(ChangedLinesShown, option: null) : null;
-            view?.Write("Your change:", before.Value.Span, after);
-            if (DoubtOf(before, after) is { } doubt && !await ConfirmAsync(doubt, cancellationToken))
+            view?.Write("Your change:", name, before.Value.Span, after);
+            if (!await ConfirmAsync(before, after, cancellationToken))
                 return Fail(ExitCode.Error, "Nothing was saved.");
 
             var put = new PutOperation(before.Key, after, before.Lease);
@@ -50,7 +55,7 @@ internal sealed class EditCommand : ClientCommand
             if (await AtomicWrite.TryAsync(client, [isUnchanged], [put], cancellationToken) is not { } revision)
             {
                 if (view is not null && await client.GetAsync(name, cancellationToken: cancellationToken) is { } theirs)
-                    view.Write($"Changed meanwhile, as of revision {theirs.ModRevision}:", before.Value.Span, theirs.Value.Span);
+                    view.Write($"Changed meanwhile, as of revision {theirs.ModRevision}:", name, before.Value.Span, theirs.Value.Span);
                 return Fail(ExitCode.CompareFailed, "The key was changed or deleted while you were editing, so nothing was saved.");
             }
 
@@ -89,35 +94,43 @@ internal sealed class EditCommand : ClientCommand
         };
     }
 
-    private static string? DoubtOf(KeyValue before, byte[] after)
+    // A script cannot answer, so it only gets the notes.
+    private static async Task<bool> ConfirmAsync(KeyValue before, byte[] after, CancellationToken cancellationToken)
     {
-        if (SecretValue.IsMarked(before.Text()) && !SecretValue.IsMarked(Encoding.UTF8.GetString(after)))
-            return "the value was encrypted, and your text is not.";
-        var wasYaml = Path.GetExtension(before.KeyText()) is ".yaml" or ".yml" && YamlSyntax.FindFault(before.Text()) is null;
-        if (wasYaml && YamlSyntax.FindFault(Encoding.UTF8.GetString(after)) is { } yamlFault)
-            return $"your text is not valid YAML. {ResultWriter.Text(yamlFault)}";
-        var wasJson = before.Text().TrimStart() is ['{' or '[', ..] && JsonFaultOf(before.Value) is null;
-        return wasJson && JsonFaultOf(after) is { } fault ? $"the value was valid JSON, and your text is not. {fault}" : null;
+        var edited = before with { Value = after };
+        List<string> notes = [.. ChangeReview.Of([ReviewedKey.Of(edited)], [ReviewedKey.Of(before)], kept: []).Notes];
+        if (SyntaxNoteOf(before.KeyText(), before.Text().TrimStart('\ufeff'), edited.Text().TrimStart('\ufeff')) is { } syntax)
+            notes.Add(syntax);
+        notes.ForEach(ErrorOutput.Note);
+        var asks = notes.Count > 0 && !Console.IsInputRedirected && !Console.IsOutputRedirected;
+        return !asks || await Confirmation.AskAsync("Save it anyway?", cancellationToken);
     }
 
-    private static string? JsonFaultOf(ReadOnlyMemory<byte> json)
+    private static string? SyntaxNoteOf(string name, string before, string after)
+    {
+        var wasYaml = Path.GetExtension(name) is ".yaml" or ".yml" && YamlSyntax.FindFault(before) is null;
+        if (wasYaml && YamlSyntax.FindFault(after) is { } yamlFault)
+            return $"your text is not valid YAML. {ResultWriter.Text(yamlFault)}";
+        if (before.TrimStart() is not ['{' or '[' or '/', ..] || JsonFaultOf(before, AsInSettingsFiles) is not null)
+            return null;
+        if (JsonFaultOf(after, AsInSettingsFiles) is { } fault)
+            return $"the value was valid JSON, and your text is not. {fault}";
+        return JsonFaultOf(before, default) is null && JsonFaultOf(after, default) is { } extension
+            ? $"the value was strict JSON, and your text is not. Many programs refuse comments and trailing commas. {extension}"
+            : null;
+    }
+
+    private static string? JsonFaultOf(string json, JsonDocumentOptions options)
     {
         try
         {
-            using var parsed = JsonDocument.Parse(json);
+            using var parsed = JsonDocument.Parse(json, options);
             return null;
         }
         catch (JsonException invalid)
         {
             return $"See line {invalid.LineNumber + 1}.";
         }
-    }
-
-    // A script cannot answer, so it only gets the warning.
-    private static async Task<bool> ConfirmAsync(string doubt, CancellationToken cancellationToken)
-    {
-        ErrorOutput.Note(doubt);
-        return Console.IsInputRedirected || Console.IsOutputRedirected || await Confirmation.AskAsync("Save it anyway?", cancellationToken);
     }
 
     // The extension selects the editor's syntax highlighting.

@@ -74,7 +74,10 @@ internal static class HelpTopics
             ],
             "0; 2 invalid command line, or a key that the format cannot hold; 3 no such key; 5 no server available."),
         ["cp"] = new(
-            ["lutra cp app/url app/old-url", "lutra cp staging/ prod/      shows the changes and asks", "lutra cp a/ b/ --overwrite --yes"],
+            [
+                "lutra cp app/url app/old-url", "lutra cp staging/ prod/      shows the changes and asks",
+                "lutra cp staging/ prod/ --only-missing", "lutra cp a/ b/ --overwrite --yes",
+            ],
             Copies,
             "Writes up to 4,096 keys as one revision or not at all, which lutra undo takes back. Other keys of the target stay. "
             + "The copy of a folder leaves out keys with a lease."),
@@ -137,7 +140,7 @@ internal static class HelpTopics
         ["diff"] = new(
             [
                 "lutra diff --from '10m ago'", "lutra diff --prefix user/ --from '2h ago' --to '1h ago'", "lutra diff name --from 42",
-                "lutra diff staging/ prod/", "lutra diff --from yesterday --patch | less",
+                "lutra diff staging/ prod/", "lutra diff shop.yaml --prefix shop/", "lutra diff --from yesterday --patch | less",
             ],
             "0, even if keys differ; 1 the revision is compacted; 2 invalid command line; 3 nothing to compare; 5 no server available; "
             + "6 denied."),

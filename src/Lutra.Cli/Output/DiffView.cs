@@ -1,3 +1,4 @@
+using System.Text;
 using Lutra.Server.Changes;
 using Spectre.Console;
 
@@ -22,17 +23,27 @@ internal sealed class DiffView(DiffLimits limits, int keysInDetail, string? opti
 
     private static bool HasColour => ResultWriter.Styled.Profile.Capabilities is { Ansi: true, ColorSystem: not ColorSystem.NoColors };
 
-    /// <summary>For every change of every key, also in a pipe.</summary>
+    /// <summary>For every change of every key, also in a pipe. It masks nothing.</summary>
     public static DiffView Whole() => new(DiffLimits.None, int.MaxValue, null);
 
     /// <summary>Null unless people read the output, because scripts rely on a line for each key.</summary>
     public static DiffView? OnTerminal(int lines, string? option, int keysInDetail = ListedKeys) =>
-        Console.IsOutputRedirected ? null : new DiffView(new DiffLimits(lines, MasksContext: true), keysInDetail, option);
+        Console.IsOutputRedirected ? null : new DiffView(new DiffLimits(lines), keysInDetail, option);
 
     /// <inheritdoc cref="OnTerminal"/>
     public static DiffView? ForPreview(TextWriter text, bool isDryRun) => Console.IsOutputRedirected || text != Console.Out ? null
-        : isDryRun ? new DiffView(new DiffLimits(Lines: 10_000, LineLength: 10_000, MasksContext: true), int.MaxValue, null)
+        : isDryRun ? new DiffView(new DiffLimits(Lines: 10_000, LineLength: 10_000), int.MaxValue, null)
         : OnTerminal(lines: 20, "--dry-run");
+
+    /// <summary>A key as a table or a preview shows it: on a terminal, with its secrets masked.</summary>
+    public static KeyValue Masked(KeyValue key)
+    {
+        if (Console.IsOutputRedirected)
+            return key;
+        var text = key.Text();
+        var masked = SecretMask.Hide(key.KeyText(), text);
+        return masked == text ? key : key with { Value = Encoding.UTF8.GetBytes(masked) };
+    }
 
     /// <returns>False, with nothing written, if the values themselves on one line say as much.</returns>
     public bool TryWrite(string heading, KeyValue? before, KeyValue? after)
@@ -42,13 +53,14 @@ internal sealed class DiffView(DiffLimits limits, int keysInDetail, string? opti
         var isPlain = before is null || after is null || (IsShort(oldValue) && IsShort(newValue));
         if (oldValue.SequenceEqual(newValue) || (isPlain && !IsWhole))
             return false;
-        Write(heading, oldValue, newValue);
+        Write(heading, $"{before?.KeyText()}\n{after?.KeyText()}", oldValue, newValue);
         return true;
     }
 
-    public void Write(string heading, ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
+    /// <param name="key">The name that decides whether the values are masked. Two keys that are compared have a line each.</param>
+    public void Write(string heading, string key, ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
     {
-        var diff = ValueDiff.Of(before, after, limits);
+        var diff = ValueDiff.Of(before, after, limits, IsWhole ? null : key);
         if (++keys > keysInDetail)
         {
             Console.Out.WriteLine($"{heading}  {Excerpt(diff)}");

@@ -1,4 +1,5 @@
 using Lutra.Cli.Output;
+using Lutra.Documents;
 using Spectre.Console;
 
 namespace Lutra.Cli.Revisions;
@@ -14,6 +15,10 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases, DiffVi
     private static readonly string[] Headings = ["revision", "time", "user", "change", "key", "value"];
 
     private readonly int[] widths = [8, 4, 4, 6, 3];
+
+    // The changes of the current revision while it may still turn out to be a rename. None of them has been printed or counted.
+    private readonly List<KeyChange> held = [];
+    private long heldBytes;
     private long keys;
 
     /// <summary>The revision of the last change; none before the first.</summary>
@@ -21,6 +26,10 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases, DiffVi
 
     /// <summary>The rest of this revision is not worth reading only to count it.</summary>
     public bool HasCountedEnough => writer.IsTable && HasOmittedKeys && keys >= KeysCounted;
+
+    // Pipes and --patch list every key, and no rename is larger than these bounds.
+    private bool MayBeRename =>
+        view is { IsWhole: false } && keys == 0 && held.Count <= AtomicWrite.KeysMax && heldBytes <= 2 * SettingsDocument.SizeBytesMax;
 
     private bool HasOmittedKeys => keys > KeysShown && view is not { IsWhole: true };
 
@@ -36,6 +45,15 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases, DiffVi
     /// <param name="isWhole">False if the rest of the revision is skipped.</param>
     public void EndRevision(bool isWhole = true)
     {
+        if (MayBeRename && Rename.Of(held) is { } rename)
+        {
+            var count = rename.Keys > 1 ? $"  ({rename.Keys} keys)" : "";
+            string[] cells = [.. Cells(held[0])[..^2], "rename", ResultWriter.Text(rename.From.Span)];
+            WriteRow(cells, $"-> {ResultWriter.Text(rename.To.Span)}{count}");
+            held.Clear();
+        }
+
+        WriteHeld();
         if (HasOmittedKeys)
             Console.Out.WriteLine($"{"".PadRight(widths[0])}  ... and {(isWhole ? "" : "at least ")}{Plural.Of(keys - KeysShown, "more key")}; -o plain lists all");
         keys = 0;
@@ -69,16 +87,31 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases, DiffVi
             WriteRow(headings[..^1], headings[^1]);
         }
 
-        foreach (var (change, row) in changes.Zip(rows))
+        foreach (var change in changes)
         {
             if (change.Revision != Revision)
                 EndRevision();
             Revision = change.Revision;
+            held.Add(change);
+            heldBytes += change.Key.Length + change.Current.Value.Length + (change.Previous?.Value.Length ?? 0);
+            if (!MayBeRename)
+                WriteHeld();
+        }
+    }
+
+    private void WriteHeld()
+    {
+        foreach (var change in held)
+        {
             keys++;
+            var row = Cells(change);
             var heading = CompactTable.Padded(row, widths)[..^2] + ChangeText.LeaseNote(VersionOf(change));
             if (!HasOmittedKeys && view?.TryWrite(heading, change.Previous, change.Difference.After) is not true)
                 WriteRow(row, ValueOf(change));
         }
+
+        held.Clear();
+        heldBytes = 0;
     }
 
     private void WriteRow(string[] cells, string value) =>

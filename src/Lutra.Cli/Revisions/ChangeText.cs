@@ -31,7 +31,7 @@ internal static class ChangeText
     /// <summary>The beginning of a value, for people.</summary>
     public static string Short(KeyValue version)
     {
-        var value = version.Value.Span;
+        var value = DiffView.Masked(version).Value.Span;
         if (value.Length <= ShortValueBytes)
             return value.IsEmpty ? "(empty)" : ResultWriter.Text(value);
 
@@ -39,7 +39,7 @@ internal static class ChangeText
         var end = ShortValueBytes;
         while (end > ShortValueBytes - 3 && (value[end] & 0xc0) == 0x80)
             end--;
-        return $"{ResultWriter.Text(value[..end])}... ({value.Length} bytes)";
+        return $"{ResultWriter.Text(value[..end])}... ({version.Value.Length} bytes)";
     }
 
     public static JsonObject Json(KeyChange change)

@@ -1,12 +1,14 @@
 using System.CommandLine;
 using Lutra.Cli.Client;
+using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
+using Lutra.Documents;
 using Lutra.Server.Changes;
 
 namespace Lutra.Cli.Revisions;
 
-/// <summary>Lists the keys that differ between two times or revisions, or between two folders.</summary>
+/// <summary>Lists the keys that differ between two times or revisions, between two folders, or between a folder and a file.</summary>
 internal sealed class DiffCommand : ClientCommand
 {
     private readonly KeySelection keys = new(KeyForms.KeyArgument);
@@ -26,7 +28,7 @@ internal sealed class DiffCommand : ClientCommand
     private readonly BackupSourceOptions backup = new();
 
     private DiffCommand()
-        : base("diff", "Compares two points in time, or two keys or folders")
+        : base("diff", "Compares two points in time, two keys or folders, or a file with a prefix")
     {
         keys.AddTo(this);
         Add(other);
@@ -44,6 +46,9 @@ internal sealed class DiffCommand : ClientCommand
         ILutraClient client, ParseResult parsed, ResultWriter writer, CancellationToken cancellationToken)
     {
         writer = patch.WriterOf(parsed, writer);
+        var mayNameFile = parsed.GetValue(other) is null && !from.IsGiven(parsed) && !backup.IsGiven(parsed);
+        if (mayNameFile && keys.PrefixOf(parsed) is { } prefix && keys.KeyOf(parsed) is { } file && File.Exists(file))
+            return CompareFileAsync(client, parsed, writer, file, prefix, cancellationToken);
         if (PairOf(parsed) is { } names)
             return CompareAsync(client, parsed, writer, names, cancellationToken);
         if (!from.IsGiven(parsed))
@@ -65,16 +70,7 @@ internal sealed class DiffCommand : ClientCommand
             do
             {
                 var page = await history.DiffPageAsync(query, options, stop);
-                if (writer.IsTable)
-                {
-                    foreach (var each in page.Items)
-                        WriteRow($"{ChangeText.TypeOf(each)}  {ResultWriter.Text(each.Key.Span)}", each, view);
-                }
-                else if (!page.Items.IsEmpty)
-                {
-                    Console.Out.WriteLine(string.Join(Environment.NewLine, page.Items.Select(each => Line(each, parsed, writer))));
-                }
-
+                Write(page.Items, parsed, writer, view);
                 count += page.Items.Length;
                 query = query with { To = page.Revision, Page = page.Next };
             }
@@ -94,6 +90,27 @@ internal sealed class DiffCommand : ClientCommand
         _ => throw new UsageException("Only two keys or folders can be compared."),
     };
 
+    /// <summary>Shows what <c>apply</c> would change.</summary>
+    private async Task<ExitCode> CompareFileAsync(
+        ILutraClient client, ParseResult parsed, ResultWriter writer, string file, string prefix, CancellationToken cancellationToken)
+    {
+        var document = await DocumentFile.ReadAsync(file, format: null, cancellationToken);
+        var options = local.Of(parsed);
+        var at = await to.Of(parsed).ResolveAsync(client.History, options, cancellationToken);
+        var stored = await StoredSettings.ReadAsync(client, prefix, options, at, cancellationToken);
+        var plan = new SettingsPlan(stored, document, prunes: false);
+        Write(plan.Changes, parsed, writer, ViewOf(parsed, stored.Range));
+        if (stored.AllKeys.IsEmpty)
+            ErrorOutput.Note($"No key begins with {ShellWord.Quote(stored.Prefix)}.");
+        if (document.Settings.Count == 0)
+            ErrorOutput.Note($"{FileNames.Show(file)} has no settings.");
+        foreach (var note in ChangeReview.Of(document, stored.Prefix, plan.Changes, plan.Kept).Notes)
+            ErrorOutput.Note(note);
+        if (writer.IsTable)
+            ErrorOutput.Hint($"lutra apply would change {Plural.Of(plan.Changes.Count, "key")}; {plan.Kept.Count} not in the file.");
+        return ExitCode.Ok;
+    }
+
     private async Task<ExitCode> CompareAsync(
         ILutraClient client, ParseResult parsed, ResultWriter writer, KeyPair names, CancellationToken cancellationToken)
     {
@@ -105,11 +122,15 @@ internal sealed class DiffCommand : ClientCommand
         var view = ViewOf(parsed, left);
         var compared = 0L;
         var differing = 0L;
+        var hasLeft = false;
+        var hasRight = false;
         await foreach (var pair in PrefixComparison.PairsAsync(client, left, names.RangeOf(names.To), options, at, cancellationToken))
         {
             if (!names.IsPrefix && (pair.Before is null || pair.After is null))
                 throw Missing(pair.Before is null ? names.From : names.To);
             compared++;
+            hasLeft |= pair.Before is not null;
+            hasRight |= pair.After is not null;
             if (!PrefixComparison.Differs(pair))
                 continue;
             differing++;
@@ -124,6 +145,8 @@ internal sealed class DiffCommand : ClientCommand
 
         if (compared == 0)
             throw Missing(names.From);
+        if (!hasLeft || !hasRight)
+            ErrorOutput.Note(names.DescribeMissing(hasLeft ? names.To : names.From));
         if (writer.IsTable)
             ErrorOutput.Hint($"{Plural.Of(differing, "key differs", "keys differ")}; {compared - differing} equal.");
         return ExitCode.Ok;
@@ -132,10 +155,24 @@ internal sealed class DiffCommand : ClientCommand
             LutraError.KeyNotFound,
             Moment.Lookalike().IsMatch(name)
                 ? $"There is no key {ShellWord.Quote(name)}. For times or revisions, use --from and --to."
+                : File.Exists(name) ? $"There is no key {ShellWord.Quote(name)}. For a settings file, use: lutra diff FILE --prefix PREFIX"
                 : names.DescribeMissing(name));
     }
 
     private DiffView? ViewOf(ParseResult parsed, KeyRange range) => patch.ViewOf(parsed, range.IsSingleKey ? 200 : 20, DiffView.ListedKeys);
+
+    private void Write(IReadOnlyList<KeyDifference> differences, ParseResult parsed, ResultWriter writer, DiffView? view)
+    {
+        if (writer.IsTable)
+        {
+            foreach (var each in differences)
+                WriteRow($"{ChangeText.TypeOf(each)}  {ResultWriter.Text(each.Key.Span)}", each, view);
+        }
+        else if (differences.Count > 0)
+        {
+            Console.Out.WriteLine(string.Join(Environment.NewLine, differences.Select(each => Line(each, parsed, writer))));
+        }
+    }
 
     private string Line(KeyDifference difference, ParseResult parsed, ResultWriter writer)
     {

@@ -49,14 +49,15 @@ internal sealed class ImportCommand : ClientCommand
         var first = parsed.GetValue(from);
         if (first < 1)
             throw new UsageException($"--from-line is {first}, but must be at least 1.");
+        var store = new ImportWriter(client, isOnlyMissing, isDryRun);
         try
         {
             await using var input = InputFile.Open(path);
             var reader = new ImportReader(await InputFile.ReadTextAsync(input, cancellationToken));
             await reader.SkipToAsync(first, cancellationToken);
-            var store = new ImportWriter(client, isOnlyMissing, isDryRun);
             var count = await TransferProgress.ShowAsync("import", input.CanSeek ? input.Length : 0, async moved =>
                 await new Import(store, reader, first, () => moved(input.CanSeek ? input.Position : 0)).RunAsync(cancellationToken));
+            await store.Review.CheckListsAsync(cancellationToken);
             ErrorOutput.Hint(Summary(count, store, isOnlyMissing, isDryRun));
             if (reader.IsPartial)
                 ErrorOutput.Warn("the input is a partial result (\"more\":true), so keys are missing. Export it again without a limit.");
@@ -68,6 +69,12 @@ internal sealed class ImportCommand : ClientCommand
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             throw InputFile.Unreadable(path, fault);
+        }
+        finally
+        {
+            // The batches before an error stay written.
+            foreach (var note in store.Review.Notes)
+                ErrorOutput.Note(note);
         }
     }
 

@@ -17,30 +17,46 @@ internal sealed class ImportWriter(ILutraClient client, bool onlyMissing, bool i
     /// <summary>The keys that the import detaches from their leases.</summary>
     public long Detached { get; private set; }
 
+    /// <summary>Has seen every batch that was written, or would be.</summary>
+    public ImportReview Review { get; } = new(client);
+
     public async Task WriteAsync(ImmutableArray<PutOperation> puts, CancellationToken cancellationToken)
     {
+        if (onlyMissing)
+        {
+            Review.Add(await WriteMissingAsync(puts, cancellationToken), replaced: []);
+            return;
+        }
+
+        var replaced = await Review.ReadSecretsAsync(puts, cancellationToken);
         if (isDryRun)
         {
             var found = await ReadAsync(puts, cancellationToken);
             Existing += found.Length;
-            WarnOfLeases(onlyMissing ? [] : found);
-        }
-        else if (onlyMissing)
-        {
-            var each = puts.Select(put => new TransactionOperation([IsZero(put, CompareTarget.CreateRevision)], [put], []));
-            var done = await client.TransactAsync(new TransactionOperation([], [.. each], []), default, cancellationToken);
-            Existing += done.Results.Count(result => result is TransactionResult { Succeeded: false });
+            WarnOfLeases(found);
         }
         else if (!await TryWriteUnleasedAsync(puts, cancellationToken))
         {
             WarnOfLeases(mayCompare ? await ReadAsync(puts, cancellationToken) : []);
             await client.TransactAsync(new TransactionOperation([], [.. puts], []), default, cancellationToken);
         }
+
+        Review.Add(puts, replaced);
+    }
+
+    /// <returns>The puts whose keys were missing.</returns>
+    private async Task<PutOperation[]> WriteMissingAsync(ImmutableArray<PutOperation> puts, CancellationToken cancellationToken)
+    {
+        var each = puts.Select(put => new TransactionOperation([IsZero(put, CompareTarget.CreateRevision)], isDryRun ? [] : [put], []));
+        var done = await client.TransactAsync(new TransactionOperation([], [.. each], []), default, cancellationToken);
+        PutOperation[] missing = [.. puts.Where((_, index) => done.Results[index] is TransactionResult { Succeeded: true })];
+        Existing += puts.Length - missing.Length;
+        return missing;
     }
 
     private static Compare IsZero(PutOperation put, CompareTarget target) => new(KeyRange.Single(put.Key), target, CompareResult.Equal, 0);
 
-    /// <summary>Writes the batch unless one of its keys has a lease. The usual batch therefore takes one request.</summary>
+    /// <summary>Writes the batch unless one of its keys has a lease. The usual batch therefore needs no read of its leases.</summary>
     private async Task<bool> TryWriteUnleasedAsync(ImmutableArray<PutOperation> puts, CancellationToken cancellationToken)
     {
         try

@@ -34,7 +34,7 @@ internal sealed class CopyPlan
     /// <summary>How many keys of the destination would lose their value or lease.</summary>
     public int Overwritten => changes.Count(change => change is { Before: not null, After: not null });
 
-    /// <summary>How many keys of the destination already equal their original.</summary>
+    /// <summary>How many keys of the destination already equal their original, or stay because only missing ones are copied.</summary>
     public int Unchanged { get; private set; }
 
     /// <summary>Sentences that belong to the preview.</summary>
@@ -51,8 +51,7 @@ internal sealed class CopyPlan
         var originals = plan.Choose(await plan.ReadAsync(request.Source, "source", SettingsDocument.KeysMax, cancellationToken));
         if (originals.Count == 0)
             return plan;
-        var targets = new KeyRange(request.TargetOf(originals[0]), RangePager.KeyAfter(request.TargetOf(originals[^1])));
-        plan.Plan(originals, await plan.ReadAsync(targets, "destination", StoredSettings.KeysMax, cancellationToken));
+        plan.Plan(originals, await plan.ReadDestinationAsync(originals, cancellationToken));
         return plan;
     }
 
@@ -68,6 +67,21 @@ internal sealed class CopyPlan
         catch (LutraException refused) when (refused.Error == LutraError.TooLarge)
         {
             throw new LutraException(refused.Error, $"{refused.Message.TrimEnd('.')}. {SizeAdvice}", refused);
+        }
+    }
+
+    /// <summary>The review wants the whole destination, but the copy needs only the keys from its first target to its last.</summary>
+    private async Task<List<KeyValue>> ReadDestinationAsync(List<KeyValue> originals, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadAsync(request.Destination, "destination", StoredSettings.KeysMax, cancellationToken);
+        }
+        catch (LutraException refused) when (refused.Error is LutraError.TooLarge or LutraError.Denied)
+        {
+            notes.Add("The destination cannot be read as a whole, so old elements of lists may stay without a note.");
+            var targets = new KeyRange(request.TargetOf(originals[0]), RangePager.KeyAfter(request.TargetOf(originals[^1])));
+            return await ReadAsync(targets, "destination", StoredSettings.KeysMax, cancellationToken);
         }
     }
 
@@ -108,13 +122,17 @@ internal sealed class CopyPlan
     private void Plan(List<KeyValue> originals, List<KeyValue> destination)
     {
         var existingKeys = destination.ConvertAll(each => each.Key);
+        var copies = new List<KeyValue>();
         foreach (var original in originals)
         {
             var copy = new KeyValue(request.TargetOf(original), original.Value, default, default, default, original.Lease);
             var existing = existingKeys.BinarySearch(copy.Key, StoredSettings.KeyOrder) is >= 0 and var index ? destination[index] : null;
             guards.Add(AtomicWrite.IsAt(original.Key, original.ModRevision.Value));
             guards.Add(AtomicWrite.IsAt(copy.Key, existing?.ModRevision.Value ?? 0));
-            if (RevertStep.HaveSameContent(existing, copy))
+            var isLeftOut = request.OnlyMissing && existing is not null;
+            if (!isLeftOut)
+                copies.Add(copy);
+            if (isLeftOut || RevertStep.HaveSameContent(existing, copy))
             {
                 Unchanged++;
                 continue;
@@ -124,6 +142,7 @@ internal sealed class CopyPlan
             writes.Add(new PutOperation(copy.Key, copy.Value, copy.Lease));
         }
 
+        Review(copies, destination);
         RefuseOrderedKeys([.. originals, .. changes.Select(change => change.Before).OfType<KeyValue>()]);
         var sizeBytes = SizeOf(changes.Select(change => change.After!)) + guards.Sum(guard => guard.Range.From.Length);
         if (request.Moves)
@@ -137,6 +156,13 @@ internal sealed class CopyPlan
             notes.Add($"The request has over {sizeBytes >> 10} KiB, so the server will refuse it unless its limit was raised.");
         else if (!changes.All(new RevertPage().TryAdd))
             notes.Add("These values are so large that an undo would take several revisions.");
+    }
+
+    private void Review(List<KeyValue> copies, List<KeyValue> destination)
+    {
+        var targets = new SortedSet<ReadOnlyMemory<byte>>(copies.Select(copy => copy.Key), StoredSettings.KeyOrder);
+        var byIsTarget = destination.ToLookup(key => targets.Contains(key.Key), ReviewedKey.Of);
+        notes.AddRange(ChangeReview.Of(copies.ConvertAll(ReviewedKey.Of), [.. byIsTarget[true]], [.. byIsTarget[false]]).Notes);
     }
 
     /// <summary>Locks and state machines order their keys by revision, which a copy does not keep.</summary>

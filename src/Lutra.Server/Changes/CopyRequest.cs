@@ -6,7 +6,12 @@ internal sealed record CopyRequest(ReadOnlyMemory<byte> From, ReadOnlyMemory<byt
     /// <summary>Whether the originals are deleted.</summary>
     public bool Moves { get; init; }
 
+    /// <summary>Whether the keys that the destination has stay as they are.</summary>
+    public bool OnlyMissing { get; init; }
+
     public KeyRange Source => IsPrefix ? KeyRange.Prefix(From) : KeyRange.Single(From);
+
+    public KeyRange Destination => IsPrefix ? KeyRange.Prefix(To) : KeyRange.Single(To);
 
     public byte[] TargetOf(KeyValue original) => [.. To.Span, .. original.Key.Span[From.Length..]];
 
@@ -15,6 +20,8 @@ internal sealed record CopyRequest(ReadOnlyMemory<byte> From, ReadOnlyMemory<byt
     {
         if (From.IsEmpty || To.IsEmpty)
             return "The source and the destination must not be empty.";
+        if (Moves && OnlyMissing)
+            return "A move cannot leave out keys, because it deletes all of its source. Copy the missing keys instead.";
         if (From.Span.SequenceEqual(To.Span))
             return "The source and the destination are the same.";
         return IsPrefix && (From.Span.StartsWith(To.Span) || To.Span.StartsWith(From.Span))

@@ -18,10 +18,13 @@ internal enum DiffPartKind
     Gap,
 }
 
+/// <param name="Lines">The lines of a value, which are compared.</param>
+/// <param name="Shown">The same lines, possibly with their secrets masked.</param>
+internal sealed record DiffSide(string[] Lines, string[] Shown);
+
 /// <param name="Lines">The most changed lines to show.</param>
 /// <param name="LineLength">The number of characters after which a line is cut, even if more changes follow.</param>
-/// <param name="MasksContext">Hides what looks like a password in unchanged text. A change itself is never hidden.</param>
-internal sealed record DiffLimits(int Lines = 200, int LineLength = 600, bool MasksContext = false)
+internal sealed record DiffLimits(int Lines = 200, int LineLength = 600)
 {
     public static readonly DiffLimits None = new(int.MaxValue, int.MaxValue);
 }

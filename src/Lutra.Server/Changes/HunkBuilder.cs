@@ -4,12 +4,11 @@ using DiffPlex.Model;
 namespace Lutra.Server.Changes;
 
 /// <summary>Surrounds changed lines with context, marks their changed words, and shortens long lines around those.</summary>
-internal sealed partial class HunkBuilder(string[] before, string[] after, BoundedDiffer differ, DiffLimits limits)
+internal sealed partial class HunkBuilder(DiffSide before, DiffSide after, BoundedDiffer differ, DiffLimits limits)
 {
     private const int ContextLines = 3;
     private const int ContextLength = 30;
     private const int WholeLineLength = 120;
-    private const string SecretName = "passw(or)?d|passphrase|pwd|secret|token|(api|access|account|private|secret|signing)[-_.]?key";
 
     private static readonly DiffPart Gap = new(DiffPartKind.Gap, "…");
 
@@ -37,7 +36,7 @@ internal sealed partial class HunkBuilder(string[] before, string[] after, Bound
             AddContext(start, block.InsertStartB);
             AddBlock(block);
             var end = block.InsertStartB + block.InsertCountB;
-            next = Math.Min(end + ContextLines, index + 1 < blocks.Count ? blocks[index + 1].InsertStartB : after.Length);
+            next = Math.Min(end + ContextLines, index + 1 < blocks.Count ? blocks[index + 1].InsertStartB : after.Lines.Length);
             if (linesLeft > 0)
                 AddContext(end, next);
         }
@@ -48,21 +47,21 @@ internal sealed partial class HunkBuilder(string[] before, string[] after, Bound
     private void AddContext(int start, int end)
     {
         for (var index = start; index < end; index++)
-            hunks[^1].Add(new DiffLine(' ', index + 1, PartsOf(after[index], [])));
+            hunks[^1].Add(new DiffLine(' ', index + 1, PartsOf(after.Shown[index], [])));
     }
 
     private void AddBlock(DiffBlock block)
     {
         var words = ChangedWords.Of(
-            string.Join('\n', before, block.DeleteStartA, block.DeleteCountA),
-            string.Join('\n', after, block.InsertStartB, block.InsertCountB),
+            string.Join('\n', before.Lines, block.DeleteStartA, block.DeleteCountA),
+            string.Join('\n', after.Lines, block.InsertStartB, block.InsertCountB),
             differ);
 
         // If the block does not fit, both sides get a share.
         var removed = Math.Min(block.DeleteCountA, Math.Max(linesLeft / 2, linesLeft - block.InsertCountB));
         var added = Math.Min(block.InsertCountB, linesLeft - removed);
-        AddLines('-', new ArraySegment<string>(before, block.DeleteStartA, removed), new Queue<Range>(words.Before));
-        AddLines('+', new ArraySegment<string>(after, block.InsertStartB, added), new Queue<Range>(words.After));
+        AddLines('-', new ArraySegment<string>(before.Shown, block.DeleteStartA, removed), new Queue<Range>(words.Before));
+        AddLines('+', new ArraySegment<string>(after.Shown, block.InsertStartB, added), new Queue<Range>(words.After));
         linesLeft -= removed + added;
         IsCut |= removed < block.DeleteCountA || added < block.InsertCountB;
     }
@@ -85,7 +84,6 @@ internal sealed partial class HunkBuilder(string[] before, string[] after, Bound
     private List<DiffPart> PartsOf(string line, IEnumerable<(int Start, int End)> changes)
     {
         var parts = new List<DiffPart>();
-        var context = limits.MasksContext ? Secret().Replace(line, found => found.Groups["lead"].Value.PadRight(found.Length, '*')) : line;
         var position = 0;
         var room = limits.LineLength;
         foreach (var (start, end) in changes)
@@ -116,9 +114,8 @@ internal sealed partial class HunkBuilder(string[] before, string[] after, Bound
 
         void Add(DiffPartKind kind, int end)
         {
-            var text = kind == DiffPartKind.Same ? context : line;
             if (end > position || kind == DiffPartKind.Changed)
-                parts.Add(new DiffPart(kind, Visible(text[CharacterAt(position)..CharacterAt(end)])));
+                parts.Add(new DiffPart(kind, Visible(line[CharacterAt(position)..CharacterAt(end)])));
             room -= end - position;
             position = end;
         }
@@ -131,15 +128,4 @@ internal sealed partial class HunkBuilder(string[] before, string[] after, Bound
 
     [GeneratedRegex(@"[\p{Cf}\p{Z}-[ ]]")]
     private static partial Regex Invisible();
-
-    /// <summary>After the lead comes the quoted or bare value of a field, the password of a URL, or a line of a PEM file.</summary>
-    [GeneratedRegex(
-        $$"""
-          (?<lead>({{SecretName}})["']?\s*[:=]\s*") (\\.|[^"\\])*
-        | (?<lead>({{SecretName}})["']?\s*[:=]\s*) [^\s"{\[][^";]*
-        | (?<lead>://[^/\s:@"]*:) [^/\s@"]+(?=@)
-        | (?<lead>^\s*) [a-z0-9+/]{64,70}$
-        """,
-        RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture)]
-    private static partial Regex Secret();
 }

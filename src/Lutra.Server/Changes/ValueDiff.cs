@@ -22,7 +22,8 @@ internal sealed record ValueDiff(IReadOnlyList<IReadOnlyList<DiffLine>> Hunks, I
     /// <summary>Whether the limits have hidden a change.</summary>
     public bool IsCut { get; private init; }
 
-    public static ValueDiff Of(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after, DiffLimits? limits = null)
+    /// <param name="maskedKey">The name of the key, for <see cref="SecretMask"/>; null shows secrets.</param>
+    public static ValueDiff Of(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after, DiffLimits? limits = null, string? maskedKey = null)
     {
         if (before.SequenceEqual(after))
             return new ValueDiff([], []);
@@ -35,18 +36,18 @@ internal sealed record ValueDiff(IReadOnlyList<IReadOnlyList<DiffLine>> Hunks, I
             return new ValueDiff([], [$"The values are too large to compare: {sizes}"]);
         if (limits != DiffLimits.None && AreUnrelated(before, after))
             return new ValueDiff([], [$"The values have little in common: {sizes}"]) { IsCut = true };
-        return OfText(Encoding.UTF8.GetString(before), Encoding.UTF8.GetString(after), limits ?? new DiffLimits());
+        return OfText(Encoding.UTF8.GetString(before), Encoding.UTF8.GetString(after), limits ?? new DiffLimits(), maskedKey);
     }
 
-    private static ValueDiff OfText(string before, string after, DiffLimits limits)
+    private static ValueDiff OfText(string before, string after, DiffLimits limits, string? maskedKey)
     {
         // With mixed endings, the lines themselves have to show which of them changed.
         var keepsReturns = EndingOf(before) == "mixed" || EndingOf(after) == "mixed";
-        var oldLines = LinesOf(before, keepsReturns);
-        var newLines = LinesOf(after, keepsReturns);
+        var oldSide = SideOf(before, keepsReturns, maskedKey);
+        var newSide = SideOf(after, keepsReturns, maskedKey);
         var differ = new BoundedDiffer();
-        var blocks = differ.Compare(oldLines, newLines);
-        var builder = new HunkBuilder(oldLines, newLines, differ, limits);
+        var blocks = differ.Compare(oldSide.Lines, newSide.Lines);
+        var builder = new HunkBuilder(oldSide, newSide, differ, limits);
         return new ValueDiff(builder.Build(blocks), [.. InvisibleChanges(before, after, blocks.Count > 0)])
         {
             Removed = blocks.Sum(block => block.DeleteCountA),
@@ -65,6 +66,12 @@ internal sealed record ValueDiff(IReadOnlyList<IReadOnlyList<DiffLine>> Hunks, I
             yield return $"A newline at the end is {(after.EndsWith('\n') ? "added" : "removed")}.";
         if (haveLinesChanged && before.Where(each => !char.IsWhiteSpace(each)).SequenceEqual(after.Where(each => !char.IsWhiteSpace(each))))
             yield return "Only white space differs.";
+    }
+
+    private static DiffSide SideOf(string text, bool keepsReturns, string? maskedKey)
+    {
+        var lines = LinesOf(text, keepsReturns);
+        return new DiffSide(lines, maskedKey is null ? lines : LinesOf(SecretMask.Hide(maskedKey, text), keepsReturns));
     }
 
     private static string[] LinesOf(string text, bool keepsReturns)

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Lutra.Keyspace.Auth;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
+using Lutra.Server.Changes;
 using Lutra.Server.Rest;
 using Lutra.Server.Transport.Tls;
 
@@ -44,6 +45,8 @@ internal static class ConsoleCaller
         json.WriteBoolean("has_lab", hasLab);
         json.WriteBoolean("has_editor", ConsoleFiles.HasEditor);
         json.WriteNumber("request_bytes", requestBytes);
+        json.WriteString("secret_name", SecretMask.NamePattern);
+        json.WriteString("secret_content", SecretMask.ContentPattern);
         var permissions = isRoot ? [] : roles.SelectMany(role => auth!.Roles.GetValueOrDefault(role)?.Permissions ?? []).ToArray();
         json.WriteBoolean("may_write", isRoot || permissions.Any(permission => permission.Kind != PermissionKind.Read));
         if (!isRoot)

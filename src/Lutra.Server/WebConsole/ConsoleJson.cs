@@ -13,6 +13,8 @@ namespace Lutra.Server.WebConsole;
 [JsonSerializable(typeof(DifferenceView))]
 [JsonSerializable(typeof(SyntaxVerdict))]
 [JsonSerializable(typeof(CopyPreview))]
+[JsonSerializable(typeof(ReviewRequest))]
+[JsonSerializable(typeof(IReadOnlyList<string>), TypeInfoPropertyName = "Notes")]
 internal sealed partial class ConsoleJson : JsonSerializerContext;
 
 /// <param name="Revision">The revision that the key must still have; 0 if it must not exist.</param>
@@ -21,6 +23,8 @@ internal sealed record ImportedKey(byte[] Key, long Revision, byte[]? Value = nu
 
 internal sealed record DifferenceView(
     IReadOnlyList<IReadOnlyList<DiffLine>> Hunks, IReadOnlyList<string> Notes, int Removed, int Added, bool IsCut);
+
+internal sealed record ReviewRequest(ReviewedKey[] Written, ReviewedKey[] Replaced, ReviewedKey[] Kept);
 
 internal sealed record SyntaxVerdict(string? Fault);
 

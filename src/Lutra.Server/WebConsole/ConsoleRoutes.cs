@@ -43,6 +43,8 @@ internal sealed class ConsoleRoutes
             RestRoute.Post("/console/entries", RequiredAccess.Keys, IfOpen(SendEntriesAsync)),
             RestRoute.Post("/console/difference", RequiredAccess.User, IfOpen(ValueInspection.SendDifferenceAsync)),
             RestRoute.Post("/console/yaml", RequiredAccess.User, IfOpen(call => ValueInspection.SendSyntaxAsync(call, findYamlFault))),
+            RestRoute.Post("/console/review", RequiredAccess.User, IfOpen(ValueInspection.SendReviewAsync)),
+            RestRoute.Post("/console/document-review", RequiredAccess.Keys, IfOpen(KeyTransfer.ReviewDocumentAsync)),
             RestRoute.Get("/console/compare", RequiredAccess.Keys, IfOpen(KeyTransfer.CompareAsync)),
             RestRoute.Get("/console/copy", RequiredAccess.Keys, IfOpen(KeyTransfer.PreviewCopyAsync)),
             RestRoute.Post("/console/copy", RequiredAccess.Keys, IfOpen(KeyTransfer.CopyAsync)),

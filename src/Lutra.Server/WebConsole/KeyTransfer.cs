@@ -1,3 +1,4 @@
+using Lutra.Documents;
 using Lutra.Protocol;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Changes;
@@ -19,7 +20,7 @@ internal static class KeyTransfer
 
     public static async Task PreviewCopyAsync(RestCall call)
     {
-        var request = RequestOf(call, call.ParseQuery([.. PairParameters, "moves"]));
+        var request = RequestOf(call, call.ParseQuery([.. PairParameters, "moves", "only_missing"]));
         CopyPreview preview;
         using (await call.Client.ReserveRequestAsync(PlanBytes(call), call.Aborted))
         {
@@ -37,7 +38,7 @@ internal static class KeyTransfer
     /// <summary>Plans again at the revision of the preview, and so writes exactly what it showed.</summary>
     public static async Task CopyAsync(RestCall call)
     {
-        var query = call.ParseQuery([.. PairParameters, "moves", "revision", "overwrites"]);
+        var query = call.ParseQuery([.. PairParameters, "moves", "only_missing", "revision", "overwrites"]);
         using var memory = await call.Client.ReserveRequestAsync(PlanBytes(call), call.Aborted);
         var plan = await CopyPlan.CreateAsync(call.Node, RequestOf(call, query), new Revision(query.Number("revision")), call.Aborted);
         Reply(call, await plan.TryApplyAsync(query.Flag("overwrites"), call.Aborted));
@@ -46,11 +47,10 @@ internal static class KeyTransfer
     public static async Task CompareAsync(RestCall call)
     {
         var request = RequestOf(call, call.ParseQuery(PairParameters));
-        var other = request.IsPrefix ? KeyRange.Prefix(request.To) : KeyRange.Single(request.To);
         var differences = new ChangeList();
         using (await call.Client.ReserveRequestAsync(call.Api.Options.RequestSizeBytesMax, call.Aborted))
         {
-            var pairs = PrefixComparison.PairsAsync(call.Node, request.Source, other, default, Revision.None, call.Aborted);
+            var pairs = PrefixComparison.PairsAsync(call.Node, request.Source, request.Destination, default, Revision.None, call.Aborted);
             await foreach (var pair in pairs.Where(PrefixComparison.Differs))
                 differences.Add(pair);
         }
@@ -67,6 +67,16 @@ internal static class KeyTransfer
             settings[setting.Path] = setting.Value;
         call.Body?.Release();
         await ConsoleReply.SendAsync(call, settings, ConsoleJson.Default.Settings);
+    }
+
+    /// <summary>Returns the notes that <c>lutra apply</c> would show for the settings file in the body.</summary>
+    public static async Task ReviewDocumentAsync(RestCall call)
+    {
+        var query = call.ParseQuery(["prefix", "prune"]);
+        using var documents = new DocumentCall(call, query);
+        var document = await documents.ReadBodyAsync();
+        var plan = new SettingsPlan(await documents.ReadStoredAsync(), document, query.Flag("prune"));
+        call.Reply(ChangeReview.Of(document, documents.Prefix, plan.Changes, plan.Kept).Notes, ConsoleJson.Default.Notes);
     }
 
     /// <summary>Writes one batch of an import as one revision. Keys that exist keep their lease.</summary>
@@ -92,7 +102,11 @@ internal static class KeyTransfer
         if (query.Bytes("from", "from_base64") is not [_, ..] from || query.Bytes("to", "to_base64") is not [_, ..] to)
             throw new RefusedException(Problem.Malformed("'from' and 'to' must both name a key or a prefix."));
         RestCall.CheckKeySize(Math.Max(from.Length, to.Length));
-        var request = new CopyRequest(from, to, query.Flag("is_prefix")) { Moves = query.Flag("moves") };
+        var request = new CopyRequest(from, to, query.Flag("is_prefix"))
+        {
+            Moves = query.Flag("moves"),
+            OnlyMissing = query.Flag("only_missing"),
+        };
         call.Count(request.Source);
         return request;
     }

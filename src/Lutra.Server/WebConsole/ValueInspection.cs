@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Lutra.Secrets;
 using Lutra.Server.Calls.Errors;
 using Lutra.Server.Changes;
 using Lutra.Server.Rest;
@@ -18,9 +19,13 @@ internal static class ValueInspection
     /// <summary>The body is the old value followed by the new one. As base64, two values would exceed the limit of a body.</summary>
     public static async Task SendDifferenceAsync(RestCall call)
     {
-        var beforeBytes = call.ParseQuery(["before_bytes"]).Number("before_bytes");
+        var query = call.ParseQuery(["before_bytes", "masks"]);
+        var beforeBytes = query.Number("before_bytes");
+
+        // The page itself hides a value whose key has the name of a secret.
+        var maskedKey = query.Flag("masks") ? "" : null;
         var diff = await InspectAsync(call, body => beforeBytes >= 0 && beforeBytes <= body.Length
-            ? ValueDiff.Of(body.AsSpan(0, (int)beforeBytes), body.AsSpan((int)beforeBytes), Limits)
+            ? ValueDiff.Of(body.AsSpan(0, (int)beforeBytes), body.AsSpan((int)beforeBytes), Limits, maskedKey)
             : throw new RefusedException(Problem.Malformed("'before_bytes' exceeds the length of the body.")));
         var view = new DifferenceView(diff.Hunks, diff.Notes, diff.Removed, diff.Added, diff.IsCut);
         await ConsoleReply.SendAsync(call, view, ConsoleJson.Default.DifferenceView);
@@ -33,13 +38,27 @@ internal static class ValueInspection
         call.Reply(new SyntaxVerdict(fault), ConsoleJson.Default.SyntaxVerdict);
     }
 
+    public static async Task SendReviewAsync(RestCall call)
+    {
+        call.RequireNoQuery();
+        var (written, replaced, kept) = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.ReviewRequest);
+        if (written.Concat(replaced).Concat(kept).Any(key => key is null || (key.Secret is { } value && !SecretValue.IsMarked(value))))
+            throw new RefusedException(Problem.Malformed("Each key must have a name, and no value other than an encrypted one."));
+        call.Reply(await InTurnAsync(call, () => ChangeReview.Of(written, replaced, kept).Notes), ConsoleJson.Default.Notes);
+    }
+
     private static async Task<T> InspectAsync<T>(RestCall call, Func<byte[], T> inspect)
     {
         var body = await RequestBody.ReadAsync(call, RequestBody.JsonSizeBytesMax(call.Api.Options), static (bytes, _) => bytes.ToArray());
+        return await InTurnAsync(call, () => inspect(body));
+    }
+
+    private static async Task<T> InTurnAsync<T>(RestCall call, Func<T> inspect)
+    {
         await Turn.WaitAsync(call.Aborted);
         try
         {
-            return await Task.Run(() => inspect(body), call.Aborted);
+            return await Task.Run(inspect, call.Aborted);
         }
         finally
         {

@@ -328,7 +328,7 @@ public sealed class ConsoleTests
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync(path)).StatusCode);
         foreach (var name in (string[])["leased", "compare", "copy"])
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync($"/console/{name}")).StatusCode);
-        foreach (var name in (string[])["entries", "difference", "yaml", "copy", "settings", "import"])
+        foreach (var name in (string[])["entries", "difference", "yaml", "review", "document-review", "copy", "settings", "import"])
             Assert.Equal(HttpStatusCode.Forbidden, (await http.PostAsync($"/console/{name}", null)).StatusCode);
     }
 

@@ -170,6 +170,49 @@ public sealed class DailyWorkTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_copy_can_add_only_the_missing_keys()
+    {
+        await cluster.Client.PutAsync("prod/host", "pink");
+        await OpenFolderAsync("staging/");
+        await console.ClickAsync("Copy to …");
+        await console.Field("Copy only the keys that are missing there").CheckAsync();
+        await console.Field("To").FillAsync("prod");
+        await console.ClickAsync("Next", "Copy");
+        await Expect(Page.GetByText("Copied 1 key in")).ToBeVisibleAsync();
+        Assert.Equal([Yaml, "pink"], await cluster.Client.ListAsync("prod/").Select(key => key.Text()).ToListAsync());
+    }
+
+    [Fact]
+    public async Task A_file_that_empties_a_list_is_imported_and_so_is_one_that_apply_would_refuse()
+    {
+        await cluster.Client.PutAsync("staging/admins/0", "former");
+        await OpenFolderAsync("staging/");
+        await ImportAsync([.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes("""{"admins": []}""")], "Delete 1 key in staging/");
+        Assert.Equal(2, await CountAsync("staging/"));
+
+        await ImportAsync("""{"a": 1, "A": 2}"""u8.ToArray(), "lutra apply would refuse");
+        Assert.Equal(4, await CountAsync("staging/"));
+
+        // The file fits in a request, but its keys and their compares do not.
+        var names = Enumerable.Range(0, 1000).Select(key => $"\"{key}{new string('n', 900)}\": 1");
+        await ImportAsync(Encoding.UTF8.GetBytes($"{{{string.Join(',', names)}}}"), "Create 1,000 keys");
+        await ImportAsync(Encoding.UTF8.GetBytes($"{{{string.Join(',', names).Replace(": 1", ": 2", StringComparison.Ordinal)}}}"),
+            "Change 1,000 keys", isLast: false);
+        await Expect(Page.GetByText("This takes 2 revisions")).ToBeVisibleAsync();
+        await console.ClickAsync("Save");
+        await Poll.UntilAsync(async () => await cluster.Client.ListAsync("staging/").CountAsync(key => key.Text() == "2") == 1001);
+
+        async Task ImportAsync(byte[] content, string preview, bool isLast = true)
+        {
+            await Page.Locator("input[type=file]").SetInputFilesAsync(new FilePayload { Name = "a.json", MimeType = "", Buffer = content });
+            await Expect(Page.Locator("dialog")).ToContainTextAsync(preview);
+            await console.ClickAsync("Save");
+            if (isLast)
+                await Expect(Page.Locator("dialog")).ToBeHiddenAsync();
+        }
+    }
+
+    [Fact]
     public async Task The_old_name_of_a_renamed_key_is_gone_and_an_undo_of_only_the_new_name_says_so()
     {
         await console.Link("host").ClickAsync();

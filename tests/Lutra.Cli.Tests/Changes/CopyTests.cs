@@ -24,6 +24,7 @@ public sealed class CopyTests : IAsyncLifetime
 
     [Theory]
     [InlineData("cp a/ c", $"{Initial} c/x=one c/y=two")]
+    [InlineData("cp a/ b/ --only-missing", "a/x=one a/y=two b/x=one b/y=old b/z=own")]
     [InlineData("cp a/x c/", $"{Initial} c/x=one")]
     [InlineData("mv a/x a/x2", "a/x2=one a/y=two b/y=old b/z=own")]
     [InlineData("mv a/ b/ --overwrite --transport rest", "b/x=one b/y=two b/z=own")]
@@ -41,6 +42,13 @@ public sealed class CopyTests : IAsyncLifetime
     [InlineData("cp a/x c --dry-run -o json", 0, """{"key":"c","after":"one"}""")]
     [InlineData("mv a/ c/", 1, "--yes")]
     [InlineData("mv a/ b/ --yes", 4, "--overwrite")]
+    [InlineData("mv a/ b/ --only-missing --yes", 2, "A move would delete")]
+    [InlineData("cp a/ b/ --only-missing --overwrite --yes", 2, "cannot be combined")]
+    [InlineData("cp a/y b/y --only-missing --yes", 0, "No changes; 1 unchanged.")]
+    [InlineData("diff typo/ b/", 0, "Note: No key begins with 'typo/'.")]
+    [InlineData("diff a/ typo/", 0, "Note: No key begins with 'typo/'.")]
+    [InlineData("export --format env", 2, "lutra get --prefix PREFIX --format")]
+    [InlineData("user add ann --password pw", 2, "lutra user add NAME:PASSWORD")]
     [InlineData("mv a/ a/old/ --yes", 2, "overlap")]
     [InlineData("mv a/x a/ --yes", 2, "the same")]
     [InlineData("mv a c --yes", 3, "write 'a/'")]
@@ -72,6 +80,25 @@ public sealed class CopyTests : IAsyncLifetime
         var plan = await CopyPlan.CreateAsync(Node, request, preview.Revision, default);
         Assert.Equal(succeeds, await plan.TryApplyAsync(overwrites: true, default) is not null);
         Assert.Equal(succeeds ? 7 : 6, Node.Revision.Value);
+    }
+
+    [Fact]
+    public async Task Missing_elements_that_extend_a_list_get_a_note_and_a_list_that_stays_does_not()
+    {
+        await Node.ApplySettingsAsync("a/", """{"Long": [1, 2], "Short": [1]}""");
+        await Node.ApplySettingsAsync("b/", """{"Long": [3], "Short": [3, 4]}""");
+        var said = await RunAsync(0, "cp a/ b/ --only-missing --yes");
+        Assert.Contains("The list 'b/Long' keeps old elements", said, StringComparison.Ordinal);
+        Assert.DoesNotContain("Short", said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_destination_that_is_too_large_to_review_still_takes_a_copy()
+    {
+        for (var key = 0; key < 17; key++)
+            await Node.PutAsync($"c/large{key}", new string('x', 1 << 20));
+        Assert.Contains("cannot be read as a whole", await RunAsync(0, "cp a/ c/ --yes"), StringComparison.Ordinal);
+        Assert.Equal("two", (await Node.GetAsync("c/y"))!.Text());
     }
 
     [Fact]

@@ -25,12 +25,12 @@ public sealed class ValueDiffTests
     [InlineData("""{"apiKey":"a\"b","pool":1}""", """{"apiKey":"****","pool":[2]}""")]
     [InlineData("Pwd=abc;Pool=1", "Pwd=***;Pool=[2]")]
     [InlineData("amqp://shop:abc@mq/1", "amqp://shop:***@mq/[2]")]
-    [InlineData("token: 1", "token: [2]")]
-    [InlineData("  MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQAAAAAAAAAAAAAA\n1", "1   ****")]
-    public void Passwords_beside_a_change_can_be_masked(string before, string expected)
+    [InlineData("token: 1", "1-token: [*]|1+token: [*]")]
+    [InlineData("\ufefftoken: |\r\n  a1\r\npool: 1", "2+  [**]|3+pool: [2]")]
+    public void Passwords_in_and_beside_a_change_can_be_masked(string before, string expected)
     {
         var after = before.Replace('1', '2');
-        Assert.Contains(expected, Show(Diff(before, after, new DiffLimits(MasksContext: true))), StringComparison.Ordinal);
+        Assert.Contains(expected, Show(Diff(before, after, maskedKey: "file")), StringComparison.Ordinal);
         Assert.DoesNotContain('*', Show(Diff(before, after, DiffLimits.None)));
     }
 
@@ -109,8 +109,8 @@ public sealed class ValueDiffTests
 
     private static string Join(int count, Func<int, string> piece) => string.Concat(Enumerable.Range(1, count).Select(piece));
 
-    private static ValueDiff Diff(string before, string after, DiffLimits? limits = null) =>
-        ValueDiff.Of(Encoding.UTF8.GetBytes(before), Encoding.UTF8.GetBytes(after), limits);
+    private static ValueDiff Diff(string before, string after, DiffLimits? limits = null, string? maskedKey = null) =>
+        ValueDiff.Of(Encoding.UTF8.GetBytes(before), Encoding.UTF8.GetBytes(after), limits, maskedKey);
 
     private static string Show(ValueDiff diff) => string.Join('|', diff.Hunks.SelectMany(hunk => hunk).Select(Show).Concat(diff.Notes));
 

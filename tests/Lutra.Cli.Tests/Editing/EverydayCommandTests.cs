@@ -126,16 +126,46 @@ public sealed class EverydayCommandTests : IAsyncLifetime
     [InlineData("[1]", "[1,]", true)]
     [InlineData("[1]", "[2]", false)]
     [InlineData("1", "auto", false)]
-    [InlineData("lutra:jwe:a", "hunter2", true)]
+    [InlineData("/* a */ [1,]", "/* a */ [2,]", false)]
+    [InlineData("/* a */ [1,]", "/* a */ [2", true)]
     [InlineData("port: 1", "port: [1", true, "a.yaml")]
     [InlineData("port: 1", "port: 2", false, "a.yaml")]
     [InlineData("port: [1", "port: [2", false, "a.yaml")]
-    public async Task An_edit_warns_of_broken_syntax_and_of_an_exposed_secret(string before, string after, bool warns, string key = "a")
+    public async Task An_edit_warns_of_broken_syntax(string before, string after, bool warns, string key = "a")
     {
         Assert.SkipWhen(OperatingSystem.IsWindows() || !Console.IsOutputRedirected, "It needs a shell, and would ask in a terminal.");
         await Node.PutAsync(key, before);
         Environment.SetEnvironmentVariable("VISUAL", $"echo '{after}' >");
         Assert.Equal(warns, (await RunAsync(0, $"edit {key}")).Contains("your text is not", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Diff_of_a_file_shows_what_apply_would_change()
+    {
+        await File.WriteAllTextAsync(file, "Hosts: [a]\nSize: 3");
+        Assert.EndsWith("Note: No key begins with 'shop/'.", await RunAsync(0, "diff FILE --prefix shop"), StringComparison.Ordinal);
+        await RunAsync(0, "apply FILE --prefix shop --yes");
+        Assert.Equal("", await RunAsync(0, "diff FILE --prefix shop/"));
+
+        foreach (var key in (string[])["shop/Hosts/1", "shop/Other", "shop/Size"])
+            await Node.PutAsync(key, "x");
+        Assert.Equal("deleted\tshop/Hosts/1\tx\t\nchanged\tshop/Size\tx\t3", await RunAsync(0, "diff FILE --prefix shop/"));
+        Assert.Equal("", await RunAsync(0, "diff FILE --prefix shop/ --to 2"));
+        Assert.Contains("lutra diff FILE --prefix", await RunAsync(3, "diff FILE shop/"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_import_reviews_a_list_across_its_batches_and_limits_its_notes()
+    {
+        await Node.ApplySettingsAsync("a/", $$"""{"List": [{{string.Join(',', Enumerable.Repeat("\"lutra:jwe:a\"", 151))}}]}""");
+        await File.WriteAllLinesAsync(file, Enumerable.Range(0, 150).Select(index => $$"""{"key":"a/List/{{index}}","value":""}"""));
+        Assert.DoesNotContain("Note", await RunAsync(0, "import FILE --only-missing"), StringComparison.Ordinal);
+        foreach (var line in (string[])["import FILE --dry-run", "import FILE"])
+        {
+            Assert.EndsWith(
+                "beside the new ones: 'a/List/150'.\nNote: Notes like these that are not shown: 130.", await RunAsync(0, line),
+                StringComparison.Ordinal);
+        }
     }
 
     [Fact]

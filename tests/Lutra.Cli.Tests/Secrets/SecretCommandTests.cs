@@ -112,7 +112,9 @@ public sealed class SecretCommandTests(KeyPairs keys) : IClassFixture<KeyPairs>
         }
 
         Assert.Equal(secret, (await served.Node.GetAsync("shop/Db/P"))!.Text());
-        Assert.Contains("plain text in the file", await ApplyAsync(0, "Db: {P: hunter2}", "--yes"), StringComparison.Ordinal);
+        var rotated = await ApplyAsync(0, $"Db: {{P: '{keys.Encrypt("hunter1", "new.pub")}'}}", "--check-secrets --yes");
+        Assert.Contains("Line 1: 'shop/Db/P' is encrypted for another key", rotated, StringComparison.Ordinal);
+        Assert.Contains("is plain text", await ApplyAsync(0, "Db: {P: hunter2}", "--yes"), StringComparison.Ordinal);
 
         async Task<string> ApplyAsync(int exit, string text, string options)
         {

@@ -15,7 +15,7 @@ const languages = { json: json(), yaml: yaml(), text: [] };
 
 // The variables are those of console.css, so the editor follows the theme.
 const colours = HighlightStyle.define([
-  { tag: tags.propertyName, color: 'var(--accent)' },
+  { tag: tags.propertyName, color: 'var(--name)' },
   { tag: tags.string, color: 'var(--good)' },
   { tag: [tags.number, tags.bool, tags.null, tags.labelName, tags.typeName], color: 'var(--warning)' },
   { tag: [tags.comment, tags.meta], color: 'var(--soft)', fontStyle: 'italic' },

@@ -7,7 +7,8 @@ import { renderChanges, renderDifference } from './difference.js';
 import { actionButton, ask, h, tell } from './dom.js';
 import { count, counted } from './format.js';
 import { undo } from './revert.js';
-import { concealed, isSecret } from './secrets.js';
+import { renderNotes } from './review.js';
+import { concealed, isSecretName } from './secrets.js';
 
 /**
  * @import { Bytes } from './bytes.js'
@@ -30,7 +31,9 @@ export function copyButtons(caller, from, isFolder, pane) {
   const begin = verb => {
     if (pane.isChanged)
       throw new Error('Save or discard your changes first.');
-    return askForOther(verb, 'To', from, isFolder, pair => previewCopy(verb, pair));
+    const onlyMissing = h('input', { type: 'checkbox' });
+    const choice = verb === 'Copy' && isFolder && h('label', {}, onlyMissing, ' Copy only the keys that are missing there');
+    return askForOther(verb, 'To', from, isFolder, pair => previewCopy(verb, pair, onlyMissing.checked), choice);
   };
   return [
     caller.may_write && actionButton('Copy to …', () => begin('Copy'), 'quiet'),
@@ -46,13 +49,15 @@ export function copyButtons(caller, from, isFolder, pane) {
  * @param {Bytes} from
  * @param {boolean} isFolder
  * @param {(pair: Pair) => Promise<import('./dom.js').Question>} prepare
+ * @param {unknown} [content]
  */
-async function askForOther(verb, label, from, isFolder, prepare) {
+async function askForOther(verb, label, from, isFolder, prepare, content) {
   const name = decode(from) ?? '';
   let next;
   const isNamed = await ask({
     title: `${verb} ${show(from)}`,
     text: 'The next step shows the differences.',
+    content,
     fields: [{ name: 'other', label, required: true, value: name }],
     button: 'Next',
     action: async ({ other }) => {
@@ -81,10 +86,11 @@ const queryOf = ({ from, to, isFolder }) => ({ from_base64: toUrl(from), to_base
 /**
  * @param {'Copy' | 'Rename'} verb
  * @param {Pair} pair
+ * @param {boolean} onlyMissing
  */
-async function previewCopy(verb, pair) {
+async function previewCopy(verb, pair, onlyMissing) {
   const moves = verb === 'Rename';
-  const query = { ...queryOf(pair), moves };
+  const query = { ...queryOf(pair), moves, only_missing: onlyMissing };
   /** @param {Error} fault */
   const withAdvice = fault => {
     const advice = 'If several revisions will do, export this folder and import the file into the other one.';
@@ -93,14 +99,17 @@ async function previewCopy(verb, pair) {
   /** @type {Plan} */
   const { revision, source_keys: sourceKeys, unchanged, notes, writes } = await get('console/copy', query).catch(withAdvice);
   const keys = moves ? sourceKeys : writes.created + writes.changed;
-  const remarks = unchanged > 0 ? [`Already equal in the destination: ${counted(unchanged, 'key')}.`, ...notes] : notes;
+  const remarks = unchanged > 0 ? [`Already ${onlyMissing ? '' : 'equal '}in the destination: ${counted(unchanged, 'key')}.`] : [];
+  if (sourceKeys === 0)
+    throw new Error(`${show(pair.from)} does not exist.`);
   if (keys === 0)
-    throw new Error(sourceKeys === 0 ? `${show(pair.from)} does not exist.` : ['There is nothing to copy.', ...remarks].join(' '));
+    throw new Error(['There is nothing to copy.', ...remarks, ...notes].join(' '));
   const overwrites = h('input', { type: 'checkbox', required: true });
   return {
     title: `${verb} ${counted(keys, 'key')} from ${show(pair.from)} to ${show(pair.to)}`,
     text: [`This is one revision, which can be undone.${moves ? ' The old names are deleted.' : ''}`, ...remarks],
     content: [
+      renderNotes(notes),
       renderList(writes, pair, { created: 'created', changed: 'overwritten', deleted: 'deleted' }),
       writes.changed > 0 && h('label', {}, overwrites, ` Overwrite ${counted(writes.changed, 'key')}`),
     ],
@@ -170,7 +179,7 @@ function renderList({ listed, created, changed, deleted }, { from, to, isFolder 
   const unlisted = created + changed + deleted - listed.length;
   return [
     // The changes have the second name, which may not look like that of a secret.
-    isSecret(from, from) && !isSecret(to, to) ? concealed(from, render) : render(),
+    isSecretName(from) && !isSecretName(to) ? concealed(from, render) : render(),
     unlisted > 0 && h('p', { class: 'soft' }, `The list leaves out ${counted(unlisted, 'more key')}. lutra diff shows all.`),
   ];
 }

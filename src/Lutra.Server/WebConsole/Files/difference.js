@@ -4,7 +4,7 @@ import { call } from './api.js';
 import { areEqual, field, headOf, show } from './bytes.js';
 import { actionButton, fill, h } from './dom.js';
 import { count, counted, messageOf } from './format.js';
-import { concealed, isSecret } from './secrets.js';
+import { concealed, isSecret, isSecretName, partlyConcealed } from './secrets.js';
 
 /**
  * @import { Bytes } from './bytes.js'
@@ -54,24 +54,28 @@ export function describeChanges(changes) {
  * All changed lines with their context.
  * @param {Change} change
  */
-export const renderDifference = (change, isRevealed = false) => unlessSecret(change, isRevealed, () => compared(change, renderHunks));
+export const renderDifference = (change, isRevealed = false) =>
+  unlessSecret(change, isRevealed, masks => compared(change, masks, renderHunks));
 
 /**
  * A change in a list: about two lines, which open to the whole difference.
  * @param {Change} change
  */
-export const renderChange = (change, { isRevealed = false, isDetailed = false } = {}) => unlessSecret(change, isRevealed, () => {
+export const renderChange = (change, { isRevealed = false, isDetailed = false } = {}) => unlessSecret(change, isRevealed, masks => {
   const { before, after } = change;
+  // Only the node can tell where a secret within a text ends.
+  if (masks)
+    return compared(change, masks, isDetailed && before && after ? renderHunks : renderBrief);
   if (!before || !after) {
     const value = before ?? after ?? new Uint8Array();
     const head = h('bdi', {}, show(headOf(value, headBytes)));
-    return value.length <= headBytes ? head : expandable(h('span', {}, head, '…'), () => compared(change, renderHunks));
+    return value.length <= headBytes ? head : expandable(h('span', {}, head, '…'), () => compared(change, masks, renderHunks));
   }
   if (areEqual(before, after))
     return h('span', {}, h('bdi', {}, show(headOf(after, headBytes))), h('small', {}, ' (the same value)'));
   if (Math.max(before.length, after.length) <= shortBytes)
     return h('span', { class: 'pair' }, h('del', {}, show(before)), h('ins', {}, show(after)));
-  return compared(change, isDetailed ? renderHunks : renderBrief);
+  return compared(change, masks, isDetailed ? renderHunks : renderBrief);
 });
 
 /**
@@ -97,27 +101,33 @@ export function renderChanges(changes, prefixLength = 0, labels = { created: 'cr
 }
 
 /**
+ * Hides a value that is a secret. The change of a text that contains one is shown with only the secret masked.
  * @param {Change} change
  * @param {boolean} isRevealed
- * @param {() => HTMLElement} render
+ * @param {(masks: boolean) => HTMLElement} render
  * @returns {HTMLElement}
  */
 function unlessSecret({ key, before, after }, isRevealed, render) {
-  return !isRevealed && [before, after].some(value => value && isSecret(key, value)) ? concealed(key, render) : render();
+  const reveal = () => render(false);
+  if (isRevealed || ![before, after].some(value => value && isSecret(key, value)))
+    return reveal();
+  const hasMoreToShow = before && after ? !areEqual(before, after) : (before ?? after ?? []).length > headBytes;
+  return hasMoreToShow && !isSecretName(key) ? partlyConcealed(key, render(true), reveal) : concealed(key, reveal);
 }
 
 /**
  * An element that gets its content when the node has compared the values.
  * @param {Change} change
+ * @param {boolean} masks
  * @param {(difference: Difference) => unknown} render
  */
-function compared({ before = new Uint8Array(), after = new Uint8Array() }, render) {
+function compared({ before = new Uint8Array(), after = new Uint8Array() }, masks, render) {
   const place = h('div', { class: 'compared' }, h('p', { class: 'soft pending' }, 'Comparing …'));
   const compare = async () => {
     if (!place.isConnected)
       return;
     try {
-      const request = { query: { before_bytes: before.length }, body: new Blob([before, after]), isRead: true };
+      const request = { query: { before_bytes: before.length, masks }, body: new Blob([before, after]), isRead: true };
       fill(place, render(await call('POST', 'console/difference', request)));
     } catch (fault) {
       fill(place, h('p', { class: 'fault' }, `Not compared. ${messageOf(fault)}`, actionButton('Try again', compare, 'quiet')));

@@ -4,7 +4,7 @@ import { areEqual, decode, encode, fromHex, isEditableText, toHex, toLetters } f
 import { actionButton, confirmDiscard, download, fileButton, h, tell, update } from './dom.js';
 import { createField, selectLineOf, setText } from './field.js';
 import { counted, messageOf, size } from './format.js';
-import { indentJson, jsonFault, layOutLike } from './json.js';
+import { indentJson, jsonFault, layOutLike, withoutExtensions } from './json.js';
 import { faultOf, languageNames, languageOf } from './syntax.js';
 
 /** @import { Bytes } from './bytes.js' */
@@ -126,7 +126,8 @@ export class ValueEditor {
     const isHex = this.#form === 'hex';
     const language = isHex ? 'text' : languageOf(this.name, decode(this.original) ?? '', this.field.text());
     this.field.configure(language, !this.mayWrite);
-    this.#renderActions(language === 'json');
+    // Indenting would not keep comments in their place.
+    this.#renderActions(language === 'json' && withoutExtensions(this.field.text()) === this.field.text());
     this.onChange();
     try {
       const bytes = this.value();
@@ -143,14 +144,14 @@ export class ValueEditor {
     }
   }
 
-  /** @param {boolean} isJson */
-  #renderActions(isJson) {
+  /** @param {boolean} canIndent */
+  #renderActions(canIndent) {
     const form = this.#form;
     /** @type {(label: string, wanted: typeof form) => HTMLElement} */
     const formButton = (label, wanted) => actionButton(label, () => this.#show(this.value(), wanted), 'quiet');
     update(this.actions,
       form !== 'hex' && this.field.search && actionButton('Find', this.field.search, 'quiet'),
-      form === 'indented' ? formButton('As stored', 'text') : isJson && formButton('Indent JSON', 'indented'),
+      form === 'indented' ? formButton('As stored', 'text') : canIndent && formButton('Indent JSON', 'indented'),
       form === 'hex' ? formButton('As text', 'text') : formButton('As bytes', 'hex'),
       actionButton('Download', () => download(this.name.split('/').at(-1) || 'value', new Blob([this.value()])), 'quiet'));
     update(this.note,

@@ -2,15 +2,16 @@
 
 import { dataAddress } from './address.js';
 import { call, change, connection, get, isProblem, send } from './api.js';
-import { decode, field, show, toBase64, toUrl } from './bytes.js';
+import { decode, show, toBase64, toUrl } from './bytes.js';
 import { copyButtons } from './copy.js';
 import { describeChanges, renderChanges } from './difference.js';
 import { actionButton, ask, confirmDiscard, fileButton, fill, h, tell, update } from './dom.js';
 import { createField, selectLineOf, setText } from './field.js';
 import { counted, messageOf } from './format.js';
 import { undo } from './revert.js';
+import { confirmNotes, planDocument, renderNotes, tagOf } from './review.js';
 import { maskDocument } from './secrets.js';
-import { confirmSyntax } from './syntax.js';
+import { syntaxNotes } from './syntax.js';
 import { exportFolder, importFile } from './transfer.js';
 
 /** @import { Bytes } from './bytes.js' */
@@ -188,20 +189,12 @@ export class FolderPane {
    */
   async #review() {
     const body = this.field.text();
-    const planned = await send('PUT', this.path, { body, query: { prune: true, dry_run: true }, signal: this.#ended.signal });
-    const tag = tagOf(planned.headers);
-    /** @type {{ changes: { type: string }[], kept: number }} */
-    const plan = JSON.parse(planned.text);
-    const changes = plan.changes.map(each => ({
-      key: field(each, 'key'),
-      before: each.type === 'create' ? undefined : field(each, 'before'),
-      after: each.type === 'delete' ? undefined : field(each, 'after'),
-    }));
-    if (!await confirmSyntax(changes))
+    const { changes, notes, kept, tag } = await planDocument(this.name, body, true, this.#ended.signal);
+    if (!await confirmNotes(await syntaxNotes(changes)))
       return;
     if (this.field.text() !== body)
       return this.#review();
-    const leased = plan.kept > 0 ? ` The folder keeps ${counted(plan.kept, 'other key')} with a lease.` : '';
+    const leased = kept > 0 ? ` The folder keeps ${counted(kept, 'other key')} with a lease.` : '';
     if (changes.length === 0) {
       tell(`There is no difference to save.${leased}`);
       this.#releaseDraft();
@@ -213,7 +206,7 @@ export class FolderPane {
       text: isConflict
         ? h('strong', { class: 'fault' }, 'Someone changed this folder while you were editing. Saving replaces their changes, as shown.')
         : `All of them change in one revision.${leased}`,
-      content: renderChanges(changes, this.prefix.length),
+      content: [renderNotes(notes), renderChanges(changes, this.prefix.length)],
       button: isConflict ? 'Overwrite theirs' : 'Save',
       isDangerous: isConflict,
       action: async () => {
@@ -249,12 +242,4 @@ export class FolderPane {
       },
     });
   }
-}
-
-/**
- * A proxy that compresses a response marks its tag as weak, which If-Match would refuse.
- * @param {Headers} headers
- */
-function tagOf(headers) {
-  return headers.get('ETag')?.replace(/^W\//, '') ?? '';
 }

@@ -8,6 +8,7 @@ import { actionButton, ask, attempt, h, update } from './dom.js';
 import { count, counted, dateAndTime, parseLocalTime } from './format.js';
 import { isLockEntry } from './locks.js';
 import { RangeChooser } from './ranges.js';
+import { renameOf } from './renames.js';
 import { revert, revertFrom, undo } from './revert.js';
 import { preview } from './secrets.js';
 
@@ -15,6 +16,10 @@ const revisionsAtOnce = 50;
 const rowsAtOnce = 200;
 const keysShown = 5;
 const revisionKeysMax = 1000;
+
+// A rename has up to 4,096 keys, each deleted and created, which fit in one request.
+const renameChangesMax = 8192;
+const renamePagesMax = 20;
 
 // A history of hidden locks would otherwise be read to its end before any row appears.
 const pagesAtOnce = 100;
@@ -154,7 +159,12 @@ const kindCell = (kind, text = kind) => h('td', {}, h('span', { class: `kind ${k
 async function* readChanges({ range, from, to, signal, button, showsLocks }) {
   let query = { ...range, from_time: from, to_time: to, descending: 'true' };
   const groups = [];
-  const rowsOf = group => revisionRows(group, button, range);
+  const rowsOf = async shown => {
+    const rows = [];
+    for (const group of shown)
+      rows.push(...revisionRows(group, await findRename(group, range, signal), button, range));
+    return rows;
+  };
   for (let pages = 1; ; pages++) {
     const { changes, next, compact_revision: oldest } = await get('history', query, signal);
     for (const change of changes.filter(each => showsLocks || !isLockEntry(each.type === 'put' ? each.kv : each.previous))) {
@@ -171,28 +181,59 @@ async function* readChanges({ range, from, to, signal, button, showsLocks }) {
     const isEnd = !next || (skips && last[0].revision <= oldest);
     query = skips ? { ...query, to_time: null, to_revision: last[0].revision - 1, page: null } : { ...query, page: next };
     while (groups.length > revisionsAtOnce)
-      yield { rows: groups.splice(0, revisionsAtOnce).flatMap(rowsOf) };
+      yield { rows: await rowsOf(groups.splice(0, revisionsAtOnce)) };
     if (!isEnd && pages % pagesAtOnce === 0)
-      yield { rows: groups.splice(0, groups.length - 1).flatMap(rowsOf) };
-    if (isEnd)
-      return { rows: groups.flatMap(rowsOf), note: oldest > 0 && !from && `The history before revision ${count(oldest)} has been compacted.` };
+      yield { rows: await rowsOf(groups.splice(0, groups.length - 1)) };
+    if (isEnd) {
+      const note = oldest > 0 && !from && `The history before revision ${count(oldest)} has been compacted.`;
+      return { rows: await rowsOf(groups), note };
+    }
   }
 }
 
-function revisionRows(changes, button, shownRange) {
+/** Reads the rest of a large revision if what is known of it could belong to a rename. */
+async function findRename(known, range, signal) {
+  if (!known.isPartial)
+    return renameOf(known);
+  const [{ revision }] = known;
+  const changes = [];
+  let page;
+  for (let pages = 0; pages < renamePagesMax && changes.length <= renameChangesMax; pages++) {
+    if (![...known, ...changes].every(({ type, kv }) => type === 'delete' || (type === 'put' && kv.version === 1)))
+      return null;
+    const answer = await get('history', { ...range, from_revision: revision, to_revision: revision, limit: revisionKeysMax, page }, signal);
+    changes.push(...answer.changes);
+    page = answer.next;
+    if (!page)
+      return renameOf(changes);
+  }
+  return null;
+}
+
+const changeCells = ({ type, kv, previous }) => [
+  type === 'put' ? kindCell(kv.version === 1 ? 'created' : 'changed')
+    : kindCell('deleted', type === 'delete' ? 'deleted' : type.replace('_', ' ')),
+  keyCell(kv), changeCell(previous, type === 'put' ? kv : undefined)];
+
+const renameCells = ({ from, to, keys }, showKeys) => [
+  kindCell('changed', 'renamed'), h('td', { class: 'name' }, h('bdi', {}, show(from)), ' → ', h('bdi', {}, show(to))),
+  h('td', { class: 'change' }, actionButton(counted(keys, 'key'), showKeys, 'quiet'))];
+
+function revisionRows(changes, rename, button, shownRange) {
   const [{ revision, time, user }] = changes;
   const blank = () => h('td', { colspan: 3 });
-  const rows = changes.slice(0, keysShown).reverse().map(({ type, kv, previous }, at) => h('tr', { class: at > 0 && 'same' },
+  const showKeys = () => showRevision(revision, shownRange);
+  const cells = rename ? [renameCells(rename, showKeys)] : changes.slice(0, keysShown).reverse().map(changeCells);
+  const rows = cells.map((own, at) => h('tr', { class: at > 0 && 'same' },
     at > 0 ? blank() : [revisionCell(revision), h('td', { title: time }, time ? dateAndTime(time) : '–'),
       h('td', { 'data-label': 'User' }, h('bdi', {}, user ? show(encode(user)) : '–'))],
-    type === 'put' ? kindCell(kv.version === 1 ? 'created' : 'changed') : kindCell('deleted', type === 'delete' ? 'deleted' : type.replace('_', ' ')),
-    keyCell(kv), changeCell(previous, type === 'put' ? kv : undefined),
+    own,
     h('td', { class: 'actions' }, at === 0 && [
       button('Undo …', `Undo revision ${revision}`, range => undo(revision, range)),
       button('Revert …', `Revert revision ${revision} and later ones`, range => revertFrom(revision, user, range))])));
-  if (changes.length > keysShown) {
+  if (!rename && changes.length > keysShown) {
     const label = `and ${changes.isPartial ? 'at least ' : ''}${counted(changes.length - keysShown, 'more key')}`;
-    const more = actionButton(label, () => showRevision(revision, shownRange), 'quiet');
+    const more = actionButton(label, showKeys, 'quiet');
     rows.push(h('tr', { class: 'same' }, blank(), h('td', { colspan: 4 }, more)));
   }
   return rows;

@@ -2,6 +2,10 @@
 
 const tokenPattern = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 
+// An unclosed string or comment, and a comma that follows no value, are matched without being captured, so that they stay errors.
+const stringOrComment = /"[^"\\]*(?:\\.[^"\\]*)*"?|(\/\/.*|\/\*[^]*?\*\/)|\/\*[^]*/g;
+const stringOrTrailingComma = /"[^"\\]*(?:\\.[^"\\]*)*"?|[[{]\s*,|(,)(?=\s*[}\]])/g;
+
 // Deeper levels are not indented further, because the size of the result would be quadratic.
 const depthMax = 32;
 
@@ -22,6 +26,16 @@ export function jsonFault(text) {
   // Some browsers quote the text, which may be a secret.
   const reason = message.replace(/(, (\.\.\.)?"| in JSON at | at line | at position ).*/s, '');
   return line ? `Line ${line}: ${reason}` : reason;
+}
+
+/**
+ * Replaces the comments and trailing commas that a settings file may have with spaces, so that errors keep their lines.
+ * @param {string} text
+ */
+export function withoutExtensions(text) {
+  /** @type {(found: string, extension?: string) => string} */
+  const blank = (found, extension) => extension === undefined ? found : found.replace(/[^\n]/g, ' ');
+  return text.replace(stringOrComment, blank).replace(stringOrTrailingComma, blank);
 }
 
 /** @param {string} text */

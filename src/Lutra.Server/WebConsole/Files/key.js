@@ -9,8 +9,8 @@ import { actionButton, ask, clearMessages, confirmDiscard, copyButton, fill, h, 
 import { renderValue, ValueEditor } from './editor.js';
 import { count, duration, messageOf } from './format.js';
 import { undo } from './revert.js';
+import { confirmValue } from './review.js';
 import { isSecret, mask } from './secrets.js';
-import { confirmSyntax } from './syntax.js';
 import { authorOf, renderVersions } from './versions.js';
 
 /**
@@ -25,7 +25,7 @@ import { authorOf, renderVersions } from './versions.js';
  * @param {string} ttl
  */
 export async function createKey(key, text, ttl) {
-  if (!await confirmSyntax([{ key, after: text ? encode(text) : undefined }]))
+  if (!await confirmValue({ key, after: encode(text) }))
     throw new Error('The key has not been created yet.');
   const lease = ttl ? await grantLease(Number(ttl)) : undefined;
   const done = await writeIfAt(key, 0, 'put', { value: text, lease });
@@ -225,7 +225,12 @@ export class KeyPane {
     /** @type {(label: string, detail: 'draft' | 'versions') => HTMLElement} */
     const toggle = (label, detail) => h('button', {
       'aria-pressed': String(this.#detail === detail),
-      onclick: () => this.#showDetail(this.#detail === detail ? null : detail),
+      onclick: () => {
+        this.#showDetail(this.#detail === detail ? null : detail);
+        // On a phone, the drawer is below the screen, and its content arrives later.
+        if (this.#detail && this.drawer.getBoundingClientRect().bottom > innerHeight)
+          this.buttons.scrollIntoView();
+      },
     }, label);
     const save = actionButton(this.#isSaving ? 'Saving …' : 'Save', () => this.save(), 'primary');
     save.disabled = this.#isSaving;
@@ -303,7 +308,7 @@ export class KeyPane {
     this.#isSaving = true;
     this.#renderButtons();
     try {
-      if (!await confirmSyntax([{ key: this.key, before: valueOf(seen), after: value }]))
+      if (!await confirmValue({ key: this.key, before: valueOf(seen), after: value }))
         return;
       const put = { value_base64: toBase64(value), ignore_lease: seen && seen.lease !== '0' };
       const { succeeded, revision, body } = await writeIfAt(this.key, seen?.revision ?? 0, 'put', put);

@@ -4,6 +4,7 @@ import { parseAddress } from './address.js';
 import { change, connection, get, onSignedOut, token } from './api.js';
 import { ask, attempt, confirmDiscard, h, tell, update } from './dom.js';
 import { loadCodeMirror } from './field.js';
+import { useSecretPatterns } from './secrets.js';
 import { ClusterPage } from './cluster.js';
 import { ClientsPage } from './clients.js';
 import { DataPage } from './data.js';
@@ -91,6 +92,7 @@ async function enter() {
     const found = await get('console/me');
     if (found.has_editor)
       await loadCodeMirror();
+    useSecretPatterns(found);
     caller = found;
   } catch (fault) {
     showTop();

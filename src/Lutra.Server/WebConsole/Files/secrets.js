@@ -3,19 +3,25 @@
 import { headOf, show } from './bytes.js';
 import { h } from './dom.js';
 
-const words = 'passw(or)?d|passphrase|pwd|secret|token|credential|connection[-_.]?string'
-  + '|(api|access|account|private|signing|encryption|master|licen[sc]e)[-_./]?key';
-const secretName = new RegExp(`${words}|(^|[^a-z])(pass|dsn)($|[^a-z])|[-_.]key$|jwt.key$`, 'i');
-
-// Such a name within JSON, YAML or a connection string; a URL with a password; a key in PEM format.
-const secretContent = new RegExp(`(${words})\\w{0,32}["']? ?[:=]|://[^/\\s:@]{0,256}:[^/\\s@]{1,256}@|PRIVATE KEY-----`, 'i');
+// The node sends the patterns with which the command line masks values. Until then, everything is a secret.
+let secretName = /^/;
+let secretContent = /^/;
 const lenient = new TextDecoder();
 const textOf = value => typeof value === 'string' ? value : lenient.decode(value);
 
 export const mask = '••••••••';
 
-/** Takes text or bytes. */
-export const isSecret = (key, value) => value.length > 0 && (secretName.test(textOf(key)) || secretContent.test(textOf(value)));
+/** @param {{ secret_name: string, secret_content: string }} caller */
+export function useSecretPatterns(caller) {
+  secretName = new RegExp(caller.secret_name, 'im');
+  secretContent = new RegExp(caller.secret_content, 'im');
+}
+
+/** Whether the whole value of this key is a secret. Takes text or bytes. */
+export const isSecretName = key => secretName.test(textOf(key));
+
+/** Whether the value is a secret or contains one. Takes text or bytes. */
+export const isSecret = (key, value) => value.length > 0 && (isSecretName(key) || secretContent.test(textOf(value)));
 
 /** The beginning of a value for a table. */
 export function preview(key, value) {
@@ -28,6 +34,14 @@ export function concealed(key, render) {
   const label = `Show the value of ${show(key)}`;
   const onclick = event => event.target.replaceWith(render());
   return h('button', { type: 'button', class: 'quiet secret', 'aria-label': label, title: label, onclick }, mask);
+}
+
+/** An element in which secrets are masked, with a button that replaces it by what `render` returns. */
+export function partlyConcealed(key, masked, render) {
+  const onclick = () => place.replaceWith(render());
+  const place = h('div', {}, masked,
+    h('button', { type: 'button', class: 'quiet secret', 'aria-label': `Show secrets of ${show(key)}`, onclick }, 'Show secrets'));
+  return place;
 }
 
 /** A document of /config with its secrets masked; null if it has none. */

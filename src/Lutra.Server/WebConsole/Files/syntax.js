@@ -1,9 +1,8 @@
-// Recognizes JSON and YAML, and warns before a save breaks them.
+// Recognizes JSON and YAML, and finds the saves that break them.
 
 import { call } from './api.js';
 import { decode, show } from './bytes.js';
-import { ask, h } from './dom.js';
-import { jsonFault } from './json.js';
+import { jsonFault, withoutExtensions } from './json.js';
 
 /**
  * @import { Bytes } from './bytes.js'
@@ -22,12 +21,13 @@ const faultsShown = 10;
  * @returns {Language}
  */
 export function languageOf(key, ...texts) {
-  if (/\.json$/i.test(key))
+  if (/\.jsonc?$/i.test(key))
     return 'json';
   if (/\.ya?ml$/i.test(key))
     return 'yaml';
   for (const text of texts) {
-    if (/^\s*(\{\s*"|\[\s*["{])/.test(text) || (/^\s*[[{]/.test(text) && !jsonFault(text)))
+    const json = /^\s*[[{/]/.test(text) ? withoutExtensions(text) : '';
+    if (/^\s*(\{\s*"|\[\s*["{])/.test(json) || (/^\s*[[{]/.test(json) && !jsonFault(json)))
       return 'json';
     const lines = text.split('\n', 200).map(line => line.trim()).filter(line => line && !line.startsWith('#'));
     if (lines.length > 1 && /^(---|-|["']?[\w./-]+["']?:)( |$)/.test(lines[0]))
@@ -44,32 +44,28 @@ export function languageOf(key, ...texts) {
  */
 export async function faultOf(language, text) {
   if (language !== 'yaml')
-    return language === 'json' ? jsonFault(text) : null;
+    return language === 'json' ? jsonFault(withoutExtensions(text)) : null;
   const checked = call('POST', 'console/yaml', { body: new Blob([text]), isRead: true, deadlineMillis: checkDeadlineMillis });
   return checked.then(({ fault }) => fault ?? null, () => null);
 }
 
 /**
- * Asks before invalid values are saved. It does not ask about those that were invalid before, such as templates.
+ * A sentence for each value that a save would break. Those that were invalid before, such as templates, get none.
  * @param {{ key: Bytes, before?: Bytes, after?: Bytes }[]} changes
  */
-export async function confirmSyntax(changes) {
-  const broken = [];
+export async function syntaxNotes(changes) {
+  const notes = [];
   for (const { key, before, after } of changes) {
-    if (!after || broken.length === faultsShown)
+    if (!after || (!before && after.length === 0) || notes.length === faultsShown)
       continue;
     const old = (before && decode(before)) ?? '';
     const text = new TextDecoder().decode(after);
     const language = languageOf(show(key), old, text);
     const fault = await faultOf(language, text);
     if (fault && !(old && languageOf(show(key), old) === language && await faultOf(language, old)))
-      broken.push({ key, fault, name: languageNames[language] });
+      notes.push(`'${show(key)}' is not valid ${languageNames[language]}, so programs may fail to read it. ${fault}`);
+    else if (!fault && language === 'json' && !jsonFault(old) && jsonFault(text))
+      notes.push(`'${show(key)}' was strict JSON. Many programs refuse comments and trailing commas. ${jsonFault(text)}`);
   }
-  return broken.length === 0 || await ask({
-    title: `Save invalid ${[...new Set(broken.map(each => each.name))].join(' and ')}?`,
-    text: ['Programs may fail to read:', ...broken.map(({ key, fault }) => [h('bdi', {}, show(key)), h('small', {}, fault)])],
-    button: 'Save anyway',
-    cancel: 'Keep editing',
-    isDangerous: true,
-  });
+  return notes;
 }

@@ -7,11 +7,20 @@ import { ask, download, fill, h, tell, withProgress } from './dom.js';
 import { batchesOf, commonFolder, parseExportedDocument, parseLines, planImport, toLine } from './exports.js';
 import { count, counted, messageOf, size } from './format.js';
 import { isLockEntry } from './locks.js';
+import { planDocument, renderNotes, reviewKeys } from './review.js';
 
 /**
  * @import { Caller, KeyBody } from './api.js'
  * @import { Bytes } from './bytes.js'
  * @import { Pair, Stored, Write } from './exports.js'
+ *
+ * @typedef {object} Plan
+ * @property {import('./difference.js').Change[]} changes
+ * @property {string[]} notes
+ * @property {number} revisions
+ * @property {(progress: HTMLElement, signal: AbortSignal) => Promise<number | undefined>} write Returns the revision if it is only one.
+ *
+ * @typedef {{ keeping: Plan, pruning: Plan }} Plans The second also deletes the keys that the file lacks.
  */
 
 // A folder and a file are in the browser's memory as a whole.
@@ -88,45 +97,120 @@ async function readDocument(query) {
  * @returns {Promise<number | undefined>} The revision, if it took exactly one.
  */
 export async function importFile(caller, prefix, file) {
-  const pairs = await moveInto(prefix, await readFile(caller, prefix, file));
-  if (!pairs)
-    return undefined;
+  const folder = decode(prefix) ?? '';
+  const text = await readText(file);
+  const lines = parseLines(text);
+  const fitsRequest = !lines && file.size <= caller.request_bytes;
+  const remarks = [];
+  try {
+    if (fitsRequest)
+      return await confirmImport(prefix, file, await planSettings(folder, text));
+  } catch (fault) {
+    // An export may have names that differ only in case. A file with a syntax error fails again below.
+    if (isProblem(fault, 'invalid_argument'))
+      remarks.push(`lutra apply would refuse this file, so its keys are imported as they are. ${messageOf(fault)}`);
+    else if (!isProblem(fault, 'too_large'))
+      throw fault;
+  }
+  const read = lines ?? (fitsRequest ? await parseDocument(folder, text) : null) ?? parseExportedDocument(folder, text);
+  if (read.length === 0)
+    throw new Error(`${file.name} has no keys.`);
+  const pairs = await moveInto(prefix, read);
+  return pairs ? confirmImport(prefix, file, await planBatches(caller, prefix, pairs, remarks)) : undefined;
+}
+
+/**
+ * Plans a settings file as `lutra apply` does.
+ * @param {string} prefix
+ * @param {string} body
+ * @returns {Promise<Plans>}
+ */
+async function planSettings(prefix, body) {
+  /** @type {(prune: boolean) => Promise<Plan>} */
+  const plan = async prune => {
+    const { changes, notes, tag } = await planDocument(prefix, body, prune);
+    const write = async () => {
+      const { revision } = await call('PUT', 'config/', { body, query: { prefix, prune }, headers: { 'If-Match': tag } }).catch(fault => {
+        throw fault.status === 412 ? new Error('The folder has just changed, so nothing was saved. Import the file again.') : fault;
+      });
+      tell(`The import made ${counted(changes.length, 'change')}.`);
+      return revision;
+    };
+    return { changes, notes, revisions: 1, write };
+  };
+  const keeping = await plan(false);
+  // A file without settings may empty a list, but not the folder.
+  const pruning = await plan(true).catch(fault => isProblem(fault, 'invalid_argument') ? keeping : Promise.reject(fault));
+  return { keeping, pruning };
+}
+
+/**
+ * Plans keys that are no settings file, or too many for one request. Old elements of lists stay, with a note.
+ * @param {Caller} caller
+ * @param {Bytes} prefix
+ * @param {Pair[]} pairs
+ * @param {string[]} remarks
+ * @returns {Promise<Plans>}
+ */
+async function planBatches(caller, prefix, pairs, remarks) {
   const { stored, lockEntries } = await readFolder(prefix);
-  const { puts, deletions } = planImport(stored, pairs.filter(({ key }) => !lockEntries.has(toBase64(key))));
-  if (puts.length + deletions.length === 0) {
-    tell(`The folder already matches ${file.name}.`);
+  const written = pairs.filter(({ key }) => !lockEntries.has(toBase64(key)));
+  const { puts, deletions } = planImport(stored, written);
+  /** @type {(writes: Write[]) => Promise<Plan>} */
+  const plan = async writes => {
+    const named = new Set([...written, ...writes].map(({ key }) => toBase64(key)));
+    const isNamed = (/** @type {Pair} */ { key }) => named.has(toBase64(key));
+    const batches = batchesOf(writes, caller.request_bytes);
+    const notes = [...remarks, ...await reviewKeys(written, stored.filter(isNamed), stored.filter(each => !isNamed(each)))];
+    return { changes: writes, notes, revisions: batches.length, write: (progress, signal) => writeBatches(batches, progress, signal) };
+  };
+  const keeping = await plan(puts);
+  return { keeping, pruning: deletions.length > 0 ? await plan([...puts, ...deletions]) : keeping };
+}
+
+/**
+ * Throws the problem if the node refuses the write as too large, so that it can be planned again in batches.
+ * @param {Bytes} prefix
+ * @param {File} file
+ * @param {Plans} plans
+ */
+async function confirmImport(prefix, file, { keeping, pruning }) {
+  if (pruning.changes.length === 0) {
+    tell([`The folder already matches ${file.name}.`, ...pruning.notes].join(' '));
     return undefined;
   }
   const title = h('span', {});
   const preview = h('div', {});
   const progress = h('p', { class: 'soft', role: 'status' });
   const deletes = h('input', { type: 'checkbox' });
-  const batches = () => batchesOf(deletes.checked ? [...puts, ...deletions] : puts, caller.request_bytes);
+  const chosen = () => deletes.checked ? pruning : keeping;
   const showPlan = () => {
+    const { changes, notes, revisions } = chosen();
     // Deletions are listed first, so that a long list does not hide them.
-    const changes = deletes.checked ? [...deletions, ...puts] : puts;
+    const listed = [...changes.filter(each => !each.after), ...changes.filter(each => each.after)];
     fill(title, `${describeChanges(changes)} in ${show(prefix)}`);
-    fill(preview, changes.length > 0 && [h('p', {}, describeRevisions(batches().length)), renderChanges(changes, prefix.length)]);
+    fill(preview, renderNotes(notes),
+      listed.length > 0 && [h('p', {}, describeRevisions(revisions)), renderChanges(listed, prefix.length)]);
   };
   deletes.onchange = showPlan;
   showPlan();
   const closed = new AbortController();
+  const others = pruning.changes.length - keeping.changes.length;
   /** @type {Promise<number | undefined> | undefined} A plan is tried once, because a part of it may have been written. */
   let writing;
-  let revision;
-  await ask({
+  const isSaved = await ask({
     title,
-    text: deletions.length > 0 && h('label', {}, deletes, ` Also delete the ${counted(deletions.length, 'key')} that the file lacks`),
+    text: others > 0 && h('label', {}, deletes, ` Also delete the ${counted(others, 'key')} that the file lacks`),
     content: [preview, progress],
     button: 'Save',
     action: async () => {
       deletes.disabled = true;
-      writing ??= writeBatches(batches(), progress, closed.signal);
-      revision = await writing;
+      writing ??= chosen().changes.length > 0 ? chosen().write(progress, closed.signal) : undefined;
+      await writing?.catch(fault => isProblem(fault, 'too_large') || Promise.reject(fault));
     },
   });
   closed.abort(new Error('The import was stopped.'));
-  return revision;
+  return isSaved ? writing : undefined;
 }
 
 /** @param {number} revisions */
@@ -135,25 +219,17 @@ const describeRevisions = revisions => revisions === 1
   : `This takes ${count(revisions)} revisions, so readers may see a part of it. Deletions come last. `
     + 'If it is interrupted, import the file again.';
 
-/**
- * @param {Caller} caller
- * @param {Bytes} prefix
- * @param {File} file
- * @returns {Promise<Pair[]>}
- */
-async function readFile(caller, prefix, file) {
+/** @param {File} file */
+async function readText(file) {
   if (file.size > fileBytesMax)
     throw new Error(`${file.name} is larger than ${size(fileBytesMax)}. Use lutra import.`);
-  const text = decode(new Uint8Array(await file.arrayBuffer()))?.replace(/^\ufeff/, '');
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  // Windows PowerShell writes UTF-16.
+  const isUtf16 = startsWith(bytes, Uint8Array.of(0xff, 0xfe));
+  const text = isUtf16 ? new TextDecoder('utf-16le').decode(bytes) : decode(bytes)?.replace(/^\ufeff/, '');
   if (text === undefined || /\.(ya?ml|env)$/i.test(file.name))
     throw new Error(`${file.name} is not JSON in UTF-8. For YAML and .env files, use lutra apply.`);
-  const folder = decode(prefix) ?? '';
-  const pairs = parseLines(text)
-    ?? (file.size > caller.request_bytes ? null : await parseDocument(folder, text))
-    ?? parseExportedDocument(folder, text);
-  if (pairs.length === 0)
-    throw new Error(`${file.name} has no keys.`);
-  return pairs;
+  return text;
 }
 
 /**

@@ -1,0 +1,39 @@
+namespace Lutra.Cli.Tests.Changes;
+
+/// <summary>What the command line and the console mask. The secrets of a value are between « and ».</summary>
+internal static class MaskExamples
+{
+    public static readonly (string Key, string Marked)[] All =
+    [
+        ("shop/Db/Password", "«a b»"),
+        ("shop/ConnectionStrings/Main", "«one»\r\n  «two»"),
+        ("shop/SMTP_PASS", "«a»"),
+        ("tls/server.key", "\ufeff«a»"),
+        ("shop/compass", "north"),
+        ("shop/cache_key/size", "1"),
+        ("env", "SMTP_PASS=«a;b#c»\r\nSECRET_KEY_BASE=«a b»\r\nSTRIPE_KEY=«a\"b»\r\nPORT=1"),
+        ("env", "export SENTRY_DSN='«a»\n«b»'\nCREDENTIALS=\"«a»\n«b»\"\nPORT=1"),
+        ("env", "PASS=«[a]b»\nPORT=1"),
+        ("env", "BYPASS=on\nKEYBOARD=us\nkey: 1"),
+        ("json", """{"apiKey":"«a\"b»","token":«5»,"pool":1}"""),
+        ("json", """{"Secrets":«{"a":["}"],"b":"c"}»,"pool":1}"""),
+        ("json", """{"Db":"Pwd=«abc»","pool":1}"""),
+        ("text", "Pwd=«abc»;Max Pool=1"),
+        ("text", "amqp://shop:«a@bc»@mq/1"),
+        ("text", "http://shop:8080/a"),
+        ("yaml", "db:\n  password: «|»\n    «one»\n\n    «two»\n  port: 1"),
+        ("yaml", "tokens:\r\n«- a»\r\n«- b»\r\nport: 1"),
+        ("yaml", "- token: «a»\n  host: b\n- TOKEN=«c»\n- PORT=1"),
+        ("yaml", "password: ${DB_PASSWORD}\ntoken: \"${TOKEN}\"\nurl: amqp://shop:${PW}@mq"),
+        ("yaml", "password: «${DB_PASSWORD:-a}»\nport: 1"),
+        ("pem", "-----BEGIN RSA PRIVATE KEY-----\n«MIIE»\n«ab==»\n-----END RSA PRIVATE KEY-----\nport: 1"),
+        ("pem", "-----BEGIN PRIVATE KEY-----\n«MIIE»\n«cut off»"),
+        ("pem", "  «MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQAAAAAAAAAAAAAA»\n1"),
+        ("digest", "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"),
+    ];
+
+    public static string ValueOf(string marked) => string.Concat(marked.Split('«', '»'));
+
+    public static string Masked(string marked) =>
+        string.Concat(marked.Split('«', '»').Select((part, index) => index % 2 == 0 ? part : new string('*', part.Length)));
+}
