@@ -2,6 +2,7 @@ using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Admission;
+using Lutra.Storage.Tables;
 
 namespace Lutra.Node.Api;
 
@@ -36,9 +37,33 @@ internal static class OperationRunner
     /// <remarks>A write that returns no keys and waits for nothing takes the fast path, without a reader.</remarks>
     public static ValueTask<OperationResult> WriteAsync(
         NodeHost host, Caller caller, OperationRequest request, CancellationToken cancellationToken) =>
-        ReturnsKeys(request.Operation) || WriteRoute.Next(host, request) != WritePhase.Propose
+        ReturnsKeys(request.Operation) || Waits(host, request)
             ? CollectAsync(host, caller, request, cancellationToken)
             : ProposeAsync(host, caller, request).WaitAsync(cancellationToken);
+
+    /// <summary>Whether any of the waits in <see cref="OpenWriteAsync"/> applies.</summary>
+    private static bool Waits(NodeHost host, in OperationRequest request) =>
+        AwaitsLevel(host, request.Operation) || ReadAheadFor(host, request) is not null || NeedsWindow(request);
+
+    /// <summary>A new cluster sets its feature level a tick after its first election, and has the default limits until then.</summary>
+    private static bool AwaitsLevel(NodeHost host, Operation operation) =>
+        (host.Options.RequestSizeBytesMax > LutraLimits.RequestSizeBytesMax || host.Options.OperationsMax > KeyspaceLimits.OperationsMax)
+        && (host.Standing is null || host.Keyspace.FeatureLevel == 0)
+        && (OperationRules.Check(operation) is not null || WriteWindow.SizeOf(operation) > LutraLimits.RequestSizeBytesMax);
+
+    /// <summary>
+    /// A single member reads the keys of a write before it accepts it, which should not block on a slow disk. Writes of the embedding
+    /// program must keep their order, so they do not wait for it.
+    /// </summary>
+    private static ReadAhead? ReadAheadFor(NodeHost host, in OperationRequest request) =>
+        WriteWindow.Limits(request.Client) && host.ColdReads is { } ahead && host.Writes.ChecksKeys ? ahead : null;
+
+    /// <summary>An expensive write is proposed once it has room in the <see cref="WriteWindow"/>.</summary>
+    private static bool NeedsWindow(in OperationRequest request) => WriteWindow.Limits(request.Client, request.Operation, request.Write);
+
+    /// <summary>Writes that wait for space may fill the window, and must not keep out the deletion that would free it.</summary>
+    private static bool BypassesWindow(NodeHost host, Operation operation) =>
+        host.Writes.AwaitsSpace && !Growth.Needs(new WriteCommand(operation));
 
     private static bool ReturnsKeys(Operation operation) => operation switch
     {
@@ -92,26 +117,18 @@ internal static class OperationRunner
         // There is no history to hold before there is a cluster. Like a write, a read waits for one or says why there is none.
         if (host.Standing is null)
             await host.UpToDateAsync(cancellationToken).ConfigureAwait(false);
-        var phase = WriteRoute.Next(host, request);
-        if (phase == WritePhase.AwaitLevel)
-        {
+        if (AwaitsLevel(host, request.Operation))
             await host.Writes.WaitForFeatureLevelAsync(1, cancellationToken).ConfigureAwait(false);
-            phase = WriteRoute.Next(host, request, from: WritePhase.LoadKeys);
-        }
 
-        if (phase == WritePhase.LoadKeys)
-        {
-            // An invalid operation is refused when it is proposed, and must not cost any reads.
-            if (host.ColdReads is { } ahead && OperationRules.Check(request.Operation, host.Options.OperationsMax) is null)
-                await ahead.LoadAsync(CacheProbes.OfCheck(request.Operation)).ConfigureAwait(false);
-            phase = WriteRoute.Next(host, request, from: WritePhase.EnterWindow);
-        }
+        // An invalid operation is refused when it is proposed, and must not cost any reads.
+        if (ReadAheadFor(host, request) is { } ahead && OperationRules.Check(request.Operation, host.Options.OperationsMax) is null)
+            await ahead.LoadAsync(CacheProbes.OfCheck(request.Operation)).ConfigureAwait(false);
 
         // Held before the write, because the next entry may compact what it returns.
         var reader = new ResultReader(host.Keyspace.Hold(), host.Damage, request.Client, host.ColdReads);
         try
         {
-            reader.Result = phase == WritePhase.EnterWindow && !WriteRoute.BypassesWindow(host, request.Operation)
+            reader.Result = NeedsWindow(request) && !BypassesWindow(host, request.Operation)
                 ? await WriteInWindowAsync(host, caller, request, reader, cancellationToken).ConfigureAwait(false)
                 : await ProposeAsync(host, caller, request).WaitAsync(cancellationToken).ConfigureAwait(false);
             reader.HasWritten = true;
