@@ -22,6 +22,9 @@ internal sealed class CommandApplier
     private readonly Func<TableView> pin;
     private readonly KeyspaceMeasures measures;
 
+    // Null unless the current command has paused.
+    private Continuation? rest;
+
     // The outcome of the current write once its operations are done. Ending its leases may take more slices.
     private Outcome? written;
     private long revisionBefore;
@@ -41,6 +44,8 @@ internal sealed class CommandApplier
         Following = new FollowApplier(tables, leases, Auth, stamps, counter, recent, Writes, held.ExpireAll);
         pin = tables.PinUnpublished;
     }
+
+    private delegate Slice Continuation(ref StateRecord state, ulong index);
 
     public AuthApplier Auth { get; }
 
@@ -99,7 +104,7 @@ internal sealed class CommandApplier
             return new Outcome(null, readOnly);
         revisionBefore = state.Revision;
         var outcome = envelope.IdempotencyKey is null
-            ? Execute(command, ref state, position, buildResult, isKept: false)
+            ? End(Execute(command, ref state, position, buildResult, isKept: false))
             : ApplyWithKey(command, ref state, position);
         if (outcome is not null)
             stamps.Applied(command, revisionBefore, state);
@@ -110,13 +115,8 @@ internal sealed class CommandApplier
     public Outcome? Continue(in DecodedCommand command, ref StateRecord state, LogPosition position)
     {
         CoveragePoints.EntryContinued.Hit();
-        var outcome = command.Command switch
-        {
-            RevokeLeaseCommand revoke => Revoked(leases.ContinueRevoke(revoke, keys, ref state, position.Index.Value)),
-            FollowCommand follow => Following.Apply(follow, ref state, position.Index.Value),
-            WriteCommand => Written(written ?? execution.Continue(), ref state, position.Index.Value),
-            _ => throw CommandTraits.Undeclared(command.Command, nameof(Continue)),
-        };
+        Invariant.Holds(rest is not null, "Only a command that has paused is continued.");
+        var outcome = End(rest!(ref state, position.Index.Value));
         if (outcome is not { } done)
             return null;
         if (command.Envelope.IdempotencyKey is not null)
@@ -139,13 +139,20 @@ internal sealed class CommandApplier
                     $"The idempotency key '{key}' was already used for a different request.");
         }
 
-        var outcome = Execute(command, ref state, position, buildResult: true, isKept: true);
+        var outcome = End(Execute(command, ref state, position, buildResult: true, isKept: true));
         if (outcome is { } done)
             idempotency.Put(command.Envelope, hash, done, ref state, position.Index.Value);
         return outcome;
     }
 
-    private Outcome? Execute(in DecodedCommand decoded, ref StateRecord state, LogPosition position, bool buildResult, bool isKept)
+    /// <returns>Null if the command has paused.</returns>
+    private Outcome? End(Slice slice)
+    {
+        rest = slice.Rest;
+        return rest is null ? slice.Outcome : null;
+    }
+
+    private Slice Execute(in DecodedCommand decoded, ref StateRecord state, LogPosition position, bool buildResult, bool isKept)
     {
         var (command, index) = (decoded.Command, position.Index.Value);
         if (Alarms.State.Check(command) is { } alarmed)
@@ -173,7 +180,7 @@ internal sealed class CommandApplier
                 return granted;
             case RevokeLeaseCommand revoke:
                 keys.Begin(state.Revision, index);
-                return Revoked(leases.Revoke(revoke, keys, ref state, index, position.Term.Value));
+                return Revoked(revoke, leases.Revoke(revoke, keys, ref state, index, position.Term.Value));
             case CheckpointLeasesCommand checkpoint:
                 return leases.Checkpoint(checkpoint, state, index, position.Term.Value);
             case AuthCommand auth:
@@ -181,13 +188,13 @@ internal sealed class CommandApplier
             case AlarmCommand alarm:
                 return Alarms.Apply(alarm, new Revision(state.Revision), index);
             case FollowCommand follow:
-                return Following.Apply(follow, ref state, index);
+                return Follow(follow, ref state, index);
             default:
                 throw new InvalidOperationException($"Unexpected value: {command.GetType().Name}.");
         }
     }
 
-    private Outcome? Written(Outcome? outcome, ref StateRecord state, ulong index)
+    private Slice Written(Outcome? outcome, ref StateRecord state, ulong index)
     {
         var leasesBefore = state.Leases;
         var isDone = outcome is not null && leases.TryEndEmptied(keys, ref state, index);
@@ -195,21 +202,26 @@ internal sealed class CommandApplier
             measures.LeasesRevoked.Add(leasesBefore - state.Leases);
         written = isDone ? null : outcome;
         if (!isDone)
-            return null;
+            return Slice.Paused((ref state, index) => Written(written ?? execution.Continue(), ref state, index));
         state = state with { Revision = keys.Revision, Keys = state.Keys + keys.KeysAdded };
-        return outcome;
+        return outcome!.Value;
     }
 
-    private Outcome? Revoked(Outcome? outcome)
+    private Slice Revoked(RevokeLeaseCommand command, Outcome? outcome)
     {
-        if (outcome is { Refusal: null })
+        if (outcome is not { } done)
+            return Slice.Paused((ref state, index) => Revoked(command, leases.ContinueRevoke(command, keys, ref state, index)));
+        if (done.Refusal is null)
         {
             measures.LeasesRevoked.Add();
             measures.Did(0, (int)-keys.KeysAdded, 0);
         }
 
-        return outcome;
+        return done;
     }
+
+    private Slice Follow(FollowCommand command, ref StateRecord state, ulong index) =>
+        Following.Apply(command, ref state, index) ?? Slice.Paused((ref state, index) => Follow(command, ref state, index));
 
     // Like etcd: any revision up to the current one. A compaction uses no revision.
     private static Outcome Compact(long revision, ref StateRecord state)
@@ -244,5 +256,13 @@ internal sealed class CommandApplier
 
         state = state with { FeatureLevel = level };
         return default;
+    }
+
+    /// <summary>A slice ends with the command's outcome or with its continuation, so no command can pause without one.</summary>
+    private readonly record struct Slice(Outcome Outcome, Continuation? Rest)
+    {
+        public static implicit operator Slice(Outcome outcome) => new(outcome, Rest: null);
+
+        public static Slice Paused(Continuation rest) => new(default, rest);
     }
 }
