@@ -221,7 +221,7 @@ internal sealed class FollowApplier(
     private void Clear(ref StateRecord state, ulong index)
     {
         var kept = AuthTable.EntriesOf(auth.State).ToList();
-        using (var view = tables.PinUnpublished())
+        using (var view = tables.PinUnpublished().Renewable())
         {
             foreach (var key in (ReadOnlySpan<byte[]>)[TableKeys.Configuration.ToArray(), TableKeys.Alarms.ToArray()])
             {

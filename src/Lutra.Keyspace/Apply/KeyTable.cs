@@ -47,7 +47,7 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
         leases.BeginRequest();
     }
 
-    /// <summary>Finds the live version at <paramref name="revision"/>. Its value is valid until the next call.</summary>
+    /// <summary>Finds the live version at <paramref name="revision"/>.</summary>
     public bool TryFind(ReadOnlySpan<byte> key, long revision, out KeyVersion found, ValuePart part = ValuePart.All)
     {
         if (tables.TryGet(TableKey(key), (ulong)revision, part, out var version, out var value))
@@ -74,8 +74,15 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
 
     public bool HasLease(long lease) => leases.Find(lease) is not null;
 
-    /// <summary>A view that includes the changes of this request.</summary>
-    public TableView Pin() => tables.PinUnpublished();
+    /// <summary>A <see cref="TableView.Renewable"/> view that includes the changes of this request.</summary>
+    public TableView Pin() => tables.PinUnpublished().Renewable();
+
+    /// <summary>Reads the keys of a result at once. It may keep values while it sorts them, so its view is not renewable.</summary>
+    public OperationResult Read(DeferredKeys deferred)
+    {
+        using var view = tables.PinUnpublished();
+        return deferred.Read(view);
+    }
 
     /// <param name="previous">The live version before, if any.</param>
     public void Put(ReadOnlySpan<byte> key, in LiveKey previous, long lease, in EncodedValue value)

@@ -90,13 +90,18 @@ internal sealed class LeaseTable(TableStore tables)
     /// </summary>
     public bool TryEndEmptied(KeyTable keys, ref StateRecord state, ulong index)
     {
+        if (detachedFrom.IsEmpty)
+            return true;
+        using var view = keys.Pin();
+        var attachments = view.OpenKeys();
         while (!detachedFrom.IsEmpty)
         {
             if (keys.IsSliceFull)
                 return false;
-            var lease = detachedFrom.RemoveMin();
+            var lease = detachedFrom.RemoveFirst();
             keys.ReportProgress();
-            if (Find(lease) is not { IsBound: true } || HasKeys(lease))
+            view.RenewIfDue();
+            if (LeaseReader.Find(view, lease) is not { IsBound: true } || LeaseReader.KeysOf(attachments, lease).Any())
                 continue;
             CoveragePoints.BoundLeaseEnded.Hit();
             End(lease, ref state, index);

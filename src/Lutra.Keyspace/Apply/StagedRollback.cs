@@ -19,7 +19,7 @@ internal sealed class StagedRollback(TableStore tables, ForeignKeys keys, long p
     /// <summary>Rolls back keys until the slice is full or none remain.</summary>
     public Work Advance(ulong index)
     {
-        using var view = tables.PinUnpublished();
+        using var view = tables.PinUnpublished().Renewable();
         var cursor = view.OpenKeys();
         for (var (found, left) = (cursor.Seek(next), SliceKeys); found && cursor.Key[0] == TableKeys.User; found = cursor.Next())
         {

@@ -140,8 +140,7 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
         if (!storesResult)
             return deferred;
         // The idempotency record needs the keys now. Their size was checked before.
-        using var view = keys.Pin();
-        return deferred.Read(view);
+        return keys.Read(deferred);
     }
 
     private bool TryRunTransaction(TransactionOperation transaction, int depth, out OperationResult? result)

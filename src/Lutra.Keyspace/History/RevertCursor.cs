@@ -6,6 +6,9 @@ namespace Lutra.Keyspace.History;
 internal sealed class RevertCursor(RevertRequest request, long current, long floor)
     : DifferenceCursor<RevertStep>(QueryOf(request), request.User, current, floor)
 {
+    /// <summary>Each key may have a lease of its own.</summary>
+    public override bool IsScattered => true;
+
     protected override KeyDifference RevertedBy(RevertStep item) => item.Difference;
 
     protected override RevertStep ItemOf(TableView view, KeyCursor key, KeyDifference difference)

@@ -35,6 +35,9 @@ internal sealed class HistoryHold : IDisposable
     /// <inheritdoc cref="TableStore.PinDetached()"/>
     public TableView PinDetached() => Checked(tables.PinDetached());
 
+    /// <summary>The view for one slice of a cursor.</summary>
+    public TableView PinFor(ResultCursor cursor) => cursor.IsScattered ? PinDetached() : Pin();
+
     public void Dispose()
     {
         if (!isDisposed && history.Release(floor))

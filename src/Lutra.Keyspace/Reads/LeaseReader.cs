@@ -22,12 +22,15 @@ internal static class LeaseReader
     }
 
     /// <summary>The keys attached to a lease, sorted, beginning at <paramref name="from"/>. They are read as they are enumerated.</summary>
-    public static IEnumerable<byte[]> KeysOf(TableView tables, long lease, ReadOnlyMemory<byte> from = default)
+    public static IEnumerable<byte[]> KeysOf(TableView tables, long lease, ReadOnlyMemory<byte> from = default) =>
+        KeysOf(tables.OpenKeys(), lease, from);
+
+    /// <summary>The same for many leases in the order of the tables, which share one cursor so that each block is read once.</summary>
+    public static IEnumerable<byte[]> KeysOf(KeyCursor cursor, long lease, ReadOnlyMemory<byte> from = default)
     {
         var head = new byte[TableKeys.LeaseBytes];
         TableKeys.WriteLeaseKeys(head, lease);
-        var cursor = tables.OpenKeys();
-        for (var found = cursor.Seek([.. head, .. from.Span]); found && cursor.Key.StartsWith(head);)
+        for (var found = cursor.SeekForward([.. head, .. from.Span]); found && cursor.Key.StartsWith(head);)
         {
             var isLive = TryReadLive(cursor, out _);
             if (isLive)

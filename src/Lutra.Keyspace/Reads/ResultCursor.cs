@@ -10,6 +10,9 @@ internal abstract class ResultCursor
     /// <summary>The most memory that it has held between two slices.</summary>
     public virtual long PeakBytes => 0;
 
+    /// <summary>Whether a slice looks up so many scattered records that its view should be detached.</summary>
+    public virtual bool IsScattered => false;
+
     /// <summary>Predicts the reads of the next slice; null if it cannot.</summary>
     public virtual CacheProbe? Probe() => null;
 

@@ -13,9 +13,11 @@ internal static class WriteProbe
     // Ranges are probed on the caller's thread, so only this far unless damage is known or they are deleted.
     private const long Budget = 1024;
 
+    /// <param name="view">Becomes <see cref="TableView.Renewable"/>.</param>
     /// <exception cref="DamagedFileException">Some of them are damaged.</exception>
     public static void Read(TableView view, Command command, string? idempotencyKey, bool isDamageKnown, string? user = null)
     {
+        view.Renewable();
         if (idempotencyKey is not null)
         {
             view.TryGet(IdempotencyRecord.KeyOf(idempotencyKey, user: null), ulong.MaxValue, out _, out _);
@@ -35,6 +37,7 @@ internal static class WriteProbe
     /// <param name="budget">For all ranges together, in units of <see cref="LiveKeyCursor.Budget"/>.</param>
     private static void Read(TableView view, Operation operation, bool withReads, ref long budget)
     {
+        view.RenewIfDue();
         switch (operation)
         {
             case PutOperation put:
@@ -65,6 +68,7 @@ internal static class WriteProbe
 
     private static void Read(TableView view, KeyRange range, bool withValue, ref long budget, long revision = 0)
     {
+        view.RenewIfDue();
         revision = revision > 0 ? revision : long.MaxValue;
         if (range.IsSingleKey)
         {
@@ -89,18 +93,28 @@ internal static class WriteProbe
 
     private static void ReadDeleted(TableView view, KeyRange range)
     {
-        var (walk, needsLease, last) = (new LiveKeyCursor(view, range, long.MaxValue), LeaseReader.MayHaveKeys(view), 0L);
+        var needsLease = LeaseReader.MayHaveKeys(view);
+        var walk = new LiveKeyCursor(view, range, long.MaxValue);
+        var leases = new LeaseSet();
         while (needsLease ? walk.MoveNext(withValue: false) : walk.MoveNextKey())
         {
-            if (needsLease && walk.Version.Lease != last)
-                ReadDetached(view, last = walk.Version.Lease);
+            if (needsLease && walk.Version.Lease != 0)
+                leases.Add(walk.Version.Lease);
+        }
+
+        // In the order of the keys, each lease would cost a block.
+        var attachments = view.OpenKeys();
+        while (!leases.IsEmpty)
+        {
+            view.RenewIfDue();
+            ReadDetached(view, leases.RemoveFirst(), attachments);
         }
     }
 
     /// <summary>A bound lease that loses a key is searched for another one.</summary>
-    private static void ReadDetached(TableView view, long lease)
+    private static void ReadDetached(TableView view, long lease, KeyCursor? attachments = null)
     {
         if (lease != 0 && LeaseReader.Find(view, lease) is { IsBound: true })
-            _ = LeaseReader.KeysOf(view, lease).ElementAtOrDefault(1);
+            _ = LeaseReader.KeysOf(attachments ?? view.OpenKeys(), lease).ElementAtOrDefault(1);
     }
 }

@@ -35,9 +35,6 @@ public sealed class TableStore : IDisposable
     private long batchBytes;
     private long sliceBytes;
 
-    // Applier only: keeps the values that it found until it publishes.
-    private long? read;
-
     private TableStore(
         TableOptions options, IMergeRule rule, CurrentTableVersion current, TableMaintenance maintenance, TableScrubber scrubber,
         BlockCache cache)
@@ -200,13 +197,11 @@ public sealed class TableStore : IDisposable
     internal void Clear() => batch = current.BeginSuccessor();
 
     /// <summary>
-    /// Interrupts a batch, and spills it to disk if it is large. Put more once <see cref="HasRoom"/> is true. Values from
-    /// <c>TryGet</c> become invalid. Applier only.
+    /// Interrupts a batch, and spills it to disk if it is large. Put more once <see cref="HasRoom"/> is true. Applier only.
     /// </summary>
     public void EndSlice()
     {
         sliceBytes = 0;
-        EndRead();
         if (batchBytes <= options.SpillBytes)
             return;
         current.Spill();
@@ -231,28 +226,30 @@ public sealed class TableStore : IDisposable
     public void Publish(LogPosition applied)
     {
         (batch, batchBytes, sliceBytes) = (null, 0, 0);
-        EndRead();
         if (current.Publish(applied))
             maintenance.Wake();
     }
 
     /// <summary>
     /// Finds the newest version of <paramref name="key"/> at or below <paramref name="versionMax"/>, including unpublished ones. The value
-    /// is valid until the applier publishes. Applier only.
+    /// is a copy, so that an entry with many lookups does not keep the block cache from reusing memory. Applier only.
     /// </summary>
     public bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value) =>
         TryGet(key, versionMax, ValuePart.All, out version, out value);
 
     internal bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, ValuePart part, out ulong version, out ReadOnlyMemory<byte> value)
     {
-        read ??= cache.Enter();
         var held = HoldUnpublished();
+        var read = cache.Enter();
         try
         {
-            return held.TryGet(key, versionMax, held.Active.Count, out version, out value, part);
+            var exists = held.TryGet(key, versionMax, held.Active.Count, out version, out var found, part);
+            value = (part == ValuePart.All ? found : found[..Math.Min(found.Length, BlobReference.HeadBytes)]).ToArray();
+            return exists;
         }
         finally
         {
+            cache.Exit(read);
             held.Release();
         }
     }
@@ -374,7 +371,6 @@ public sealed class TableStore : IDisposable
     /// </summary>
     public void Install(IReadOnlyList<string> files, LogPosition applied, Action installed)
     {
-        EndRead();
         current.BeginInstallation();
         maintenance.RequestInstall(files, applied, installed);
     }
@@ -394,11 +390,4 @@ public sealed class TableStore : IDisposable
     private TableVersion HoldUnpublished() => current.Successor is { } successor
         ? new TableVersion(successor, [], [], Durable)
         : current.Spilled?.HoldOver(current) ?? current.Hold().TableVersion;
-
-    private void EndRead()
-    {
-        if (read is { } begun)
-            cache.Exit(begun);
-        read = null;
-    }
 }

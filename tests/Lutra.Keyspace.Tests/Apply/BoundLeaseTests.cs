@@ -51,6 +51,33 @@ public sealed class BoundLeaseTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_deletion_ends_exactly_the_bound_leases_that_it_leaves_without_keys(bool spills)
+    {
+        using var store = new KeyspaceFixture(spills ? KeyspaceFixture.Spilling : KeyspaceFixture.Small);
+        var random = new Random(1);
+        List<long> remaining = [];
+        foreach (var lease in Enumerable.Range(-40, 80).Where(static lease => lease != 0))
+        {
+            var isBound = random.Next(4) > 0;
+            var keptKey = random.GetItems(["a", "z", null, null], 1)[0];
+            store.Do(Bound(lease) with { IsBound = isBound });
+            for (var key = random.Next(4); key >= 0; key--)
+                store.Put($"k{key}/{lease}", lease: lease);
+            if (keptKey is not null)
+                store.Put($"{keptKey}{lease}", lease: lease);
+            if (keptKey is not null || !isBound)
+                remaining.Add(lease);
+        }
+
+        store.Result<DeleteResult>(new DeleteOperation(Text.Range("k", "l")));
+
+        using var view = store.Store.Pin();
+        Assert.Equal(remaining, view.Leases(0, 100).Select(static granted => granted.Lease).Order());
+    }
+
+    [Theory]
     [InlineData(4, 999_999, true, null)]
     [InlineData(4, 1_000_000, true, LutraError.Overloaded)]
     [InlineData(4, 1_000_000, false, null)]

@@ -35,6 +35,37 @@ public sealed class DetachedViewTests
         Assert.Equal(isDetached, fixture.Store.Cache.Refusals.Value == 0);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_renewable_view_keeps_its_state_and_its_cursor_and_does_not_stop_the_cache(bool withBlobs)
+    {
+        using var fixture = Filled(withBlobs);
+        using var view = fixture.Store.Pin().Renewable();
+        var keys = view.OpenKeys();
+        fixture.Put([1, 100], [0]);
+        fixture.Publish();
+        for (byte key = 0; key < Keys; key++)
+        {
+            Assert.True(key % 2 == 0 ? keys.SeekForward([1, key]) : keys.Next());
+
+            // These lookups evict the blocks on which the cursor stands.
+            for (byte other = 0; other < Keys && key % 50 == 0; other++)
+            {
+                view.RenewIfDue();
+                Assert.True(view.TryGet([1, other], 1, out _, out _));
+            }
+
+            Assert.True(keys.TryGet(ulong.MaxValue, out _, out var value));
+            Assert.Equal(Value(key, 2), value.ToArray());
+        }
+
+        // A cache that is stopped evicts no more than its spare memory.
+        Assert.InRange(fixture.Store.Cache.EvictedBytes, fixture.Store.Cache.CapacityBytes, long.MaxValue);
+        view.OpenKeys();
+        Assert.Throws<InvalidOperationException>(() => keys.Seek([]));
+    }
+
     [Fact]
     public void It_refuses_to_hand_out_cached_blocks()
     {

@@ -43,7 +43,9 @@ public sealed class FlushTests
         view?.Dispose();
         fixture.Publish();
         Fill(3);
-        Assert.False(value.Span.ContainsAnyExcept((byte)3));
+
+        // The applier's lookups return copies.
+        Assert.False(value.Span.ContainsAnyExcept(isApplier ? (byte)1 : (byte)3));
 
         void Fill(byte content)
         {

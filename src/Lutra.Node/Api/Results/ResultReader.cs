@@ -128,7 +128,7 @@ internal sealed class ResultReader(HistoryHold history, CorruptionGuard damage, 
         {
             budget = damage.Read((history, pinned, cursor, sink, budget, WorkBytesMax), static slice =>
             {
-                using var newest = slice.pinned is null ? slice.history.Pin() : null;
+                using var newest = slice.pinned is null ? slice.history.PinFor(slice.cursor) : null;
                 slice.cursor.Read(newest ?? slice.pinned!, slice.sink, ref slice.budget, slice.WorkBytesMax);
                 return slice.budget;
             });

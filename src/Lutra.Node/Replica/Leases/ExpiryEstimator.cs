@@ -73,7 +73,7 @@ internal sealed class ExpiryEstimator(KeyspaceStore keyspace, IScheduler schedul
     {
         try
         {
-            using var view = history.Pin();
+            using var view = history.Pin().Renewable();
             if (keyspace.Configuration.Members.Length == 1 && !IsIntact(view, lease))
                 return Damaged;
             var estimate = new RevocationEstimate(lease, costMax);

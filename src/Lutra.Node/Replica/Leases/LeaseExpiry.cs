@@ -171,7 +171,7 @@ internal sealed class LeaseExpiry(
 
     private void Load()
     {
-        using var view = keyspace.Pin();
+        using var view = keyspace.PinDetached();
         var leases = view.Leases(loadedUpTo, tuning.LoadedPerTick);
         foreach (var lease in leases)
         {

@@ -26,7 +26,7 @@ internal sealed class ChunkPool
     /// <summary>No view can read the chunk any more. Thread-safe.</summary>
     public void Return(byte[] chunk) => returned.Enqueue(new WeakReference<byte[]>(chunk));
 
-    /// <summary>The applier, which reads without a view, no longer uses the values that it has found. Applier only.</summary>
+    /// <summary>Makes the returned chunks available to <see cref="Rent"/>. Applier only.</summary>
     public void Recycle()
     {
         while (returned.TryDequeue(out var weak))

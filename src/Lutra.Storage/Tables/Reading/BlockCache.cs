@@ -24,6 +24,7 @@ internal sealed class BlockCache(long capacityBytes)
     private readonly Queue<(long Epoch, NativeBuffer Buffer)> evicted = new();
     private readonly BlockMemory memory = new(capacityBytes);
     private long cachedBytes;
+    private long evictedBytes;
 
     // Views may outlive their store, so what is left is freed when nobody refers to the cache.
     ~BlockCache()
@@ -48,6 +49,15 @@ internal sealed class BlockCache(long capacityBytes)
 
     /// <summary>How often there was no room for a block, because readers held the spare memory.</summary>
     public Counter Refusals { get; } = new();
+
+    /// <summary>The memory of all blocks that have left the cache since it was created.</summary>
+    public long EvictedBytes => Volatile.Read(ref evictedBytes);
+
+    /// <summary>
+    /// A long read should end and begin again once this much has been evicted. Memory stays held until the following read has ended too,
+    /// so such a reader takes half of the spare memory.
+    /// </summary>
+    public long EvictedBytesPerRead => capacityBytes / SpareShare / 4;
 
     /// <summary>Begins a read. Blocks that it finds stay valid until <see cref="Exit"/> with the result.</summary>
     public long Enter() => epochs.Enter();
@@ -93,7 +103,7 @@ internal sealed class BlockCache(long capacityBytes)
     public void ReturnLater(NativeBuffer buffer)
     {
         lock (changing)
-            evicted.Enqueue((epochs.Current, buffer));
+            Retire(buffer);
     }
 
     /// <summary>
@@ -141,7 +151,13 @@ internal sealed class BlockCache(long capacityBytes)
             link = ref link!.Next;
         Volatile.Write(ref link, oldest.Next);
         cachedBytes -= BlockMemory.Reserved(oldest.SizeBytes);
-        evicted.Enqueue((epochs.Current, oldest));
+        Retire(oldest);
+    }
+
+    private void Retire(NativeBuffer buffer)
+    {
+        evicted.Enqueue((epochs.Current, buffer));
+        Volatile.Write(ref evictedBytes, evictedBytes + BlockMemory.Reserved(buffer.SizeBytes));
     }
 
     private void ReturnEvicted()

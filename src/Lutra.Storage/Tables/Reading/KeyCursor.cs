@@ -11,11 +11,15 @@ public sealed class KeyCursor
 
     // The indexes of those at the current key, newest first; none at the end.
     private readonly int[] nearest;
+    private readonly Action<KeyCursor>? moved;
     private int nearestCount;
     private TombstoneRun tombstones;
+    private bool hasSought;
 
-    internal KeyCursor(KeySource[] sources, TombstoneRun tombstones)
+    /// <param name="moved">Called at the end of each move.</param>
+    internal KeyCursor(KeySource[] sources, TombstoneRun tombstones, Action<KeyCursor>? moved)
     {
+        this.moved = moved;
         this.sources = sources;
         this.tombstones = tombstones;
         nearest = new int[sources.Length];
@@ -33,9 +37,28 @@ public sealed class KeyCursor
     public bool Seek(ReadOnlySpan<byte> key)
     {
         tombstones.End();
+        hasSought = true;
         foreach (var source in sources)
             source.Seek(key);
-        return FindNearest();
+        return Arrive();
+    }
+
+    /// <summary>Like <see cref="Seek"/>, but never moves back. Sources that are far enough already cost no search.</summary>
+    internal bool SeekForward(ReadOnlySpan<byte> key)
+    {
+        if (!hasSought)
+            return Seek(key);
+        tombstones.End();
+        return SkipTo(key);
+    }
+
+    /// <summary>Finds the blocks at the current key again, because their memory may have been reused.</summary>
+    /// <param name="key">A copy of <see cref="Key"/>.</param>
+    internal void Reload(byte[] key)
+    {
+        foreach (var source in sources)
+            source.Seek(key);
+        FindNearest();
     }
 
     public bool Next()
@@ -53,15 +76,7 @@ public sealed class KeyCursor
         var newest = sources[Nearest[0]];
         if (newest.Version > versionMax)
             return Next();
-        if (!tombstones.TrySkip(newest.Key, newest.Version, versionMax, out var end))
-            return Step();
-        foreach (var source in sources)
-        {
-            if (source.IsValid && source.Key.SequenceCompareTo(end.Span) < 0)
-                source.Seek(end.Span);
-        }
-
-        return FindNearest();
+        return tombstones.TrySkip(newest.Key, newest.Version, versionMax, out var end) ? SkipTo(end.Span) : Step();
     }
 
     /// <inheritdoc cref="KeySource.UnreadBytes"/>
@@ -91,11 +106,29 @@ public sealed class KeyCursor
     {
         foreach (var source in Nearest)
             sources[source].Next();
-        return FindNearest();
+        return Arrive();
+    }
+
+    private bool SkipTo(ReadOnlySpan<byte> key)
+    {
+        foreach (var source in sources)
+        {
+            if (source.IsValid && source.Key.SequenceCompareTo(key) < 0)
+                source.Seek(key);
+        }
+
+        return Arrive();
+    }
+
+    private bool Arrive()
+    {
+        FindNearest();
+        moved?.Invoke(this);
+        return IsValid;
     }
 
     // There are few sources: comparing all of them is cheaper than keeping them sorted.
-    private bool FindNearest()
+    private void FindNearest()
     {
         nearestCount = 0;
         ReadOnlySpan<byte> least = default;
@@ -115,7 +148,5 @@ public sealed class KeyCursor
 
             nearest[nearestCount++] = source;
         }
-
-        return nearestCount > 0;
     }
 }

@@ -7,6 +7,7 @@ namespace Lutra.Storage.Tables;
 /// <remarks>
 /// An ordinary view returns values in the block cache's memory, so the cache can reuse nothing that it evicts until the view ends.
 /// A detached view is for long work, and returns no such memory: its cursors bypass the cache, and its lookups copy their results.
+/// A renewable view is for work that is mostly short but may be long: it reads through the cache, and lets go of its memory now and then.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TableView : IDisposable
@@ -18,8 +19,14 @@ public sealed class TableView : IDisposable
     private readonly TableMaintenance maintenance;
 
     // Null if the view is detached.
-    private readonly long? epoch;
+    private long? epoch;
     private TableVersion? version;
+
+    // Null unless the view is renewable: what the cache had evicted when the view was last renewed.
+    private long? evictedBefore;
+
+    // The only cursor of a renewable view that may still be used.
+    private KeyCursor? latest;
 
     /// <param name="state">The view releases its version.</param>
     internal TableView(Published state, GapIndex gaps, BlockCache cache, TableMaintenance maintenance, bool isDetached = false)
@@ -121,7 +128,34 @@ public sealed class TableView : IDisposable
     public TableCursor OpenLatest() => new([new MemtableCursor(Held.Active, visible)]);
 
     /// <summary>A cursor over distinct keys, without a position until it seeks.</summary>
-    public KeyCursor OpenKeys() => new(Held.OpenKeys(visible, DetachedFrom), new TombstoneRun(gaps, sequence));
+    public KeyCursor OpenKeys() => evictedBefore is null
+        ? new(Held.OpenKeys(visible, DetachedFrom), new TombstoneRun(gaps, sequence), moved: null)
+        : latest = new(Held.OpenKeys(visible, DetachedFrom), new TombstoneRun(gaps, sequence), Moved);
+
+    /// <summary>
+    /// From now on, each move of a <see cref="KeyCursor"/> calls <see cref="RenewIfDue"/>, and only the latest one may be used.
+    /// </summary>
+    internal TableView Renewable()
+    {
+        evictedBefore ??= cache.EvictedBytes;
+        return this;
+    }
+
+    /// <summary>
+    /// Lets the cache reuse what it has evicted, if that is much and the view is renewable. The view shows the same state afterwards, and
+    /// its latest <see cref="KeyCursor"/> keeps its position. All keys, values and other cursors that it has returned become invalid.
+    /// </summary>
+    internal void RenewIfDue()
+    {
+        if (evictedBefore is not { } before || epoch is not { } entered || cache.EvictedBytes - before <= cache.EvictedBytesPerRead)
+            return;
+        var position = latest is { IsValid: true } ? latest.Key.ToArray() : null;
+        cache.Exit(entered);
+        epoch = cache.Enter();
+        if (position is not null)
+            latest!.Reload(position);
+        evictedBefore = cache.EvictedBytes;
+    }
 
     /// <summary>Like <see cref="OpenCursor"/>, for reading everything once, without the block cache. Values are valid until it moves.</summary>
     public TableCursor OpenScan() => new(Held.OpenCursors(visible, new ScanMemory()));
@@ -160,5 +194,12 @@ public sealed class TableView : IDisposable
         if (epoch is { } entered)
             cache.Exit(entered);
         held.Release();
+    }
+
+    private void Moved(KeyCursor cursor)
+    {
+        if (cursor != latest)
+            throw new InvalidOperationException("A renewable view has one cursor at a time.");
+        RenewIfDue();
     }
 }

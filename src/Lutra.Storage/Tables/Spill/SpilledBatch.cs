@@ -19,6 +19,9 @@ internal sealed class SpilledBatch(Memtable first, long memtableBytes) : IDispos
     // By the first byte of their keys. Applier only.
     private readonly Memtable?[] open = new Memtable?[byte.MaxValue + 1];
 
+    // Stands in for the active memtable of every view. Even an empty one takes 128 KiB, which is too much to allocate for each lookup.
+    private readonly Memtable empty = new();
+
     private readonly Lock gate = new();
     private readonly Queue<Memtable> unwritten = new([first]);
     private readonly SpilledTables written = new();
@@ -106,7 +109,7 @@ internal sealed class SpilledBatch(Memtable first, long memtableBytes) : IDispos
             // Older memtables are flushed before the first one of the batch, so every memtable is newer than every table.
             var below = current.Hold().TableVersion;
             Memtable[] memtables = [.. open.OfType<Memtable>(), .. unwritten.Reverse(), .. below.Waiting];
-            var version = new TableVersion(new Memtable(), memtables, [.. written.NewestFirst, .. below.Tables], below.Durable);
+            var version = new TableVersion(empty, memtables, [.. written.NewestFirst, .. below.Tables], below.Durable);
             below.Release();
             return version;
         }

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Lutra.Keyspace;
 
 /// <summary>A set of leases in 8 bytes each, because one deletion can touch every lease of the store.</summary>
@@ -8,7 +10,7 @@ internal sealed class LeaseSet
     private long[] leases = new long[IdleCapacity];
     private int count;
 
-    // In descending order and without duplicates.
+    // In descending order of their table keys, and without duplicates.
     private bool isSorted = true;
 
     public bool IsEmpty => count == 0;
@@ -27,7 +29,8 @@ internal sealed class LeaseSet
         isSorted = false;
     }
 
-    public long RemoveMin()
+    /// <summary>Removes the lease that comes first in the tables, where negative numbers come last.</summary>
+    public long RemoveFirst()
     {
         if (!isSorted)
             Sort();
@@ -44,7 +47,7 @@ internal sealed class LeaseSet
     private void Sort()
     {
         var all = leases.AsSpan(0, count);
-        all.Sort();
+        MemoryMarshal.Cast<long, ulong>(all).Sort();
         all.Reverse();
         (count, isSorted) = (0, true);
         foreach (var lease in all)
