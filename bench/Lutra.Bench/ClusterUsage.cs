@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 
 namespace Lutra.Bench;
@@ -5,6 +6,9 @@ namespace Lutra.Bench;
 /// <summary>What the processes of a cluster use.</summary>
 internal static class ClusterUsage
 {
+    private static readonly TimeSpan QuietCpuPerSecond = TimeSpan.FromMilliseconds(30);
+    private static readonly TimeSpan SettlingTimeMax = TimeSpan.FromMinutes(1);
+
     extension(RealCluster cluster)
     {
         /// <summary>CPU time of all processes since their start.</summary>
@@ -43,11 +47,25 @@ internal static class ClusterUsage
             }
         }
 
-        /// <summary>The first node's metrics without labels.</summary>
-        public async Task<Dictionary<string, double>> MetricsAsync()
+        /// <summary>Waits for the end of background work, such as merges, and returns the CPU time until then.</summary>
+        public async Task<TimeSpan> SettleAsync()
+        {
+            for (var elapsed = Stopwatch.StartNew(); elapsed.Elapsed < SettlingTimeMax;)
+            {
+                var before = cluster.CpuTime;
+                await Task.Delay(TimeSpan.FromSeconds(1));
+                if (cluster.CpuTime - before <= QuietCpuPerSecond * cluster.Nodes)
+                    break;
+            }
+
+            return cluster.CpuTime;
+        }
+
+        /// <summary>A node's metrics without labels.</summary>
+        public async Task<Dictionary<string, double>> MetricsAsync(int node = 0)
         {
             using var http = new HttpClient();
-            var text = await http.GetStringAsync(new Uri(cluster.Url(0), "/metrics"));
+            var text = await http.GetStringAsync(new Uri(cluster.Url(node), "/metrics"));
             return text.Split('\n').Where(line => line.Length > 0 && line[0] != '#' && !line.Contains('{', StringComparison.Ordinal))
                 .Select(line => line.Split(' '))
                 .ToDictionary(words => words[0], words => double.Parse(words[1], CultureInfo.InvariantCulture));

@@ -10,7 +10,6 @@ internal static class AgedBench
 {
     // The kernel reports CPU time in hundredths of a second.
     private static readonly TimeSpan MeasuredCpu = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan QuietCpuPerSecond = TimeSpan.FromMilliseconds(30);
     private static readonly TimeSpan StepTimeMax = TimeSpan.FromMinutes(1);
 
     public static async Task<int> RunAsync(string lutra, LoadOptions options)
@@ -55,7 +54,7 @@ internal static class AgedBench
         cluster.Start(0);
         await cluster.ReadyAsync();
         costs["restart after a kill"] = cluster.CpuTime;
-        var before = await SettleAsync(cluster);
+        var before = await cluster.SettleAsync();
         await workloads.ListServicesAsync();
         costs["registry: first list after the restart"] = cluster.CpuTime - before;
         return new Column(store, costs);
@@ -64,25 +63,11 @@ internal static class AgedBench
     private static async Task<TimeSpan> MeanCostAsync(RealCluster cluster, Func<Task> use)
     {
         await use();
-        var before = await SettleAsync(cluster);
+        var before = await cluster.SettleAsync();
         var (elapsed, uses) = (Stopwatch.StartNew(), 0);
         for (; cluster.CpuTime - before < MeasuredCpu && elapsed.Elapsed < StepTimeMax; uses++)
             await use();
         return (cluster.CpuTime - before) / uses;
-    }
-
-    /// <summary>Waits for the end of background work, such as merges, and returns the CPU time until then.</summary>
-    private static async Task<TimeSpan> SettleAsync(RealCluster cluster)
-    {
-        for (var elapsed = Stopwatch.StartNew(); elapsed.Elapsed < StepTimeMax;)
-        {
-            var before = cluster.CpuTime;
-            await Task.Delay(TimeSpan.FromSeconds(1));
-            if (cluster.CpuTime - before <= QuietCpuPerSecond)
-                break;
-        }
-
-        return cluster.CpuTime;
     }
 
     private static string Millis(TimeSpan time) => time == TimeSpan.Zero

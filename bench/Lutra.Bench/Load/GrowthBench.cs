@@ -1,0 +1,110 @@
+using System.Diagnostics;
+using Lutra.Bench.Compare;
+
+namespace Lutra.Bench.Load;
+
+/// <summary>Compares the CPU time of large requests with that of a tenth of their size, on a single node and on a follower.</summary>
+internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraClient client, int keys)
+{
+    private const string Prefix = "session/";
+    private const int Callers = 64;
+    private const int BatchKeys = 100;
+
+    private static readonly TimeSpan LongTtl = TimeSpan.FromDays(1);
+    private static readonly KeyRange Range = Do.DeletePrefix(Prefix).Range;
+
+    private readonly OrderedDictionary<string, Cost> costs = [];
+
+    public static async Task<int> RunAsync(string lutra, LoadOptions options)
+    {
+        var keys = options.Number("keys", 200_000);
+        var nodes = options.Number("nodes", 1);
+        var memoryMib = options.Number("memory-mib", 256);
+        options.RefuseUnknown();
+        var few = await MeasureAsync(lutra, nodes, memoryMib, keys / 10);
+        var many = await MeasureAsync(lutra, nodes, memoryMib, keys);
+
+        var role = nodes == 1 ? "a single node" : "a follower";
+        Console.WriteLine($"| CPU seconds of {role} | {keys / 10} keys | {keys} keys | ratio | blocks that the cache refused |");
+        Console.WriteLine("| --- | --- | --- | --- | --- |");
+        foreach (var (row, cost) in many)
+        {
+            var (small, large) = (few[row].Cpu.TotalSeconds, cost.Cpu.TotalSeconds);
+            Console.WriteLine($"| {row} | {small:F2} | {large:F2} | {large / small:F1} | {cost.Refusals} |");
+        }
+
+        return 0;
+    }
+
+    private static async Task<OrderedDictionary<string, Cost>> MeasureAsync(string lutra, int nodes, int memoryMib, int keys)
+    {
+        using var directory = new DataDirectory();
+        string[] flags = [$"--memory-limit={memoryMib}MiB", ClusterOptions.StableLeader];
+        await using var cluster = await Stores.Lutra(lutra, directory.Path, nodes, flags).StartedAsync();
+        var leader = await cluster.LeaderAsync();
+        var bench = new GrowthBench(cluster, (leader + 1) % nodes, cluster.Connect([cluster.Url(leader)], TimeSpan.FromMinutes(10)), keys);
+        await bench.MeasureAllAsync();
+        return bench.costs;
+    }
+
+    private async Task MeasureAllAsync()
+    {
+        var writing = Stopwatch.StartNew();
+        await PutExpiringAsync(LongTtl);
+        writing.Stop();
+        var filled = (await client.StatusAsync()).Revision;
+        await MeasureAsync("delete keys that each have a lease", keysLeft: 0, async () => await client.DeletePrefixAsync(Prefix));
+
+        var undo = new UndoRequest(new Revision(filled.Value + 1)) { DropEndedLeases = true };
+        await MeasureAsync("undo that", keys, async () => await client.History.UndoAsync(undo).CountAsync());
+        await MeasureAsync("delete keys without leases", keysLeft: 0, async () => await client.DeletePrefixAsync(Prefix));
+
+        var revert = new RevertRequest(Range, filled) { DropEndedLeases = true };
+        await MeasureAsync("revert the deletions", keys, async () => await client.History.RevertAsync(revert).CountAsync());
+
+        var lease = (await client.GrantLeaseAsync((long)LongTtl.TotalSeconds)).Lease;
+        foreach (var batch in Enumerable.Range(0, keys).Chunk(BatchKeys))
+            await client.TransactAsync(new TransactionOperation([], [.. batch.Select(key => Do.Put(Prefix + key, "x", lease))], []));
+        await MeasureAsync("revoke a lease that has all keys", keysLeft: 0, async () => await client.RevokeLeaseAsync(lease));
+
+        // The first lease must not expire before the last is granted and the merges have ended.
+        await PutExpiringAsync((1.5 * writing.Elapsed) + TimeSpan.FromSeconds(10));
+        await MeasureAsync("let a lease for each key expire", keysLeft: 0, WaitForExpiryAsync);
+    }
+
+    private Task PutExpiringAsync(TimeSpan ttl) => Parallel.ForAsync(
+        0, keys, new ParallelOptions { MaxDegreeOfParallelism = Callers },
+        async (key, token) => await client.PutExpiringAsync(Prefix + key, "x", TimeSpan.FromSeconds((long)ttl.TotalSeconds), token));
+
+    private async Task WaitForExpiryAsync()
+    {
+        if (await MetricAsync("lutra_leases") != keys)
+            throw new InvalidOperationException("Some leases expired before the measurement began, because the machine is too busy.");
+        while (await MetricAsync("lutra_leases") > 0)
+            await Task.Delay(TimeSpan.FromSeconds(1));
+    }
+
+    /// <summary>Includes the flushes and merges that the request causes.</summary>
+    private async Task MeasureAsync(string row, int keysLeft, Func<Task> request)
+    {
+        await Console.Error.WriteLineAsync($"{keys} keys: {row}");
+        var before = await SettledCostAsync();
+        await request();
+        var after = await SettledCostAsync();
+        costs[row] = new Cost(after.Cpu - before.Cpu, after.Refusals - before.Refusals);
+        if ((await client.RangeAsync(new RangeOperation(Range, CountOnly: true))).Count is var count && count != keysLeft)
+            throw new InvalidOperationException($"After the step '{row}' there are {count} keys, not {keysLeft}.");
+    }
+
+    private async Task<Cost> SettledCostAsync()
+    {
+        // A linearizable read returns once the node has applied all that came before.
+        await cluster.ClientOf(measuredNode).GetAsync(Prefix);
+        await cluster.SettleAsync();
+        return new Cost(cluster.Process(measuredNode).Usage.TotalProcessorTime, await MetricAsync("lutra_block_cache_refusals_total"));
+    }
+
+    private async Task<long> MetricAsync(string name) => (long)(await cluster.MetricsAsync(measuredNode))[name];
+
+    private readonly record struct Cost(TimeSpan Cpu, long Refusals);
+}
