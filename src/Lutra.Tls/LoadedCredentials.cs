@@ -25,6 +25,19 @@ public sealed record LoadedCredentials(SslStreamCertificateContext? Own, X509Cer
         ? "this server trusts no client certificates"
         : CertificateTrust.FaultOfClient(shown, between, Trusted) ?? Revoked?.FaultOf([shown, .. between]);
 
+    /// <summary>Whether a client can accept this side's certificate for a host. True if there is nothing to compare.</summary>
+    internal bool Covers(string host)
+    {
+        try
+        {
+            return Own?.TargetCertificate.MatchesHostname(host, allowWildcards: true, allowCommonName: true) ?? true;
+        }
+        catch (Exception invalid) when (invalid is ArgumentException or CryptographicException)
+        {
+            return true;
+        }
+    }
+
     internal static LoadedCredentials Parse(TlsFiles files, TlsTexts texts) => new(
         texts.Certificate is { } certificate ? OwnOf(files, certificate, texts.Key ?? throw new TlsException($"{files.CertificateFile} is a certificate without a private key. Specify the key's file, too.")) : null,
         texts.TrustedCa is { } ca ? All(files.TrustedCaFile!, ca) : null)

@@ -98,6 +98,10 @@ public sealed class PeerTls : IPeerTls
     internal IEnumerable<Credentials> VerifiedCredentials =>
         options.SkipVerification ? [] : new[] { own, client, servers }.OfType<Credentials>();
 
+    /// <summary>Whether peers with the same options are sure to compare this certificate with the node's host.</summary>
+    internal bool MustCoverHost(Credentials credentials) => credentials == own
+        && options is { ClientFiles: null, AcceptsAnybody: false, AcceptsAnyHost: false, AllowedHosts: [], AllowedCommonNames: [] };
+
     /// <summary>Whether a peer with the same CAs accepts the issuer of this certificate when it connects.</summary>
     internal bool TrustsServer(SslStreamCertificateContext certificate) =>
         options.SkipVerification || CertificateTrust.FaultOfServer(

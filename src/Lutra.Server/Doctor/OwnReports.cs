@@ -43,7 +43,7 @@ internal sealed class OwnReports(Func<LutraNode?> node, LutraServerOptions optio
         report.Settings.ClientCertificateRequired = options.Tls?.ClientCertificateRequired;
         if (clientTls() is { } credentials)
         {
-            report.AddCertificates(credentials, forPeers: false, isForRoot);
+            report.AddCertificates(credentials, node()?.Options.Address, forPeers: false, isForRoot);
             report.CertificateEnd = credentials.Current.Own?.TargetCertificate.NotAfter;
         }
 

@@ -28,6 +28,37 @@ public sealed class MistakeTests
         string Files(int node) => cluster.PathOf($"peer{node}");
     }
 
+    [Theory]
+    [InlineData("server", "The certificate")]
+    [InlineData("peer", "The peer certificate")]
+    public async Task A_certificate_that_was_renewed_for_another_name(string kind, string name)
+    {
+        await using var cluster = new DoctorCluster();
+        using var ca = CertificateAuthority.Create("ca", DateTimeOffset.UtcNow, TimeSpan.FromDays(200));
+        foreach (var node in cluster.Nodes)
+            Array.ForEach(["server", "peer"], each => TestCertificates.Issue(ca, Files(each, node), days: 100));
+        cluster.Tls = new() { SkipVerification = true };
+        cluster.SeparatePeerPorts();
+        cluster.AddOptions(node =>
+        [
+            $"--cert-file={Files("server", node)}.crt", $"--key-file={Files("server", node)}.key",
+            $"--peer-cert-file={Files("peer", node)}.crt", $"--peer-key-file={Files("peer", node)}.key",
+            $"--peer-trusted-ca-file={Files("peer", node)}.ca",
+        ]);
+        foreach (var node in cluster.Nodes)
+            cluster.Start(node);
+        await cluster.HealthyAsync();
+
+        TestCertificates.Issue(ca, Files(kind, 2), days: 100, host: "db.example.org");
+        var finding = await cluster.FindsAsync($"{name} of node 2 does not cover 127.0.0.1", advice: $"Replace {Files(kind, 2)}.crt");
+        Assert.Equal("warning", finding.Level);
+
+        TestCertificates.Issue(ca, Files(kind, 2), days: 100);
+        await cluster.HealthyAsync();
+
+        string Files(string use, int node) => cluster.PathOf($"{use}{node}");
+    }
+
     [Fact]
     [FullTier]
     public async Task An_option_that_was_changed_on_one_node_only()

@@ -31,8 +31,12 @@ internal sealed class MemberReporter(LutraNodeOptions options, ClientAccounts cl
         report.Following = host.Following.Report(isForRoot);
         if (report.Following is not null && SavedCopies.Of(options)?.List() is [_, ..] saved)
             report.SavedCopies = isForRoot ? saved : [.. saved.Select(path => Path.GetFileName(path))];
-        foreach (var credentials in (host.Tls as PeerTls)?.VerifiedCredentials ?? [])
-            report.AddCertificates(credentials, forPeers: true, isForRoot);
+        var tls = host.Tls as PeerTls;
+        foreach (var credentials in tls?.VerifiedCredentials ?? [])
+        {
+            var advertised = tls!.MustCoverHost(credentials) ? options.EffectivePeerAddress : null;
+            report.AddCertificates(credentials, advertised, forPeers: true, isForRoot);
+        }
 
         var disk = MeasureDisk();
         report.DiskFree = disk?.FreeBytes;

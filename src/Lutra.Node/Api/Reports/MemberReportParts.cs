@@ -85,6 +85,9 @@ internal sealed record ReportedCertificate(bool ForPeers, string Kind, string Su
     /// <summary>Such as "a SHA-1 signature". Since 0.5.0.</summary>
     public string? Weakness { get; set; }
 
+    /// <summary>The host that the node advertises, if its own certificate does not cover it. Since 0.9.0.</summary>
+    public string? MissingHost { get; set; }
+
     /// <summary>A trusted CA that may have issued nothing that is in use.</summary>
     [JsonIgnore]
     public bool IsOtherCa => Kind == "other_ca";

@@ -118,8 +118,12 @@ internal static class MemberReportSections
         report.BackupGapTo = gap.To;
     }
 
-    public static void AddCertificates(this MemberReport report, Credentials credentials, bool forPeers, bool isForRoot)
+    /// <param name="advertised">The address whose host the certificate must cover, or null.</param>
+    public static void AddCertificates(this MemberReport report, Credentials credentials, string? advertised, bool forPeers, bool isForRoot)
     {
+        // A node that was given no address advertises localhost, whatever its clients call it.
+        var host = HostAndPort.TryParse(advertised ?? "")?.Host;
+        var missing = host is null or "localhost" or "0.0.0.0" or "::" || credentials.Current.Covers(host) ? null : host;
         var all = CertificateInUse.Of(credentials).ToLookup(one => one.Kind == CertificateKind.OtherCa);
         var others = all[true].Where(one => (one.End - report.Now).Duration() < OtherCasWithin).OrderBy(one => one.End).Take(OtherCasMax);
         report.Certificates = [.. report.Certificates ?? [], .. all[false].Concat(others).Select(Describe)];
@@ -133,6 +137,7 @@ internal static class MemberReportSections
                 Revoked = one.IsRevoked,
                 Generated = one.IsGenerated,
                 Weakness = one.Weakness,
+                MissingHost = one is { Kind: CertificateKind.Own, IsGenerated: false } ? missing : null,
             };
     }
 

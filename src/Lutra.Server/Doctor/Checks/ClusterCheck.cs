@@ -22,6 +22,7 @@ internal static class ClusterCheck
             .. QuotaCheck.Of(cluster),
             .. CacheCheck.Of(cluster),
             .. TlsCheck.Of(cluster),
+            .. CertificateNameCheck.Of(cluster),
             .. IssuerCheck.Of(cluster),
             .. DataCheck.Of(cluster),
             .. RevisionCheck.Of(cluster),

@@ -86,7 +86,7 @@ internal static class TlsCheck
         };
     }
 
-    private static string SubjectOf(MemberReport node, ReportedCertificate certificate) =>
+    public static string SubjectOf(MemberReport node, ReportedCertificate certificate) =>
         $"{node.Name}/{(certificate.Kind != "own" ? certificate.Subject : certificate.ForPeers ? "peer" : "server")}";
 
     private static Finding? Of(MemberReport node, ReportedCertificate certificate)
