@@ -8,6 +8,7 @@ using Lutra.Cli.Certificates;
 using Lutra.Cli.Client;
 using Lutra.Cli.Data;
 using Lutra.Cli.Demo;
+using Lutra.Cli.Deployment;
 using Lutra.Cli.Dev;
 using Lutra.Cli.Editing;
 using Lutra.Cli.Etcd;
@@ -199,6 +200,7 @@ internal static class CommandLine
         SnapshotCommand.Create(),
         RecoverCommand.Create(),
         DataCommand.Create(),
+        new InitCommand(),
         CertCommand.Create(),
         DemoCommand.Create(),
         CompletionCommand.Create(),

@@ -1,85 +1,94 @@
-using System.Security.Cryptography;
 using Lutra.Cli.Output;
 using Lutra.Hosting;
-using Lutra.Tls;
 
 namespace Lutra.Cli.Certificates;
 
-internal sealed class CertificateFolder(string folder, DateTimeOffset now, TimeSpan validity, TimeSpan caValidity)
+internal sealed record CertifiedNode(string Id, string[] Hosts);
+
+/// <summary>
+/// The directory of <c>lutra cert init</c>. Nodes may run from it, so a second run replaces only the certificates that it was asked for,
+/// and no settings.
+/// </summary>
+internal sealed class CertificateFolder(string folder, Authorities authorities)
 {
-    private const string ClientCa = "ca";
-    private const string PeerCa = "peer-ca";
+    private const string DefaultClient = "client";
+    private const string PeerSuffix = "-peer";
 
-    private static readonly string[] Loopback = ["localhost", "127.0.0.1", "::1"];
-
-    public void Write(IReadOnlyList<(string Id, string[] Hosts)> nodes, IReadOnlyList<string> clients)
+    /// <summary>If nothing is named, all nodes are renewed. A new directory without named nodes is for localhost.</summary>
+    public void Write(IReadOnlyList<CertifiedNode> nodes, IReadOnlyList<string> clients)
     {
-        ProtectAuthorities([.. nodes.Select(node => node.Id), .. clients]);
+        var existing = ReadNodes();
+        if (nodes.Count == 0 && (clients.Count == 0 || !File.Exists(In("ca.crt"))))
+            nodes = existing.Length > 0 ? existing : [new("1", ["localhost"])];
+
+        // A command that names all nodes is the one that made the directory, and renews all that it made.
+        var namesAll = existing.All(old => nodes.Any(node => node.Id == old.Id));
+        if (clients.Count == 0 && (namesAll || !File.Exists(In($"{DefaultClient}.crt"))))
+            clients = [DefaultClient];
+
+        authorities.Check(mustExist: false);
+        RefuseClashes([.. nodes.SelectMany(node => (string[])[node.Id, node.Id + PeerSuffix])], clients);
         Directory.CreateDirectory(folder);
-        using var ca = Authority(ClientCa, "Lutra CA");
-        using var peerCa = Authority(PeerCa, "Lutra peer CA");
-        foreach (var (id, hosts) in nodes)
+        foreach (var node in nodes)
+            WriteNode(node);
+        foreach (var client in clients)
         {
-            string[] covered = [.. hosts.Concat(Loopback).Distinct(StringComparer.OrdinalIgnoreCase)];
-            Save($"{id}", ca.Issue(id, covered, isServer: true, isClient: false, now, validity));
-            Save($"{id}-peer", peerCa.Issue(id, covered, isServer: true, isClient: true, now, validity));
-            Print($"{id}.conf", Settings(id));
+            authorities.IssueClient(client, In(client));
+            Console.Out.WriteLine(In($"{client}.crt"));
         }
 
-        foreach (var client in clients)
-            Save(client, ca.Issue(client, [], isServer: false, isClient: true, now, validity));
-        var address = new HostAndPort(nodes[0].Hosts[0].Replace("*", "HOST", StringComparison.Ordinal), 2379).ToString();
+        if (clients.Count == 0)
+            Console.Out.WriteLine($"{In($"{DefaultClient}.crt")} was kept. To renew it, add --client {DefaultClient}.");
+        Advise(nodes.Count > 0 ? nodes[0] : null, clients.Count > 0 ? clients[0] : DefaultClient);
+    }
+
+    private CertifiedNode[] ReadNodes() => !Directory.Exists(folder) ? [] :
+    [
+        .. from file in Directory.GetFiles(folder, $"*{PeerSuffix}.crt").Order(StringComparer.Ordinal)
+           let id = Path.GetFileNameWithoutExtension(file)[..^PeerSuffix.Length]
+           let hosts = HostNames.In(In($"{id}.crt")) ?? HostNames.In(file)
+           where hosts is [_, ..]
+           select new CertifiedNode(id, hosts),
+    ];
+
+    /// <summary>CAs, nodes and clients share the directory, and none may take the file of another.</summary>
+    private void RefuseClashes(string[] ofNodes, IReadOnlyList<string> clients)
+    {
+        string[] ofAuthorities = [Authorities.ClientCa, Authorities.PeerCa];
+        if (ofNodes.Concat(clients).Intersect(ofAuthorities, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } authority)
+            throw new IOException($"A node or client named {authority} would overwrite the files of the CA. Choose another name.");
+        if (clients.FirstOrDefault(name => ofNodes.Contains(name) || HostNames.In(In($"{name}.crt")) is [_, ..]) is { } client)
+            throw new IOException($"A client named {client} would overwrite the certificate of a node. Choose another name.");
+        if (ofNodes.FirstOrDefault(name => HostNames.In(In($"{name}.crt")) is []) is { } node)
+            throw new IOException($"The node would overwrite {In($"{node}.crt")}, the certificate of a client. Choose another name.");
+    }
+
+    private void WriteNode(CertifiedNode node)
+    {
+        authorities.IssueNode(node.Id, node.Hosts, In(node.Id), In(node.Id + PeerSuffix));
+        Console.Out.WriteLine(In($"{node.Id}.crt"));
+        Console.Out.WriteLine(In($"{node.Id}{PeerSuffix}.crt"));
+        var settings = In($"{node.Id}.conf");
+        if (File.Exists(settings))
+        {
+            Console.Out.WriteLine($"{settings} was kept. If the directory has moved, correct its paths, or delete it and run this again.");
+            return;
+        }
+
+        OutputFile.WriteText(settings, Settings(node.Id), isSecret: false);
+        Console.Out.WriteLine(settings);
+    }
+
+    private void Advise(CertifiedNode? node, string client)
+    {
+        var address = new HostAndPort(node?.Hosts[0].Replace("*", "HOST", StringComparison.Ordinal) ?? "HOST", 2379).ToString();
         var listen = HostRules.FaultOfListening(address) is null ? "" : " --listen 0.0.0.0:2379";
         Console.Out.WriteLine();
-        Console.Out.WriteLine($"A node:    lutra serve --config {Path.Combine(folder, $"{nodes[0].Id}.conf")} --addr {address}{listen} --peers ...");
-        Console.Out.WriteLine($"A client:  lutra get KEY --server https://{address} --cacert {In("ca.crt")} --cert {In($"{clients[0]}.crt")} --key {In($"{clients[0]}.key")}");
-        Console.Out.WriteLine($"{In("ca.key")} and {In("peer-ca.key")} can sign more certificates. Do not copy them to the nodes.");
-    }
-
-    /// <summary>Refuses to overwrite a file of a CA, because running nodes and their clients would not trust the new certificates.</summary>
-    private void ProtectAuthorities(string[] names)
-    {
-        foreach (var authority in new[] { ClientCa, PeerCa })
-        {
-            if (names.Contains(authority, StringComparer.OrdinalIgnoreCase))
-                throw new IOException($"A node or client named {authority} would overwrite the files of the CA. Choose another name.");
-            string[] files = [In($"{authority}.crt"), In($"{authority}.key")];
-            if (Array.FindAll(files, file => !File.Exists(file)) is [var missing])
-                throw new IOException($"{missing} is missing. Put it back to keep the existing CA, or use another --dir to create a new one.");
-        }
-    }
-
-    private CertificateAuthority Authority(string name, string title)
-    {
-        if (File.Exists(In($"{name}.crt")))
-            return Read(In($"{name}.crt"), In($"{name}.key"));
-        var made = CertificateAuthority.Create(title, now, caValidity);
-        Save(name, (made.CertificatePem, made.KeyPem));
-        return made;
-    }
-
-    private static CertificateAuthority Read(string certificate, string key)
-    {
-        try
-        {
-            return CertificateAuthority.Read(PemText.Read(certificate, PemText.Certificate), PemText.Read(key, PemText.PrivateKey));
-        }
-        catch (Exception fault) when (fault is ArgumentException or CryptographicException)
-        {
-            throw new IOException($"{certificate} and {key} are not a valid CA certificate and key: {fault.Message}", fault);
-        }
-    }
-
-    private void Save(string name, (string Certificate, string Key) pair)
-    {
-        OutputFile.WriteText(In($"{name}.key"), pair.Key, isSecret: true);
-        Print($"{name}.crt", pair.Certificate);
-    }
-
-    private void Print(string name, string text)
-    {
-        OutputFile.WriteText(In(name), text, isSecret: false);
-        Console.Out.WriteLine(In(name));
+        if (node is not null)
+            Console.Out.WriteLine($"A node:    lutra serve --config {In($"{node.Id}.conf")} --addr {address}{listen} --peers ...");
+        Console.Out.WriteLine($"A client:  lutra get KEY --server https://{address} --cacert {In("ca.crt")} "
+            + $"--cert {In($"{client}.crt")} --key {In($"{client}.key")}");
+        Console.Out.WriteLine($"The keys of the CAs, such as {In("ca.key")}, can sign more certificates. Do not copy them to the nodes.");
     }
 
     private string Settings(string id) => $"""

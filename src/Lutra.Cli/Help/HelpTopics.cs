@@ -303,11 +303,21 @@ internal static class HelpTopics
             ["lutra secret rotate .env --secret-key-file old.key --public-key-file new.pub"],
             "0; 1 the file cannot be written; 2 invalid command line, key or file, or a secret cannot be decrypted.",
             "Add the new private key to the key file of every program before you apply the result."),
+        ["init"] = new(
+            [
+                "lutra init db1.example db2.example db3.example --backup-to /mnt/backup",
+                "lutra init db4.example        add a machine, with the settings of the first",
+                "lutra init                    renew the certificates of all machines",
+            ],
+            Files,
+            "The cluster has TLS, a root password, limits for its size and history, and port 2381 for probes and metrics. The command "
+            + "connects to nothing; its output shows how to use the files. A second run keeps the CAs, the password and edited settings."),
         ["cert"] = new(["lutra cert init 1=localhost 2=localhost 3=localhost"]),
         ["cert secret"] = new(["lutra cert secret"]),
         ["cert init"] = new(
             ["lutra cert init 1=localhost 2=localhost 3=localhost", "lutra cert init 1=db1.example,10.0.0.1 2=db2.example --client alice --days 90"], Files,
-            "Creates a CA for clients and one for peers, and certificates and keys for all nodes and clients. The output shows how to use them."),
+            "Creates a CA for clients and one for peers, and certificates and keys for the nodes and clients that you name. The output "
+            + "shows how to use them. If you name none, it renews all nodes of the directory, or creates one for localhost."),
         ["completion"] = new(
             [
                 "source <(lutra completion bash)             in ~/.bashrc",

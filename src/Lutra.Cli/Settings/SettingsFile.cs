@@ -52,6 +52,13 @@ internal sealed class SettingsFile
 
     public Setting? Find(string name) => settings.GetValueOrDefault(name);
 
+    /// <summary>The option that a line sets; null for a comment or an invalid line.</summary>
+    public static string? OptionIn(string line, IReadOnlyDictionary<string, string> names) =>
+        line.Split('=', 2) is [var name, _] ? names.GetValueOrDefault(Normalise(name.Trim())) : null;
+
+    /// <summary>The value in a line that sets an option; null if it is empty or invalid.</summary>
+    public static string? ValueIn(string line) => Value(line.Split('=', 2)[1].Trim()) is { Length: > 0 } value ? value : null;
+
     private void Add(string line, string origin, IReadOnlyDictionary<string, string> names, List<string> errors)
     {
         if (line.Length == 0 || line[0] == '#')

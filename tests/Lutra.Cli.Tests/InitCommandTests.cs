@@ -1,0 +1,150 @@
+using Lutra.Cli.Certificates;
+using Lutra.Cli.Serve;
+using Lutra.Cli.Settings;
+using Lutra.Cli.Tests.BadInput;
+
+namespace Lutra.Cli.Tests;
+
+/// <summary>The files of <c>lutra init</c>. <c>ClusterLifeTests</c> runs a cluster from them.</summary>
+public sealed class InitCommandTests : IDisposable
+{
+    private readonly string parent = Directory.CreateTempSubdirectory("lutra-init-").FullName;
+
+    public void Dispose() => Directory.Delete(parent, recursive: true);
+
+    [Fact]
+    public async Task A_machine_gets_its_own_keys_and_no_others()
+    {
+        await InitAsync("db1", "db2");
+
+        var files = Contents().ToLookup(file => file.Name.StartsWith("db1/", StringComparison.Ordinal));
+        Assert.Equal(
+            ["ca.crt", "peer-ca.crt", "peer.crt", "peer.key", "root-password", "server.crt", "server.key", "lutra.conf"],
+            files[true].Select(file => Path.GetFileName(file.Name)));
+        Assert.DoesNotContain(files[true], own => own.Name.EndsWith(".key", StringComparison.Ordinal)
+            && files[false].Any(other => other.Text == own.Text));
+        if (OperatingSystem.IsWindows())
+            return;
+        foreach (var secret in (string[])["", "root-password", "ca.key", "db1/credentials/root-password", "db1/credentials/peer.key"])
+            Assert.False(File.GetUnixFileMode(In(secret)).HasFlag(UnixFileMode.GroupRead), secret);
+    }
+
+    [Theory]
+    [InlineData("db1", "db1:2379", "0.0.0.0:2379")]
+    [InlineData("DB1,lutra.example", "db1:2379", "0.0.0.0:2379")]
+    [InlineData("10.0.0.1", "10.0.0.1:2379", "0.0.0.0:2379")]
+    [InlineData("[fd00::1]", "[fd00::1]:2379", "[::]:2379")]
+    public async Task A_node_accepts_its_settings(string host, string address, string listen)
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows() && address[0] == '[', "The name of a directory cannot have a colon.");
+        var folder = In(HostAndPort.Parse(address).Host);
+        await InitAsync(host, "db2", "--config-dir", folder, "--backup-to", "/mnt/a #b");
+
+        List<string> errors = [];
+        var file = SettingsFile.Read(Path.Combine(folder, "lutra.conf"), ServeOptions.Names, errors);
+        var options = ServeOptions.From(new SettingSource(new Dictionary<string, string>(), _ => null, file, errors), errors);
+
+        Assert.Empty(errors);
+        Assert.Equal((address, listen), (options.Node.Address, options.Api.Address));
+        Assert.Equal($"1={address},2=db2:2379", file!.Find("peers")!.Text);
+        Assert.Equal("/mnt/a #b", file.Find("backup-to")!.Text);
+        Assert.False(options.Tls.Server!.ClientCertificateRequired);
+    }
+
+    [Fact]
+    public async Task A_renewal_changes_only_certificates_and_keeps_their_names()
+    {
+        await InitAsync("db1,lutra.example", "db2");
+        await File.AppendAllTextAsync(In("db1/lutra.conf"), "# Mine.\nleader_priority = 5 # Near the clients.\n");
+        var before = Contents();
+
+        await InitAsync();
+
+        string[] renewed = ["peer.crt", "peer.key", "server.crt", "server.key"];
+        Assert.Equal([.. renewed, .. renewed], Contents().Except(before).Select(file => Path.GetFileName(file.Name)));
+        Assert.Contains("lutra.example", HostNames.In(In("db1/credentials/server.crt"))!);
+    }
+
+    [Fact]
+    public async Task A_new_machine_gets_the_next_id_and_the_settings_of_the_cluster_and_the_others_stay_as_they_are()
+    {
+        await InitAsync("db1", "db2", "db3", "--backup-to", "s3://bucket/prefix");
+        await File.AppendAllTextAsync(In("db1/lutra.conf"), "backup-retention = 30d\n");
+        var before = Contents();
+
+        var run = await InitAsync("db4");
+
+        Assert.Equal(["env"], before.Except(Contents()).Select(file => file.Name));
+        Assert.Superset(
+            new HashSet<string> { "id = 4", "addr = db4:2379", "backup-to = s3://bucket/prefix", "backup-retention = 30d" },
+            File.ReadLines(In("db4/lutra.conf")).ToHashSet());
+        Assert.Contains("lutra member add db4:2379 --id 4", run.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_deleted_machine_leaves_the_peers_and_the_endpoints()
+    {
+        await InitAsync("db1", "db2", "db3");
+        Directory.Delete(In("db2"), recursive: true);
+
+        await InitAsync();
+
+        Assert.Contains("peers = 1=db1:2379,3=db3:2379", File.ReadLines(In("db1/lutra.conf")));
+        Assert.Contains("export LUTRA_ENDPOINTS='https://db1:2379,https://db3:2379'", File.ReadLines(In("env")));
+    }
+
+    [Theory]
+    [InlineData("root-password")]
+    [InlineData("ca.key")]
+    [InlineData("peer-ca.crt", "peer-ca.key")]
+    public async Task A_missing_secret_is_not_made_anew(params string[] deleted)
+    {
+        await InitAsync("db1");
+        Array.ForEach(deleted, name => File.Delete(In(name)));
+        var before = Contents();
+
+        var run = await RunAsync("db2");
+
+        Assert.Equal(1, run.Exit);
+        Assert.Contains($"{deleted[0]} is missing", run.Errors, StringComparison.Ordinal);
+        Assert.Equal(before, Contents());
+    }
+
+    [Theory]
+    [InlineData("There is no cluster")]
+    [InlineData("named twice", "db1", "DB1")]
+    [InlineData("without an id or a port", "1=db1")]
+    [InlineData("without an id or a port", "db1:2379")]
+    [InlineData("is invalid", "*.example")]
+    [InlineData("is invalid", "0.0.0.0")]
+    [InlineData("is invalid", "3")]
+    [InlineData("is invalid", "../db1")]
+    [InlineData("a full path", "db1", "--backup-to=backup")]
+    [InlineData("a directory or s3://", "db1", "--backup-to=ftp://host/path")]
+    [InlineData("control characters", "db1", "--backup-to=/mnt\nconsole = false")]
+    public async Task A_mistake_is_explained_and_writes_nothing(string message, params string[] arguments)
+    {
+        var run = await RunAsync(arguments);
+
+        Assert.Equal(2, run.Exit);
+        Assert.Contains(message, run.Errors, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(parent));
+    }
+
+    private string In(string name) => Path.Combine(parent, "cluster", name);
+
+    private (string Name, string Text)[] Contents() =>
+    [
+        .. Directory.GetFiles(In(""), "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+            .Select(file => (Path.GetRelativePath(In(""), file).Replace('\\', '/'), File.ReadAllText(file))),
+    ];
+
+    private Task<CommandRun> RunAsync(params string[] arguments) => CommandRun.OfAsync(["init", .. arguments, "--dir", In("")]);
+
+    private async Task<CommandRun> InitAsync(params string[] arguments)
+    {
+        var run = await RunAsync(arguments);
+        Assert.True(run.Exit == 0, run.Errors);
+        return run;
+    }
+}
