@@ -44,7 +44,6 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     [InlineData("docs/etcd/api.md")]
     [InlineData("docs/reference/guarantees.md")]
     [InlineData("docs/operating/history.md")]
-    [InlineData("docs/operating/production.md")]
     [InlineData("docs/reference/rest.md")]
     [InlineData("docs/operating/tls.md")]
     [InlineData("docs/operating/troubleshooting.md")]
@@ -143,7 +142,7 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     [GeneratedRegex(@"^(?: {4}|\$ )(?:LUTRA_USER=(?<user>\S+) )?(?:\./)?(?<command>(?:lutra|curl) .+)(?:\n(?<response>\{.+))?", RegexOptions.Multiline)]
     private static partial Regex Example();
 
-    [GeneratedRegex("lutra (dev|etcd|member (add|remove|replace))|/members |https://")]
+    [GeneratedRegex("lutra (dev|etcd|init|member (add|remove|replace))|/members |https://|sha256sum")]
     private static partial Regex NeedsOtherServers();
 
     [GeneratedRegex("(?<=--at )'.+'")]

@@ -32,12 +32,15 @@ public sealed class PageTests
         Directory.EnumerateFiles(Path.Combine(Root, "docs"), "*.md", SearchOption.AllDirectories)
             .Select(path => Path.GetRelativePath(Root, path).Replace('\\', '/'))
             .Append("README.md")
-            .Where(page => CommandsToRun(page).Any()));
+            .Where(page => page != ClusterLifeTests.Page && CommandsToRun(page).Any()));
 
     [Theory]
     [FullTier]
     [MemberData(nameof(PagesWithCommands))]
-    public async Task The_commands_of_a_page_succeed(string page)
+    public Task The_commands_of_a_page_succeed(string page) => RunAsync(page);
+
+    /// <param name="variables">Each as NAME=VALUE.</param>
+    internal static async Task RunAsync(string page, params string[] variables)
     {
         foreach (var tool in (string[])["ip", "curl", "jq", "openssl", "script", "etcd", "etcdctl"])
             Tools.Require(tool);
@@ -59,6 +62,7 @@ public sealed class PageTests
 
         await LutraProcess.SucceedAsync(
         [
+            "env", .. variables,
             Path.Combine(Root, "tests/Lutra.Acceptance/Pages/run-page"), folder.Path, $"'{string.Join("' '", LutraProcess.Program)}'",
             page, .. CommandsToRun(page),
         ]);
