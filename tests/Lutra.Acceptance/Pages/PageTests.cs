@@ -16,6 +16,7 @@ public sealed class PageTests
         ("docs/etcd/containers.md", "", "They need Docker or a kubelet. tests/hosts runs them."),
         ("docs/operating/two-sites.md", "lutra serve --id=3 --peer-addr", "ThirdVoterTests runs it beside embedded nodes."),
         ("docs/operating/kubernetes.md", "", "They need Kubernetes. The tests in Deployments run most of them."),
+        ("docs/operating/upgrading.md", "systemctl ", "It needs systemd. tests/hosts runs it."),
         ("docs/reference/upgrades.md", "sed ", "It needs Kubernetes. ManifestTests runs it."),
         ("docs/reference/upgrades.md", "helm ", "It needs Kubernetes. ManifestTests runs it."),
         ("docs/internals/testing.md", "", "They run the tests."),

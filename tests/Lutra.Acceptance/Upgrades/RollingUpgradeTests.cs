@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
+using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Upgrades;
 
@@ -23,19 +24,14 @@ public sealed class RollingUpgradeTests
         var written = new ConcurrentDictionary<string, string>();
         var writing = Enumerable.Range(0, 4).Select(writer => Task.Run(() => WriteAsync(cluster.Client, writer, written, stop.Token))).ToArray();
 
-        await ReplaceAsync(0, LutraProcess.Program);
-        await ReplaceAsync(0, old);
+        await ReplaceAsync(cluster, written, 0, LutraProcess.Program);
+        await ReplaceAsync(cluster, written, 0, old);
         for (var node = 0; node < 3; node++)
-            await ReplaceAsync(node, LutraProcess.Program);
+            await ReplaceAsync(cluster, written, node, LutraProcess.Program);
 
         await stop.CancelAsync();
         await Task.WhenAll(writing);
-        for (var node = 0; node < 3; node++)
-        {
-            var found = await cluster.ClientOf(node).RangeAsync(new RangeOperation(KeyRange.All));
-            var values = found.KeyValues.ToDictionary(entry => Encoding.UTF8.GetString(entry.Key.Span), entry => Encoding.UTF8.GetString(entry.Value.Span));
-            Assert.All(written, each => Assert.Equal(each.Value, values.GetValueOrDefault(each.Key)));
-        }
+        await AssertStoredAsync(cluster, written);
 
         // Only the old release and the mixed cluster left leases behind.
         await cluster.Client.DeleteAsync("expiring");
@@ -45,19 +41,68 @@ public sealed class RollingUpgradeTests
         Assert.Equal(leaked, (await cluster.Client.LeasesAsync()).Length);
         await LutraProcess.RunAsync("lease", "prune", "--idle", "0", "--server", cluster.Address(0));
         Assert.Empty(await cluster.Client.LeasesAsync());
+    }
 
-        async Task ReplaceAsync(int node, string[] program)
+    /// <summary>The changelog says of these upgrades that they can be taken back.</summary>
+    /// <param name="later">Null: this release.</param>
+    [Theory]
+    [InlineData("0.7.0", "0.8.0")]
+    [InlineData("0.8.0", null)]
+    public async Task A_finished_upgrade_is_taken_back_under_load_without_losing_a_write(string earlier, string? later)
+    {
+        var old = await OldRelease.Of(earlier).ProgramAsync();
+        var upgraded = later is null ? LutraProcess.Program : await OldRelease.Of(later).ProgramAsync();
+        using var folder = new ProcessFolder();
+        var backup = Path.Combine(folder.Path, "backup");
+        await using var cluster = await RealCluster.StartAsync(3, old, "--memtable-size=65536", $"--backup-to={backup}");
+        using var stop = new CancellationTokenSource();
+        var written = new ConcurrentDictionary<string, string>();
+        var writing = Task.WhenAll(Enumerable.Range(0, 4).Select(writer => WriteAsync(cluster.Client, writer, written, stop.Token)));
+
+        foreach (var node in cluster.All)
+            await ReplaceAsync(cluster, written, node, upgraded);
+        var lease = (await cluster.Client.GrantLeaseAsync(3600)).Lease;
+        var once = await cluster.Client.PutAsync("once", "", new WriteOptions("the same request"));
+        await RunAsync(upgraded, "user", "add", "alice:secret");
+        await cluster.Client.CompactAsync(once.Revision);
+        foreach (var node in cluster.All)
+            await ReplaceAsync(cluster, written, node, old);
+
+        await stop.CancelAsync();
+        await writing;
+        await AssertStoredAsync(cluster, written);
+        Assert.Contains(lease, await cluster.Client.LeasesAsync());
+        Assert.Equal(once.Revision, (await cluster.Client.PutAsync("once", "", new WriteOptions("the same request"))).Revision);
+        Assert.Contains("alice", await RunAsync(old, "user", "list"), StringComparison.Ordinal);
+        await cluster.Client.PutAsync("after", "the way back");
+        await LutraProcess.SucceedAsync([.. old, "backup", "verify", backup]);
+
+        Task<string> RunAsync(string[] program, params string[] command) =>
+            LutraProcess.SucceedAsync([.. program, .. command, $"--endpoints={cluster.Endpoints}", "--timeout=60"]);
+    }
+
+    private static async Task ReplaceAsync(RealCluster cluster, ConcurrentDictionary<string, string> written, int node, string[] program)
+    {
+        cluster.Process(node).Terminate();
+        await cluster.Process(node).ExitedAsync(Soon);
+        Assert.Equal(0, cluster.Process(node).ExitCode);
+        await MoreAsync(cluster, written, 300);
+        cluster.Program = program;
+        cluster.Start(node);
+        await cluster.ReadyAsync(node);
+        await LeadAsync(cluster, node);
+        await MoreAsync(cluster, written, 300);
+        Assert.All(Enumerable.Range(0, 3), each => Assert.False(cluster.Process(each).HasExited, cluster.Process(each).Output));
+    }
+
+    private static async Task AssertStoredAsync(RealCluster cluster, ConcurrentDictionary<string, string> written)
+    {
+        foreach (var node in cluster.All)
         {
-            cluster.Process(node).Terminate();
-            await cluster.Process(node).ExitedAsync(Soon);
-            Assert.Equal(0, cluster.Process(node).ExitCode);
-            await MoreAsync(cluster, written, 300);
-            cluster.Program = program;
-            cluster.Start(node);
-            await cluster.ReadyAsync(node);
-            await LeadAsync(cluster, node);
-            await MoreAsync(cluster, written, 300);
-            Assert.All(Enumerable.Range(0, 3), each => Assert.False(cluster.Process(each).HasExited, cluster.Process(each).Output));
+            var found = await cluster.ClientOf(node).RangeAsync(new RangeOperation(KeyRange.All));
+            var values = found.KeyValues.ToDictionary(
+                entry => Encoding.UTF8.GetString(entry.Key.Span), entry => Encoding.UTF8.GetString(entry.Value.Span));
+            Assert.All(written, each => Assert.Equal(each.Value, values.GetValueOrDefault(each.Key)));
         }
     }
 
