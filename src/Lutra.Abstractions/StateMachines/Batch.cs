@@ -12,9 +12,6 @@ internal sealed class Submission(LogRecord record)
 
     public bool IsCommand { get; } = !record.Command.IsEmpty;
 
-    /// <summary>Whether the snapshot that it asks for is stored even if the copy is in doubt.</summary>
-    public bool IgnoresDoubt { get; init; } = record.Enable > 0;
-
     public Task<object?> Result => result.Task;
 
     /// <summary>Both the writer and a caller that gives up claim it. If the caller is first, the record is never sent.</summary>
@@ -39,8 +36,7 @@ internal sealed class Batch(string name, List<Submission> submissions)
 
     public string Name => name;
 
-    /// <inheritdoc cref="Submission.IgnoresDoubt"/>
-    public bool IgnoresDoubt { get; init; }
+    public bool HasCommands { get; } = submissions.Exists(submission => submission.IsCommand);
 
     /// <summary>The writer's place in the log at the attempts that may have stored it; null while it is certainly not stored.</summary>
     public LogCursor? SentAt

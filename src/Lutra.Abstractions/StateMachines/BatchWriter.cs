@@ -7,7 +7,7 @@ namespace Lutra.StateMachines;
 /// applied it. That is safe, because the batch has its own key for as long as the head stays, and a copy that has seen the head move has
 /// seen every earlier batch.
 /// </summary>
-internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, CopyStatus status, SnapshotPolicy policy)
+internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, CopyStatus status)
 {
     private const int WaitingMax = 100_000;
     private const int BatchBytesMax = 256 * 1024;
@@ -26,16 +26,17 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
             throw status.Current.Failure ?? new LutraException(LutraError.Overloaded, $"{WaitingMax} commands are already waiting.");
     }
 
-    /// <summary>Appends a record, and waits until this process's copy has applied it.</summary>
-    public async Task WriteAsync(Submission submission, CancellationToken cancellationToken)
+    /// <summary>Appends a record of the library's own, and waits until this process's copy has applied it.</summary>
+    public async Task WriteAsync(LogRecord record, CancellationToken cancellationToken)
     {
+        var submission = new Submission(record);
         using var abandonment = cancellationToken.Register(submission.Abandon);
-        Add(submission);
+        await waiting.Writer.WriteAsync(submission, cancellationToken).ConfigureAwait(false);
         await submission.Result.ConfigureAwait(false);
-    }
 
-    /// <summary>Appends a batch that has only the notes which every batch carries.</summary>
-    public Task WriteNotesAsync(CancellationToken cancellationToken) => WriteAsync(new(default), cancellationToken);
+        // The batch ends before the status shows it.
+        await follower.FinishBatchAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Runs until <see cref="Complete"/> was called and all submissions have ended.</summary>
     public async Task RunAsync(CancellationToken ending)
@@ -47,18 +48,11 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
             // Submissions stay in the queue while the copy loads, so those that time out meanwhile are certainly not applied.
             await status.WaitAsync(now => now.Cursor is not null || now.Failure is not null, CancellationToken.None).ConfigureAwait(false);
             var submissions = Take();
-            var seen = status.Current;
-            var postponements = policy.Postponements(seen);
-            var isDue = submissions.Exists(submission => submission.IsCommand) && policy.IsDueBySize(seen, postponements);
-            var wantsSnapshot = isDue || submissions.Exists(submission => submission.WantsSnapshot);
-            var batch = new Batch($"{follower.Writer}-{number}", submissions)
-            {
-                IgnoresDoubt = (isDue && postponements > 0) || submissions.Exists(submission => submission.IgnoresDoubt),
-            };
+            var batch = new Batch($"{follower.Writer}-{number}", submissions);
             try
             {
                 follower.OwnBatch = batch;
-                await AppendWithNotesAsync(batch, submissions, wantsSnapshot ? seen.SnapshotPosition : 0, ending).ConfigureAwait(false);
+                await AppendWithNotesAsync(batch, submissions, ending).ConfigureAwait(false);
             }
             catch (Exception failure)
             {
@@ -83,30 +77,28 @@ internal sealed class BatchWriter(StoredMachine stored, LogFollower follower, Co
         return taken;
     }
 
-    private byte[] RecordsOf(List<Submission> submissions, long snapshotAfter)
+    private byte[] RecordsOf(List<Submission> submissions)
     {
         using var records = new MemoryStream();
         submissions.ForEach(submission => records.Write(submission.Record));
 
         // A large command may need the whole request.
-        foreach (var note in follower.OwnExceptions.Report(records.Length > BatchBytesMax ? 0 : ExceptionsMax))
-            records.Write(new LogRecord(Note: note).Encode());
-        if (status.DoubtOf(status.Current) is { } doubt)
-        {
-            var reason = doubt.IsRefuted ? WriterDoubt.Refuted : WriterDoubt.Unconfirmed;
-            records.Write(new LogRecord(Note: new(NoteKind.InDoubt, (long)reason)).Encode());
-        }
+        var notes = follower.OwnExceptions.Report(records.Length > BatchBytesMax ? 0 : ExceptionsMax);
+        notes.Add(status.Seniority.Rank.ToNote());
+        if (status.Seniority.Doubt is not null)
+            notes.Add(LogNote.InDoubt);
+        notes.ForEach(note => records.Write(new LogRecord(Note: note).Encode()));
 
-        if (snapshotAfter > 0)
-            records.Write(new LogRecord(SnapshotAfter: snapshotAfter).Encode());
+        if (submissions.Exists(submission => submission.WantsSnapshot))
+            records.Write(new LogRecord(SnapshotAfter: status.Current.SnapshotPosition).Encode());
         return records.ToArray();
     }
 
-    private async Task AppendWithNotesAsync(Batch batch, List<Submission> submissions, long snapshotAfter, CancellationToken ending)
+    private async Task AppendWithNotesAsync(Batch batch, List<Submission> submissions, CancellationToken ending)
     {
         try
         {
-            await AppendAsync(batch, RecordsOf(submissions, snapshotAfter), ending).ConfigureAwait(false);
+            await AppendAsync(batch, RecordsOf(submissions), ending).ConfigureAwait(false);
         }
         catch (LutraException failure) when (failure.Error == LutraError.TooLarge && submissions is [{ IsCommand: true } command])
         {

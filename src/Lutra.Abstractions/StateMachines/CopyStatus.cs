@@ -7,18 +7,27 @@ namespace Lutra.StateMachines;
 internal sealed class CopyStatus(string prefix, StateMachineOptions options)
 {
     private const int NotesMax = 100;
-    private const string InDoubt = "is in doubt, and postpones its snapshots";
 
     private readonly ConcurrentDictionary<string, bool> noted = [];
+    private readonly HashSet<Waiter> waiters = [];
     private volatile Progress? closed;
     private volatile Progress current = new();
-    private volatile TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string? failureReported;
-    private volatile SuspectException? unreported;
 
     public string Prefix => prefix;
 
+    public StateMachineOptions Options => options;
+
     public Progress Current => closed ?? current;
+
+    public Seniority Seniority { get; } = new();
+
+    public CopyState State => Current switch
+    {
+        { Failure: not null } => CopyState.Failed,
+        { Cursor: null } => CopyState.Loading,
+        _ => Seniority.State,
+    };
 
     /// <summary>Why an attempt last failed, for the message of a timeout.</summary>
     public LutraException? LastOutage { get; set; }
@@ -44,8 +53,6 @@ internal sealed class CopyStatus(string prefix, StateMachineOptions options)
     {
         if (next.Failure is null && next.Cursor is not null)
             (failureReported, LastOutage) = (null, null);
-        if (next.Standing.Suspect is { IsRefuted: true } refuted && current.Standing.Suspect is not { IsRefuted: true })
-            Warn(InDoubt, refuted.Describe());
         current = next;
         WakeWaiters();
     }
@@ -84,55 +91,25 @@ internal sealed class CopyStatus(string prefix, StateMachineOptions options)
             Report(options.OnWarning ?? (losesState ? options.OnProblem : null), new($"The state machine '{prefix}' {what}"));
     }
 
-    /// <summary>The exception that puts the copy in doubt; null if there is none, or while its writer may still confirm it.</summary>
-    public SuspectException? DoubtOf(Progress now) =>
-        now.Standing.Suspect is { } suspect && (suspect.IsRefuted || suspect.Revision == unreported?.Revision) ? suspect : null;
-
-    /// <summary>Stops waiting for a writer's report. That writer may only have been killed, so the health stays as it is.</summary>
-    public void GiveUpOn(SuspectException suspect)
-    {
-        Report(options.OnWarning ?? options.OnProblem, Describe(InDoubt, suspect.Describe()));
-        unreported = suspect;
-        WakeWaiters();
-    }
-
-    /// <summary>Waits for the writers' reports on the commands up to a position.</summary>
-    /// <returns>Why the copy is in doubt; null if it is not.</returns>
-    public async ValueTask<SuspectException?> SettleAsync(long position, CancellationToken cancellationToken)
-    {
-        var settled = await WaitAsync(now => !IsSuspect(now) || DoubtOf(now) is not null || now.Failure is not null, cancellationToken)
-            .ConfigureAwait(false);
-        return IsSuspect(settled) ? settled.Standing.Suspect : DoubtOf(settled);
-
-        bool IsSuspect(Progress now) => now.Standing.Suspect?.Position <= position;
-    }
-
     public void NoteDropped(UnknownProperty? dropped)
     {
         if (dropped is var (type, name, _))
             Note($"has data in the property '{name}', which this code's {type} lacks. A snapshot of this copy drops it.", losesState: true);
     }
 
-    public async ValueTask<Progress> WaitAsync(Func<Progress, bool> holds, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            var next = changed.Task;
-            if (Current is var now && holds(now))
-                return now;
-            await next.WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-    }
+    /// <param name="holds">Runs on the publishing thread after every batch, so it must be quick and must not throw.</param>
+    public async ValueTask<Progress> WaitAsync(Func<Progress, bool> holds, CancellationToken cancellationToken) =>
+        (await TryWaitAsync(holds, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))!;
 
     /// <returns>False if the time ran out first.</returns>
-    public async ValueTask<bool> WaitAsync(Func<Progress, bool> holds, TimeSpan timeout, CancellationToken cancellationToken)
+    public async ValueTask<bool> WaitAsync(Func<Progress, bool> holds, TimeSpan timeout, CancellationToken cancellationToken) =>
+        await TryWaitAsync(holds, timeout, cancellationToken).ConfigureAwait(false) is not null;
+
+    /// <summary>Ends the waits whose condition holds. The others cost no switch of threads.</summary>
+    public void WakeWaiters()
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(timeout);
-        Task waiting = WaitAsync(holds, limit.Token).AsTask();
-        await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        cancellationToken.ThrowIfCancellationRequested();
-        return waiting.IsCompletedSuccessfully;
+        lock (waiters)
+            waiters.RemoveWhere(waiter => waiter.TryEnd(Current));
     }
 
     /// <summary>Waits until the copy is loaded, or throws why it cannot be.</summary>
@@ -150,7 +127,26 @@ internal sealed class CopyStatus(string prefix, StateMachineOptions options)
     private StateMachineException Describe(string what, Exception cause) =>
         new($"The state machine '{prefix}' {what}. {cause.Message}", cause is StateMachineException ? cause.InnerException : cause);
 
-    private void WakeWaiters() => Interlocked.Exchange(ref changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    private async ValueTask<Progress?> TryWaitAsync(Func<Progress, bool> holds, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        Waiter waiter;
+        lock (waiters)
+        {
+            if (Current is var now && holds(now))
+                return now;
+            waiter = new(holds);
+            waiters.Add(waiter);
+        }
+
+        Task ended = waiter.Task.WaitAsync(timeout, cancellationToken);
+        await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (waiter.Task.IsCompleted)
+            return await waiter.Task.ConfigureAwait(false);
+        lock (waiters)
+            waiters.Remove(waiter);
+        cancellationToken.ThrowIfCancellationRequested();
+        return null;
+    }
 
     private static void Report(Action<StateMachineException>? handler, StateMachineException problem)
     {
@@ -164,25 +160,32 @@ internal sealed class CopyStatus(string prefix, StateMachineOptions options)
         }
     }
 
+    private sealed class Waiter(Func<Progress, bool> holds)
+        : TaskCompletionSource<Progress>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public bool TryEnd(Progress now) => holds(now) && TrySetResult(now);
+    }
+
     internal sealed record TimedWarning(string Message, long At);
 
     /// <param name="Cursor">How far the copy has applied the log; null while it loads, and after a failure.</param>
     /// <param name="Loads">How often it was loaded. Revisions of different loads may belong to different stores.</param>
-    /// <param name="CommandPosition">That of the last batch with a command.</param>
     /// <param name="LogBytes">How much the log has grown since a snapshot was last requested.</param>
     internal sealed record Progress(
-        LogCursor? Cursor = null, int Loads = 0, int Version = 0, long SnapshotPosition = 0, long LogBytes = 0, long CommandPosition = 0,
-        Exception? Failure = null)
+        LogCursor? Cursor = null, int Loads = 0, int Version = 0, long SnapshotPosition = 0, long LogBytes = 0,
+        LastCommands LastCommands = default, Exception? Failure = null)
     {
-        private static readonly Standing Unloaded = new();
-
-        public Standing Standing { get; init; } = Unloaded;
-
         /// <summary>Whether a command was applied since a snapshot was last requested.</summary>
-        public bool HasChanged => CommandPosition > SnapshotPosition;
+        public bool HasChanged => LastCommands.Any > SnapshotPosition;
 
         /// <summary>Whether a process that starts now may have to apply commands.</summary>
-        public bool HasUnsavedCommands => CommandPosition > (Cursor?.Head.Position ?? 0);
+        public bool HasUnsavedCommands => LastCommands.Any > (Cursor?.Head.Position ?? 0);
+
+        /// <summary>Whether the copy is loaded, and this process has submitted some of those.</summary>
+        public bool HasOwnCommands => IsUnsaved(LastCommands.Own);
+
+        /// <summary>Whether the copy is loaded, and a position comes after its snapshot.</summary>
+        public bool IsUnsaved(long position) => position > Cursor?.Head.Position;
 
         /// <summary>Whether a snapshot was requested or stored since an earlier moment, at which the copy was loaded.</summary>
         public bool HasSnapshotSince(Progress earlier) =>

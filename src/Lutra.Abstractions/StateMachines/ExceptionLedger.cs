@@ -1,66 +1,111 @@
 namespace Lutra.StateMachines;
 
 /// <summary>
-/// The exceptions that commands have thrown in this copy since the last snapshot. Each is unsettled until its writer confirms it, or
-/// reports on its batch without it, which refutes it. Not thread-safe.
+/// Compares the exceptions that other processes' commands have thrown in this copy with those that their callers got, which each writer
+/// reports in a later batch. It covers the log since the last snapshot. Only the follower's loop calls it.
 /// </summary>
-internal sealed class ExceptionLedger
+internal sealed class ExceptionLedger(CopyStatus status, SnapshotHead head)
 {
-    // In the order of the log.
-    private readonly List<Unsettled> unsettled = [];
-    private readonly HashSet<Type> ownTypes = [];
-    private readonly HashSet<Type> confirmedTypes = [];
-    private SuspectException? lastRefuted;
+    private readonly Dictionary<string, Account> accounts = [];
+    private bool hasReportedProblem;
 
-    /// <inheritdoc cref="Standing.Suspect"/>
-    public SuspectException? Suspect => lastRefuted ?? unsettled.Find(batch => !batch.IsRoutine)?.Suspect;
+    /// <summary>Whether a command has thrown here that is not known to have thrown for its caller.</summary>
+    public bool HasSuspect => status.Seniority.Doubt is not null || accounts.Values.Any(account => account.Unsettled.Count > 0);
 
-    /// <summary>Takes an exception that a caller of this process has got.</summary>
-    public void AddOwn(Exception thrown) => ownTypes.Add(thrown.GetType());
+    /// <summary>Such an exception, on which an earlier process has not reported; null if there is none.</summary>
+    public SuspectException? Unconfirmed =>
+        accounts.Values.SelectMany(account => account.Unsettled).FirstOrDefault(suspect => status.Seniority.IsEarlier(suspect.Rank));
 
-    public void Add(AppliedBatch batch, Dictionary<long, Exception> exceptions)
+    public void Add(AppliedBatch batch)
     {
-        var isRoutine = exceptions.Values.All(thrown => ownTypes.Contains(thrown.GetType()) && confirmedTypes.Contains(thrown.GetType()));
-        unsettled.Add(new(batch.Writer, batch.Position, batch.Revision, exceptions, isRoutine));
-    }
-
-    /// <returns>False if the command did not throw here.</returns>
-    public bool TryConfirm(long commandId)
-    {
-        var batch = unsettled.Find(batch => batch.Position == LogNote.PositionOf(commandId));
-        if (batch is null || !batch.Exceptions.Remove(commandId, out var thrown))
-            return false;
-        confirmedTypes.Add(thrown.GetType());
-        if (batch.Exceptions.Count == 0)
-            unsettled.Remove(batch);
-        return true;
-    }
-
-    /// <summary>Refutes a writer's remaining exceptions up to a position.</summary>
-    public void Settle(string writer, long through)
-    {
-        foreach (var batch in unsettled.FindAll(batch => batch.Writer == writer && batch.Position <= through))
+        if (batch.ValueOf(NoteKind.ReportedThrough) is not { } through)
         {
-            unsettled.Remove(batch);
-            if (lastRefuted is null || lastRefuted.Position < batch.Position)
-                lastRefuted = batch.Suspect with { IsRefuted = true };
+            // Releases before 0.8.0 report nothing, so there is nothing to compare.
+            accounts[batch.Writer] = new() { SettledThrough = LogNote.LastIdAt(batch.Position) };
+            return;
+        }
+
+        foreach (var id in batch.Reported())
+            Confirm(AccountOf(batch), id, batch);
+        if (accounts.TryGetValue(batch.Writer, out var account))
+            Refute(account, LogNote.LastIdAt(through));
+        foreach (var (id, thrown) in batch.Exceptions())
+            AccountOf(batch).Unsettled.Enqueue(new(id, batch.Revision, batch.Rank, thrown));
+    }
+
+    /// <summary>Forgets the commands that a new snapshot contains.</summary>
+    public void Trim(SnapshotHead next)
+    {
+        head = next;
+        hasReportedProblem = false;
+        var lastId = LogNote.LastIdAt(head.Position);
+        if (status.Seniority.Doubt?.Id <= lastId)
+            status.Seniority.Doubt = null;
+        foreach (var (writer, account) in accounts)
+        {
+            while (account.Unsettled.TryPeek(out var suspect) && suspect.Id <= lastId)
+                account.Unsettled.Dequeue();
+            if (account.Unsettled.Count == 0 && account.SettledThrough <= lastId)
+                accounts.Remove(writer);
         }
     }
 
-    public void Trim(long through)
+    private Account AccountOf(AppliedBatch batch) =>
+        accounts.TryGetValue(batch.Writer, out var account) ? account : accounts[batch.Writer] = new();
+
+    // A writer reports in the order of the log, and repeats a report until it has seen it there.
+    private void Confirm(Account account, long id, AppliedBatch report)
     {
-        unsettled.RemoveAll(batch => batch.Position <= through);
-        if (lastRefuted?.Position <= through)
-            lastRefuted = null;
+        if (id <= Math.Max(account.SettledThrough, LogNote.LastIdAt(head.Position)))
+            return;
+        Refute(account, id - 1);
+        account.SettledThrough = id;
+        if (account.Unsettled.TryPeek(out var suspect) && suspect.Id == id)
+            account.Unsettled.Dequeue();
+        else if (!status.Seniority.IsSenior(report.Rank, head))
+            status.Note("has accepted a command that threw for its caller. The process that submitted it may have faulty code.");
+        else if (!hasReportedProblem)
+            ReportProblem(new($"A command before revision {report.Revision} threw for its caller, but not in this copy."));
     }
 
-    /// <param name="Exceptions">Those that the writer has not confirmed; never empty.</param>
-    /// <param name="IsRoutine">
-    /// Whether callers of both this process and another have got exceptions of these types. They then count as deliberate until they are
-    /// refuted, because otherwise every kill in a busy service would leave the survivors in doubt.
-    /// </param>
-    private sealed record Unsettled(string Writer, long Position, Revision Revision, Dictionary<long, Exception> Exceptions, bool IsRoutine)
+    private void Refute(Account account, long throughId)
     {
-        public SuspectException Suspect => new(Position, Revision, Exceptions.Values.First());
+        while (account.Unsettled.TryPeek(out var suspect) && suspect.Id <= throughId)
+        {
+            account.Unsettled.Dequeue();
+            if (status.Seniority.IsEarlier(suspect.Rank) && !(status.Seniority.Doubt?.Id > suspect.Id))
+                status.Seniority.Doubt = suspect;
+
+            if (!status.Seniority.IsSenior(suspect.Rank, head))
+                status.Note($"has thrown {suspect.Thrown.GetType().Name} on a command whose caller got a result. "
+                    + "The process that submitted it may have faulty code.");
+            else if (!hasReportedProblem)
+                ReportProblem(suspect.Describe());
+        }
     }
+
+    private void ReportProblem(StateMachineException cause)
+    {
+        hasReportedProblem = true;
+        status.Warn("differs from that of the senior process", cause);
+    }
+
+    /// <summary>The commands of one writer.</summary>
+    private sealed class Account
+    {
+        /// <summary>Those that threw here, and on which it has not reported, in the order of the log.</summary>
+        public Queue<SuspectException> Unsettled { get; } = [];
+
+        /// <summary>Reports up to this id are repeats.</summary>
+        public long SettledThrough { get; set; }
+    }
+}
+
+/// <summary>What another process's command threw in this copy.</summary>
+/// <param name="Id">The command's <see cref="LogNote.CommandId"/>.</param>
+/// <param name="Rank">That of its writer.</param>
+internal sealed record SuspectException(long Id, Revision Revision, Rank Rank, Exception Thrown)
+{
+    public StateMachineException Describe(string caller = "but not for its caller") =>
+        new($"A command of revision {Revision} threw in this copy, {caller}. {Thrown.GetType().Name}: {Thrown.Message}", Thrown);
 }

@@ -5,7 +5,7 @@ namespace Lutra.StateMachines;
 /// waits for a snapshot of another process, which may need this host's node for its majority.
 /// </summary>
 internal sealed class FinalSnapshot(
-    StoredMachine stored, LogFollower follower, SnapshotScheduler scheduler, SnapshotPolicy policy, CopyStatus status)
+    StoredMachine stored, LogFollower follower, SnapshotScheduler scheduler, NoteSender notes, SnapshotPolicy policy, CopyStatus status)
 {
     private static readonly TimeSpan DrainPause = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan TotalTimeout = TimeSpan.FromSeconds(20);
@@ -27,6 +27,10 @@ internal sealed class FinalSnapshot(
             var reason = failure is OperationCanceledException ? "The store or this copy did not respond in time." : failure.Message;
             status.Note($"stops without a snapshot, so the next process may apply its last commands again. {reason}");
         }
+
+        // An embedded node has stopped by the time that the copy is disposed.
+        if (!IsOutOfTime)
+            await notes.LeaveAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -39,8 +43,8 @@ internal sealed class FinalSnapshot(
         while (true)
         {
             await TryTakeAsync(drained).ConfigureAwait(false);
-            var seen = await status.WaitAsync(now => now is { Cursor: not null, Standing.Weight: > 0 }, drained).ConfigureAwait(false);
-            await Task.Delay(policy.ResponseTime(seen.Cursor!.Head), drained).ConfigureAwait(false);
+            var seen = await status.WaitAsync(now => now.HasOwnCommands, drained).ConfigureAwait(false);
+            await Task.Delay(policy.SavingTime(seen.Cursor!.Head), drained).ConfigureAwait(false);
         }
     }
 
@@ -71,7 +75,7 @@ internal sealed class FinalSnapshot(
 
     private async Task CoverCommandsAsync(CancellationToken limit)
     {
-        var needed = await follower.ReadAsync(_ => status.Current.CommandPosition, limit).ConfigureAwait(false);
+        var needed = await follower.ReadAsync(_ => status.Current.LastCommands.Any, limit).ConfigureAwait(false);
         for (var hasWaited = false; ; hasWaited = true)
         {
             limit.ThrowIfCancellationRequested();
@@ -83,19 +87,36 @@ internal sealed class FinalSnapshot(
             // The process that has already asked for a snapshot gets some time to store it, but it may have died.
             if (hasWaited || seen.SnapshotPosition < needed)
                 await RequestAsync(seen, limit).ConfigureAwait(false);
-            await status.WaitAsync(now => now.Cursor?.Head != head, policy.ResponseTime(head), limit).ConfigureAwait(false);
+            await status.WaitAsync(now => now.Cursor?.Head != head, policy.SavingTime(head), limit).ConfigureAwait(false);
         }
     }
 
     private async Task RequestAsync(CopyStatus.Progress seen, CancellationToken limit)
     {
-        if (await scheduler.TryLeaveToOthersAsync(seen, isStopping: true, limit).ConfigureAwait(false))
+        // An earlier process that answers the first invitation may have to wait as long for those before it.
+        await scheduler.InviteAsync(seen, policy.ResponseTime, limit).ConfigureAwait(false);
+        if (status.State == CopyState.Junior && !seen.IsUnsaved(seen.LastCommands.OfOlderRelease))
+            await scheduler.InviteAsync(seen, policy.ResponseTime, limit).ConfigureAwait(false);
+
+        var now = await status.LoadedAsync(limit).ConfigureAwait(false);
+        if (now.HasSnapshotSince(seen))
             return;
-        await status.SettleAsync(seen.CommandPosition, limit).ConfigureAwait(false);
-        if (policy.ObjectionToFinal(status.Current) is { } objection)
+        if (Objection(now) is { } objection)
             throw new StateMachineException(objection);
-        await scheduler.RequestAsync(seen, ignoresDoubt: false, limit).ConfigureAwait(false);
-        await follower.FinishSavingAsync().WaitAsync(limit).ConfigureAwait(false);
+        await scheduler.RequestAsync(seen, limit).ConfigureAwait(false);
+        await follower.FinishSavingAsync(limit).ConfigureAwait(false);
+    }
+
+    /// <returns>Why this copy must not store the snapshot; null if it may.</returns>
+    private string? Objection(CopyStatus.Progress now)
+    {
+        if (status.Seniority.Doubt is { } doubt)
+            return doubt.Describe().Message;
+        if (now.IsUnsaved(now.LastCommands.OfOlderRelease))
+            return "A process with Lutra 0.8.0 or earlier has submitted some, and may still be running.";
+        if (now.IsUnsaved(now.LastCommands.Replayed) && !status.Seniority.HasSubmitted)
+            return "This copy has submitted none of them, and has itself replayed them.";
+        return status.State == CopyState.Senior ? null : "An earlier process is running, and has not stored one yet.";
     }
 
     // The last hosts of an embedded cluster have no majority. They wait for an election only if they have something to save.

@@ -19,7 +19,6 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
     private MachineCopy? copy;
     private Revision loadedAt;
     private KeyValue? foreignChange;
-    private Revision? differingHead;
 
     /// <summary>Begins the names of this process's batches.</summary>
     public string Writer { get; } = Guid.NewGuid().ToString("N");
@@ -33,14 +32,20 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
         set => ownBatch = value;
     }
 
+    /// <summary>Waits until the status shows the batch that has just ended for its callers, and any snapshot of it has begun.</summary>
+    public async Task FinishBatchAsync(CancellationToken cancellationToken)
+    {
+        // All three happen within one hold of the gate.
+        await gate.WaitAsync(cancellationToken).ConfigureAwait(false);
+        gate.Release();
+    }
+
     /// <summary>Waits for the snapshot that this process's last batch may have asked for.</summary>
     /// <returns>The snapshot's version, or 0 if it was not stored.</returns>
-    public async Task<int> FinishSavingAsync()
+    public async Task<int> FinishSavingAsync(CancellationToken cancellationToken)
     {
-        // A batch ends for its callers before its snapshot begins, but within the same hold of the gate.
-        await gate.WaitAsync().ConfigureAwait(false);
-        gate.Release();
-        return await snapshots.Saving.ConfigureAwait(false);
+        await FinishBatchAsync(cancellationToken).ConfigureAwait(false);
+        return await snapshots.Saving.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Runs until it is cancelled, the store has stopped, or the copy differs and nobody handles that.</summary>
@@ -97,22 +102,18 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
     public async ValueTask<bool> CatchUpAsync(
         CopyStatus.Progress seen, Func<CopyStatus.Progress, bool> holds, CancellationToken cancellationToken)
     {
-        var wait = status.WaitAsync(now => IsUnloaded(now) || holds(now), cancellationToken);
-        if (wait.IsCompleted)
-            return !IsUnloaded(await wait.ConfigureAwait(false));
-
-        var last = status.Current;
-        using var timer = new Timer(_ => RestartIfStalled(), null, StallTimeout, StallTimeout);
-        return !IsUnloaded(await wait.ConfigureAwait(false));
-
-        bool IsUnloaded(CopyStatus.Progress now) => now.Cursor is null || now.Loads != seen.Loads;
-
-        void RestartIfStalled()
+        for (var last = status.Current; !await status.WaitAsync(IsOver, StallTimeout, cancellationToken).ConfigureAwait(false);)
         {
-            if (ReferenceEquals(last, status.Current))
-                watching?.Cancel();
+            if (ReferenceEquals(last, status.Current) && watching is { } stalled)
+                await stalled.CancelAsync().ConfigureAwait(false);
             last = status.Current;
         }
+
+        return !IsUnloaded(status.Current);
+
+        bool IsOver(CopyStatus.Progress now) => IsUnloaded(now) || holds(now);
+
+        bool IsUnloaded(CopyStatus.Progress now) => now.Cursor is null || now.Loads != seen.Loads;
     }
 
     /// <summary>
@@ -168,7 +169,8 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
             throw ForeignKeys();
 
         snapshots.Forget();
-        var loaded = new MachineCopy(json, status, options.Version, end.Head, content, new(Writer, OwnExceptions, end.Head.Position));
+        status.Seniority.Load(end);
+        var loaded = new MachineCopy(json, status, options.Version, end.Head, content);
         var position = end.Head.Position;
         foreach (var batch in log)
         {
@@ -219,20 +221,21 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
                 if (batch is not null)
                 {
                     await ApplyAsync(batch, at, ending).ConfigureAwait(false);
+                    continue;
                 }
-                else if (!snapshots.HasImageFor(at.Head) && status.Current.Standing.Suspect is not null)
+
+                // The copy has seen every batch before this head, so one that is still on its way can be sent again, even after a load.
+                ownBatch?.SentAt = null;
+                if (!snapshots.HasImageFor(at.Head) && copy!.Exceptions.HasSuspect)
                 {
                     // Without a comparison, only a new load makes sure that the copy has what the callers were told.
                     Unload();
                     return null;
                 }
-                else
-                {
-                    if (await snapshots.CompareAsync(at, ending).ConfigureAwait(false) is { } divergence)
-                        return (divergence, at.HeadRevision);
-                    copy!.Evidence.Trim(at.Head.Position);
-                }
 
+                if (await snapshots.CompareAsync(at, ending).ConfigureAwait(false) is { } divergence)
+                    return (divergence, at.HeadRevision);
+                copy!.Exceptions.Trim(at.Head);
                 Publish(at, status.Current.Loads);
             }
 
@@ -252,6 +255,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
             var own = Apply(copy!, batch, at.Position);
             if (copy!.SnapshotPosition == at.Position)
                 snapshots.Take(copy, at, own, ending);
+            Publish(at, status.Current.Loads);
         }
         finally
         {
@@ -265,10 +269,18 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
         var own = ownBatch is { } pending && pending.Is(batch) ? pending : null;
         try
         {
-            var applied = target.Apply(batch, position, Writer) with { IsReplayed = target != copy };
+            var applied = target.Apply(batch, position, Writer, isReplayed: target != copy);
             if (applied.Writer == Writer)
+            {
+                status.Seniority.AddOwn(applied);
                 OwnExceptions.Add(applied);
-            target.Evidence.Add(applied);
+            }
+            else
+            {
+                status.Seniority.AddOther(applied);
+                target.Exceptions.Add(applied);
+            }
+
             own?.End(applied.Outcomes);
             return own;
         }
@@ -282,15 +294,8 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
         }
     }
 
-    private void Publish(LogCursor at, int loads)
-    {
-        var standing = copy!.Evidence.Weigh() with
-        {
-            HasIgnoredData = copy.IgnoredPosition > at.Head.Position,
-            HasDiverged = at.HeadRevision == differingHead && copy.OthersPosition > at.Head.Position,
-        };
-        status.Publish(new(at, loads, copy.Version, copy.SnapshotPosition, copy.LogBytes, copy.CommandPosition) { Standing = standing });
-    }
+    private void Publish(LogCursor at, int loads) =>
+        status.Publish(new(at, loads, copy!.Version, copy.SnapshotPosition, copy.LogBytes, copy.LastCommands));
 
     private void Unload() => status.Publish(status.Current with { Cursor = null });
 
@@ -299,7 +304,7 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
         var cause = new StateMachineException(
             $"{divergence} between this copy and another's snapshot. Apply must depend only on the state and its arguments: "
             + "look for clocks, random numbers, the order of a HashSet or Dictionary, and changed code without a new version. "
-            + "Look also for reads that change the state, in ReadAsync or through a result. Either copy may be the wrong one. "
+            + "Look also for reads that change the state, in ReadAsync or through a result. "
             + $"The last revision before that snapshot is {head.Value - 1}.");
         if (!status.HasHandler)
         {
@@ -307,7 +312,6 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
             return false;
         }
 
-        differingHead = head;
         status.Warn("has diverged, and continues from the snapshot", cause);
         Unload();
         return true;

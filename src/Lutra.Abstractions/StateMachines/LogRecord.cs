@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Globalization;
+using System.Text;
 using System.Text.Json;
 
 namespace Lutra.StateMachines;
@@ -15,6 +17,10 @@ internal readonly record struct LogRecord(
 {
     public byte[] Encode()
     {
+        // Released readers stop at a new field, but ignore a negative version and a time without a command.
+        if (Note is (not NoteKind.None and var kind, var value))
+            return Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{{\"enable\":-{(int)kind},\"time\":{value}}}\n"));
+
         var line = new ArrayBufferWriter<byte>(Command.Length + 64);
         using (var json = new Utf8JsonWriter(line))
         {
@@ -24,13 +30,6 @@ internal readonly record struct LogRecord(
                 json.WriteNumber("time"u8, Time);
                 json.WritePropertyName("command"u8);
                 json.WriteRawValue(Command.Span, skipInputValidation: true);
-            }
-
-            // Released readers stop at a new field, but ignore a negative version and a time without a command.
-            if (Note.Kind != NoteKind.None)
-            {
-                json.WriteNumber("enable"u8, -(int)Note.Kind);
-                json.WriteNumber("time"u8, Note.Value);
             }
 
             if (Enable > 0)

@@ -11,9 +11,9 @@ internal sealed class MachineCopy
     private readonly int knownVersion;
 
     /// <param name="content">The chunks of the snapshot.</param>
-    public MachineCopy(StateJson json, CopyStatus status, int knownVersion, SnapshotHead head, byte[] content, LogEvidence evidence)
+    public MachineCopy(StateJson json, CopyStatus status, int knownVersion, SnapshotHead head, byte[] content)
     {
-        Evidence = evidence;
+        Exceptions = new(status, head);
         (this.json, this.status, this.knownVersion, SnapshotPosition) = (json, status, knownVersion, head.Position);
         Enable(head.Version);
         State = json.Load(content.AsSpan(0, head.StateBytes));
@@ -21,13 +21,13 @@ internal sealed class MachineCopy
 
         // The commands that a revert has put into this snapshot are in the state of the next one.
         foreach (var record in LogRecord.DecodeAll(content.AsMemory(head.StateBytes)))
-            Apply(record, head.Position + 1, isOwn: false);
+            Apply(record, head.Position + 1);
         LogBytes = content.Length - head.StateBytes;
     }
 
     public object State { get; }
 
-    public LogEvidence Evidence { get; }
+    public ExceptionLedger Exceptions { get; }
 
     public int Version { get; private set; }
 
@@ -37,37 +37,37 @@ internal sealed class MachineCopy
     /// <summary>How much the log has grown since.</summary>
     public long LogBytes { get; private set; }
 
-    /// <summary>The position of the last batch with a command; 0 if there was none.</summary>
-    public long CommandPosition { get; private set; }
-
-    /// <summary>The same for the commands of other processes.</summary>
-    public long OthersPosition { get; private set; }
-
-    /// <summary>The same for those of their commands of which this code has ignored some data.</summary>
-    public long IgnoredPosition { get; private set; }
+    public LastCommands LastCommands { get; private set; }
 
     /// <param name="self">This process's name as a writer.</param>
     /// <exception cref="StateMachineException">This code cannot apply the batch.</exception>
-    public AppliedBatch Apply(KeyValue batch, long position, string self)
+    public AppliedBatch Apply(KeyValue stored, long position, string self, bool isReplayed)
     {
-        var writer = Batch.WriterOf(batch);
-        var records = LogRecord.DecodeAll(batch.Value);
-        var outcomes = records.ConvertAll(record => Apply(record, position, isOwn: writer == self));
-        LogBytes += batch.Value.Length + BatchOverheadBytes;
+        var records = LogRecord.DecodeAll(stored.Value);
+        var outcomes = records.ConvertAll(record => Apply(record, position));
+        var batch = new AppliedBatch(Batch.WriterOf(stored), position, stored.ModRevision, records, outcomes, isReplayed);
+        LogBytes += stored.Value.Length + BatchOverheadBytes;
         if (records.Exists(record => record.SnapshotAfter == SnapshotPosition))
             (SnapshotPosition, LogBytes) = (position, 0);
-        return new(writer, position, batch.ModRevision, records, outcomes);
+        if (!batch.HasCommands)
+            return batch;
+
+        if (batch.Writer == self)
+            LastCommands = LastCommands with { Own = position };
+        else if (batch.Rank == Rank.OlderRelease)
+            LastCommands = LastCommands with { OfOlderRelease = position };
+        if (isReplayed)
+            LastCommands = LastCommands with { Replayed = position };
+        return batch;
     }
 
-    private CommandOutcome Apply(LogRecord record, long position, bool isOwn)
+    private CommandOutcome Apply(LogRecord record, long position)
     {
         Enable(record.Enable);
         if (record.Command.IsEmpty)
             return default;
         var outcome = ApplyTimed(record);
-        CommandPosition = position;
-        if (!isOwn)
-            (OthersPosition, IgnoredPosition) = (position, outcome.Ignored is null ? IgnoredPosition : position);
+        LastCommands = LastCommands with { Any = position };
         if (outcome.Ignored is { } ignored)
             status.Note($"ignores the property '{ignored.Name}' of a command, because this code's {ignored.Type} lacks it.");
         return outcome;
@@ -97,3 +97,8 @@ internal sealed class MachineCopy
         Version = Math.Max(Version, version);
     }
 }
+
+/// <summary>For each kind of command, the position of the last batch that had one; 0 if none had.</summary>
+/// <param name="Replayed">It was already in the log when the copy was loaded.</param>
+/// <param name="OfOlderRelease">Its writer has <see cref="Rank.OlderRelease"/>.</param>
+internal readonly record struct LastCommands(long Any, long Own, long Replayed, long OfOlderRelease);

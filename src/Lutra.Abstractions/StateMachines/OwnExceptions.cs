@@ -10,20 +10,13 @@ internal sealed class OwnExceptions
     private Revision appliedRevision;
     private long appliedPosition;
 
-    /// <summary>The id of the oldest; 0 if there is none.</summary>
-    public long Oldest
+    public bool HasUnreported
     {
         get
         {
             lock (unreported)
-                return unreported.Min;
+                return unreported.Count > 0;
         }
-    }
-
-    public bool Contains(long commandId)
-    {
-        lock (unreported)
-            return unreported.Contains(commandId);
     }
 
     /// <summary>Takes a batch of this process. Only its first application counts, because that gives the callers their outcomes.</summary>
@@ -31,12 +24,14 @@ internal sealed class OwnExceptions
     {
         lock (unreported)
         {
-            unreported.ExceptWith(batch.Notes.Where(note => note.Kind == NoteKind.Threw).Select(note => note.Value));
+            foreach (var id in batch.Reported())
+                unreported.Remove(id);
             if (batch.IsReplayed && batch.Revision <= appliedRevision)
                 return;
             appliedRevision = batch.Revision;
             appliedPosition = batch.Position;
-            unreported.UnionWith(batch.Exceptions.Select(thrown => thrown.Key));
+            foreach (var (id, _) in batch.Exceptions())
+                unreported.Add(id);
         }
     }
 
@@ -45,7 +40,9 @@ internal sealed class OwnExceptions
     {
         lock (unreported)
         {
-            List<LogNote> notes = [.. unreported.Take(exceptionsMax).Select(id => new LogNote(NoteKind.Threw, id))];
+            List<LogNote> notes = [];
+            if (unreported.Count > 0)
+                notes.AddRange(unreported.Take(exceptionsMax).Select(id => new LogNote(NoteKind.Threw, id)));
             var isComplete = notes.Count == unreported.Count;
             notes.Add(new(NoteKind.ReportedThrough, isComplete ? appliedPosition : 0));
             return notes;

@@ -12,7 +12,6 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
 {
     private static readonly TimeSpan SavingTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ApplyTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly StateJson<TState, TCommand, TResult> json;
@@ -20,7 +19,8 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
     private readonly StoreDiagnostics diagnostics;
     private readonly LogFollower follower;
     private readonly BatchWriter writer;
-    private readonly ExceptionReports reports;
+    private readonly NoteSender notes;
+    private readonly SnapshotScheduler scheduler;
     private readonly CancellationTokenSource ending = new();
     private readonly Lazy<Task> stopping;
 
@@ -32,20 +32,18 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
         Status = new CopyStatus(stored.Prefix, this.options);
         diagnostics = StoreDiagnostics.Of(client);
         follower = new LogFollower(stored, this.json, this.options, Status);
-        var policy = new SnapshotPolicy(this.options, Status);
-        writer = new BatchWriter(stored, follower, Status, policy);
-        reports = new ExceptionReports(follower, writer, Status, policy);
-        var scheduler = new SnapshotScheduler(follower, writer, Status, policy, this.options);
-        FinalSnapshot = new FinalSnapshot(stored, follower, scheduler, policy, Status);
+        var policy = new SnapshotPolicy(this.options);
+        writer = new BatchWriter(stored, follower, Status);
+        notes = new NoteSender(follower, writer, Status, policy);
+        scheduler = new SnapshotScheduler(follower, writer, notes, Status, policy);
+        FinalSnapshot = new FinalSnapshot(stored, follower, scheduler, notes, policy, Status);
         foreach (var loss in this.json.Losses)
             Status.Note($"will behave differently after a restart. {loss}", losesState: true);
         using (ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow())
         {
             var (following, writing) = (Task.Run(() => follower.RunAsync(ending.Token)), Task.Run(() => writer.RunAsync(ending.Token)));
             var timing = Task.Run(() => Task.WhenAll(
-                RepeatAsync(scheduler.RequestWhenDueAsync), RepeatAsync(scheduler.FollowInvitationAsync),
-                RepeatAsync(reports.ReportOwnAsync), RepeatAsync(reports.AwaitOthersAsync),
-                scheduler.InviteBeforeServingAsync(ending.Token)));
+                RepeatAsync(scheduler.RequestWhenDueAsync), RepeatAsync(notes.ReportAsync), RepeatAsync(notes.CallRollAsync)));
             stopping = new(() => StopAsync(following, Task.WhenAll(writing, timing)));
         }
     }
@@ -107,12 +105,12 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
         while (await ReadAsync(_ => Status.Current.Cursor?.Head.Version ?? 0, cancellationToken).ConfigureAwait(false) < version)
         {
             await AppendAsync(new LogRecord(Enable: version), cancellationToken).ConfigureAwait(false);
-            if (await follower.FinishSavingAsync().WaitAsync(cancellationToken).ConfigureAwait(false) >= version)
+            if (await follower.FinishSavingAsync(cancellationToken).ConfigureAwait(false) >= version)
                 return;
         }
     }
 
-    /// <summary>Stops following the log, after finishing a snapshot that this process is storing. Waiting calls fail.</summary>
+    /// <summary>Stops following the log, after finishing a snapshot that is under way or due by size. Waiting calls fail.</summary>
     public ValueTask DisposeAsync() => new(stopping.Value);
 
     /// <inheritdoc cref="DisposeAsync"/>
@@ -151,7 +149,7 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
             {
                 await duty(ending.Token).ConfigureAwait(false);
             }
-            catch (Exception failure) when (failure is LutraException or StateMachineException or OperationCanceledException)
+            catch (Exception)
             {
                 // This process may only read, or the store is full, or the copy has failed and has reported that.
                 await Task.Delay(RetryDelay, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -166,10 +164,10 @@ public sealed class Replicated<TState, TCommand, TResult> : IAsyncDisposable, ID
     {
         if (Status.ApplyTime < ApplyTimeout && !FinalSnapshot.IsOutOfTime)
         {
-            // Otherwise processes that submit one command and exit would leave the others in doubt, and never trim the log.
-            using var timeout = new CancellationTokenSource(ReportTimeout);
-            await reports.FlushAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await ((Task)follower.FinishSavingAsync().WaitAsync(SavingTimeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            using var timeout = new CancellationTokenSource(SavingTimeout);
+            await scheduler.RequestIfLogIsLongAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await notes.LeaveAsync(timeout.Token).ConfigureAwait(false);
+            await ((Task)follower.FinishSavingAsync(timeout.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await ending.CancelAsync().ConfigureAwait(false);

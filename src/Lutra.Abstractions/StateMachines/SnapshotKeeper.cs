@@ -37,8 +37,9 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
             var head = new SnapshotHead(at.Head.Generation + 1, at.Position, at.Revision.Value, copy.Version);
             if (own is not null && Saving.IsCompleted)
             {
+                WarnOfExceptions(copy, at);
                 var sample = json.Sample(copy.State);
-                Saving = Task.Run(() => TrySaveAsync(head, at, image, sample, own.IgnoresDoubt, ending), CancellationToken.None);
+                Saving = Task.Run(() => TrySaveAsync(head, at, image, sample, ending), CancellationToken.None);
             }
         }
         catch (StateMachineException failure)
@@ -74,23 +75,21 @@ internal sealed class SnapshotKeeper(StoredMachine stored, StateJson json, CopyS
 
     private Taken? ImageFor(SnapshotHead head) => Array.Find([first, latest], taken => taken?.Position == head.Position);
 
-    private async Task<int> TrySaveAsync(
-        SnapshotHead head, LogCursor at, byte[] image, StateSample? sample, bool ignoresDoubt, CancellationToken ending)
+    private void WarnOfExceptions(MachineCopy copy, LogCursor at)
+    {
+        // The batch that enables a version would stop the earlier code.
+        var revert = stored.RevertBefore(copy.Version > at.Head.Version ? at.Revision : at.Revision.Next);
+        var advice = $"If its code is wrong, deploy correct code, and then use {revert}";
+        if (status.Seniority.Doubt is { } doubt)
+            status.Warn($"stores a snapshot although it is in doubt. {advice}", doubt.Describe());
+        else if (copy.Exceptions.Unconfirmed?.Describe("and its submitter has not confirmed that it did so for the caller") is { } cause)
+            status.Note($"stores a snapshot. {cause.Message} {advice}", losesState: true);
+    }
+
+    private async Task<int> TrySaveAsync(SnapshotHead head, LogCursor at, byte[] image, StateSample? sample, CancellationToken ending)
     {
         try
         {
-            // Commands reach the log between a request and its batch, so only now can the copy tell whether its image is in doubt.
-            if (await status.SettleAsync(at.Position, ending).ConfigureAwait(false) is { } doubt)
-            {
-                if (!ignoresDoubt)
-                    return 0;
-
-                // The batch that enables a version would stop the earlier code.
-                var revert = stored.RevertBefore(head.Version > at.Head.Version ? at.Revision : at.Revision.Next);
-                var advice = $"If its code is wrong, deploy correct code, and then use {revert}";
-                status.Warn($"stores a snapshot although it is in doubt. {advice}", doubt.Describe());
-            }
-
             if (image.Length > StateBytesLimit)
                 status.Warn("is too large", new StateMachineException($"Its JSON has {image.Length} bytes; the limit is 100 MB."));
             return await SaveAsync(head, at.HeadRevision, image, sample, ending).ConfigureAwait(false) ? head.Version : 0;

@@ -1,97 +1,78 @@
+using System.Diagnostics;
+
 namespace Lutra.StateMachines;
 
 /// <summary>
-/// Asks for the snapshots that time or another process calls for. Every copy keeps a timer, because the writers may be gone, but it
-/// invites those that go before it and asks only if none of them responds.
+/// Gets a snapshot stored when time, size or an invitation calls for one. The senior asks for it. Any other copy invites the earlier
+/// processes, and asks only if it turns out to be the senior.
 /// </summary>
 internal sealed class SnapshotScheduler(
-    LogFollower follower, BatchWriter writer, CopyStatus status, SnapshotPolicy policy, StateMachineOptions options)
+    LogFollower follower, BatchWriter writer, NoteSender notes, CopyStatus status, SnapshotPolicy policy)
 {
-    // Nothing waits for a timed snapshot, so a writer that is paused gets more time than from a stopping host.
-    private const int TimedResponseFactor = 3;
-
-    private long followedInvitation;
+    private bool IsLeaving => status.State == CopyState.Leaving;
 
     /// <summary>Waits for unsaved commands, and returns once any process has asked for their snapshot.</summary>
     public async Task RequestWhenDueAsync(CancellationToken ending)
     {
-        var isTimed = options.SnapshotAfter != Timeout.InfiniteTimeSpan;
-        var seen = await status.WaitAsync(IsWanted, ending).ConfigureAwait(false);
-        var interval = policy.Interval(seen.Cursor!.Head);
-        var patience = policy.ResponseTime(seen.Cursor.Head) * TimedResponseFactor;
+        var seen = await status.WaitAsync(now => now.IsUnsaved(now.LastCommands.Any) && !IsLeaving, ending).ConfigureAwait(false);
+        await WaitUntilDueAsync(seen, ending).ConfigureAwait(false);
 
-        // Without a change since the last request, that snapshot is being stored, unless its process has died or was in doubt.
-        await status.WaitAsync(IsOver, seen.HasChanged ? interval : interval + patience, ending).ConfigureAwait(false);
-        if (!status.Current.Standing.IsMainWriter)
-            await status.WaitAsync(IsOver, interval / 2, ending).ConfigureAwait(false);
-        await status.SettleAsync(status.Current.CommandPosition, ending).ConfigureAwait(false);
-
-        var postponements = 0;
-        do
-        {
-            while (!await status.WaitAsync(HasPostponedEnough, options.PostponedTime, ending).ConfigureAwait(false))
-                postponements++;
-            if (await TryLeaveToOthersAsync(seen, isStopping: false, ending).ConfigureAwait(false))
-                return;
-        }
-        while (!HasPostponedEnough(status.Current));
-        await RequestAsync(seen, ignoresDoubt: postponements > 0, ending).ConfigureAwait(false);
-
-        bool IsWanted(CopyStatus.Progress now) =>
-            now is { Cursor: not null, HasUnsavedCommands: true } && (isTimed || policy.IsNeglected(now));
-
-        bool IsOver(CopyStatus.Progress now) => now.HasSnapshotSince(seen) || policy.IsNeglected(now);
-
-        bool HasPostponedEnough(CopyStatus.Progress now) => now.HasSnapshotSince(seen) || postponements >= policy.Postponements(now);
+        // An invitation may come from a host that is stopping.
+        var responseTime = IsInvited(status.Current) ? policy.ResponseTime : policy.LongResponseTime;
+        var dueSince = Stopwatch.GetTimestamp();
+        while (!status.Current.HasSnapshotSince(seen) && !IsLeaving)
+            await InviteOrRequestAsync(seen, responseTime, dueSince, ending).ConfigureAwait(false);
     }
 
-    /// <summary>Waits for an invitation, and asks for that snapshot. A copy that is in doubt says so instead.</summary>
-    public async Task FollowInvitationAsync(CancellationToken ending)
+    /// <summary>For a copy that is being disposed. Otherwise, processes that submit a command and exit would never trim the log.</summary>
+    public async Task RequestIfLogIsLongAsync(CancellationToken cancellationToken)
     {
-        var seen = await status.WaitAsync(IsInvited, ending).ConfigureAwait(false);
-        followedInvitation = seen.Standing.InvitedAt;
-        if (!seen.Standing.IsMainWriter)
-            await status.WaitAsync(now => now.HasSnapshotSince(seen), options.ResponseTime / 4, ending).ConfigureAwait(false);
-        if (status.Current.HasSnapshotSince(seen) || status.Current.Standing.InvitedAt == 0)
+        await follower.FinishBatchAsync(cancellationToken).ConfigureAwait(false);
+        var seen = status.Current;
+        if (seen.HasOwnCommands && !IsLeaving && policy.IsDueBySize(seen, status.State))
+            await InviteOrRequestAsync(seen, policy.ResponseTime, Stopwatch.GetTimestamp(), cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns once there is a snapshot since <paramref name="seen"/>, this copy is the senior, or the time has passed.</summary>
+    public Task InviteAsync(CopyStatus.Progress seen, TimeSpan responseTime, CancellationToken cancellationToken)
+    {
+        return IsOver(status.Current) ? Task.CompletedTask : notes.CallAsync(NoteKind.Invitation, IsOver, responseTime, cancellationToken);
+
+        bool IsOver(CopyStatus.Progress now) => now.HasSnapshotSince(seen) || status.State == CopyState.Senior;
+    }
+
+    /// <summary>Asks for a snapshot that this copy stores, unless there is one since <paramref name="seen"/>.</summary>
+    public async Task RequestAsync(CopyStatus.Progress seen, CancellationToken cancellationToken)
+    {
+        await ((Task)follower.FinishSavingAsync(cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!status.Current.HasSnapshotSince(seen))
+            await writer.WriteAsync(new(SnapshotAfter: seen.SnapshotPosition), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task InviteOrRequestAsync(
+        CopyStatus.Progress seen, TimeSpan responseTime, long dueSince, CancellationToken cancellationToken)
+    {
+        await InviteAsync(seen, responseTime, cancellationToken).ConfigureAwait(false);
+        if (status.State == CopyState.Senior || policy.IsOverdue(status.Current, Stopwatch.GetElapsedTime(dueSince)))
+            await RequestAsync(seen, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task WaitUntilDueAsync(CopyStatus.Progress seen, CancellationToken ending)
+    {
+        var head = seen.Cursor!.Head;
+
+        // Without a command since the last request, that snapshot is being stored, unless its process has died.
+        var savingTime = policy.SavingTime(head) + policy.LongResponseTime;
+        await status.WaitAsync(now => IsOver(now) || now.HasChanged, savingTime, ending).ConfigureAwait(false);
+        if (await status.WaitAsync(IsOver, policy.Interval(head), ending).ConfigureAwait(false))
             return;
-        if (status.DoubtOf(status.Current) is null)
-            await RequestAsync(seen, ignoresDoubt: false, ending).ConfigureAwait(false);
-        else
-            await writer.WriteNotesAsync(ending).ConfigureAwait(false);
-    }
 
-    /// <summary>
-    /// Invites the writers as soon as this code accepts a command that they have refused, as a hotfix does. Its first own command of that
-    /// kind puts them in doubt, and their earlier results must be in a snapshot by then.
-    /// </summary>
-    public async Task InviteBeforeServingAsync(CancellationToken ending)
-    {
-        var seen = await status.WaitAsync(now => now.Standing is { HasMissedException: true } or { Weight: > 0 }, ending)
+        // The others wait half as long again, so that the senior normally needs no invitation.
+        await status.WaitAsync(now => IsOver(now) || status.State == CopyState.Senior, policy.Interval(head) / 2, ending)
             .ConfigureAwait(false);
-        if (seen.Standing.Weight == 0)
-            await InviteAsync(0, ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        bool IsOver(CopyStatus.Progress now) => now.HasSnapshotSince(seen) || IsInvited(now) || policy.IsDueBySize(now, status.State);
     }
 
-    /// <summary>Invites the writers that go before this copy, if there can be any.</summary>
-    /// <returns>Whether a snapshot was requested or stored since <paramref name="seen"/>.</returns>
-    public async Task<bool> TryLeaveToOthersAsync(CopyStatus.Progress seen, bool isStopping, CancellationToken cancellationToken)
-    {
-        var current = status.Current;
-        if (current.HasSnapshotSince(seen))
-            return true;
-        if (policy.YieldsAbove(current, isStopping) is not { } weight)
-            return false;
-        await InviteAsync(weight, cancellationToken).ConfigureAwait(false);
-        var patience = policy.ResponseTime(seen.Cursor!.Head) * (isStopping ? 1 : TimedResponseFactor);
-        return await follower.WaitForOthersAsync(now => now.HasSnapshotSince(seen), patience, cancellationToken).ConfigureAwait(false);
-    }
-
-    public Task RequestAsync(CopyStatus.Progress seen, bool ignoresDoubt, CancellationToken cancellationToken) =>
-        writer.WriteAsync(new(new(SnapshotAfter: seen.SnapshotPosition)) { IgnoresDoubt = ignoresDoubt }, cancellationToken);
-
-    private Task InviteAsync(long aboveWeight, CancellationToken cancellationToken) =>
-        writer.WriteAsync(new(new(Note: new(NoteKind.Invitation, aboveWeight))), cancellationToken);
-
-    private bool IsInvited(CopyStatus.Progress now) =>
-        now.Cursor is not null && now.Standing.InvitedAt > now.SnapshotPosition && now.Standing.InvitedAt != followedInvitation;
+    private bool IsInvited(CopyStatus.Progress now) => status.Seniority.InvitedAt > now.SnapshotPosition;
 }

@@ -25,9 +25,9 @@ public sealed class StateMachineOptions
     public TimeProvider Time { get; set; } = TimeProvider.System;
 
     /// <summary>
-    /// Called when this copy differs from another's snapshot, throws on a command that succeeded for its caller, cannot go on, or cannot
-    /// store a snapshot. With a handler, a copy that differs continues from that snapshot. Without one it stops, so that the difference
-    /// does not go unnoticed.
+    /// Called when this copy differs from another's snapshot or from the senior process in what a command throws, cannot go on, or cannot
+    /// store a snapshot. With a handler, a copy that differs from a snapshot continues from it. Without one it stops, so that the
+    /// difference does not go unnoticed.
     /// </summary>
     public Action<StateMachineException>? OnProblem { get; set; }
 
@@ -37,13 +37,13 @@ public sealed class StateMachineOptions
     /// </summary>
     public Action<StateMachineException>? OnWarning { get; set; }
 
-    /// <summary>How long this copy waits for a note or a request of another process before it takes that process for gone.</summary>
+    /// <summary>How long this copy waits for the answer of an earlier process before it takes that process for gone.</summary>
     internal TimeSpan ResponseTime { get; set; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>One postponement of a snapshot ends after this time, or after the log has grown by <see cref="PostponedBytes"/>.</summary>
-    internal TimeSpan PostponedTime { get; set; } = TimeSpan.FromMinutes(15);
+    /// <summary>A snapshot that is due is overdue after this time, or once the log has grown by <see cref="PostponedBytes"/>.</summary>
+    internal TimeSpan PostponedTime { get; set; } = TimeSpan.FromMinutes(30);
 
-    internal long PostponedBytes { get; set; } = 32 * 1024 * 1024;
+    internal long PostponedBytes { get; set; } = 64 * 1024 * 1024;
 
     internal StateMachineOptions ValidCopy()
     {

@@ -48,6 +48,14 @@ public sealed class StatePage
         Assert.Equal(2, tester.Apply(new Reserve("bob")));
     }
 
+    [Fact]
+    public void The_hotfix_takes_effect_with_its_version()
+    {
+        var seats = new FixedSeats { Taken = Enumerable.Range(1, 500).ToDictionary(seat => $"{seat}") };
+        Assert.Equal(501, seats.Apply(new("ann"), new(default, 1)));
+        Assert.Equal((0, 501), (seats.Apply(new("bob"), new(default, 2)), seats.Apply(new("ann"), new(default, 2))));
+    }
+
     private static async Task ReserveAsync(ILutraClient store)
     {
         await using var seats = await store.ReplicateAsync<Seats, Reserve, int>("seats/");
@@ -71,5 +79,17 @@ public sealed class StatePage
 
         public int Apply(Reserve command, CommandContext context) =>
             Taken.TryGetValue(command.Customer, out var seat) ? seat : Taken[command.Customer] = Taken.Count + 1;
+    }
+
+    private sealed class FixedSeats : IStateMachine<Reserve, int>
+    {
+        public Dictionary<string, int> Taken { get; set; } = [];
+
+        public int Apply(Reserve command, CommandContext context)
+        {
+            if (context.Version >= 2 && Taken.Count >= 500 && !Taken.ContainsKey(command.Customer))
+                return 0;
+            return Taken.TryGetValue(command.Customer, out var seat) ? seat : Taken[command.Customer] = Taken.Count + 1;
+        }
     }
 }

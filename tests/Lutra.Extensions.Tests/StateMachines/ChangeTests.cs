@@ -218,6 +218,7 @@ public sealed class ChangeTests(RunningStore running) : JournalTest(running)
     public async Task Running_copies_follow_a_revert_of_the_state_machine_and_take_snapshots_after_it()
     {
         var copy = await OpenAsync(snapshotAfterBytes: Often);
+        HallHost.Hasty(copy.Status.Options);
         await copy.SubmitAsync("a");
         var early = Store.Node.Revision;
         await copy.SubmitAsync("b");

@@ -82,11 +82,11 @@ public sealed class DeploymentTests(RunningStore running) : JournalTest(running)
         await first.Copy.SubmitAsync(new("ann"));
         await first.DisposeAsync();
         await second.Copy.SubmitAsync(new("bob"));
-        Assert.Equal(22, await canary.RevenueAsync());
-        await second.Copy.DisposeAsync();
+        await Poll.UntilAsync(async () => await canary.RevenueAsync() == 22);
+        HallHost.Patient(canary.Copy.Status.Options);
         await canary.DisposeAsync();
-        Assert.Equal((1, 1), (await SnapshotsAsync(), Logged("stops without a snapshot")));
-        Assert.Equal(20, await (await StartAsync<Till, Sale>()).RevenueAsync());
+        Assert.Equal((2, 0), (await SnapshotsAsync(), Logged("stops without a snapshot")));
+        Assert.Equal(20, await (await StartAsync<DearTill, Sale>()).RevenueAsync());
     }
 
     [Fact]
@@ -114,11 +114,12 @@ public sealed class DeploymentTests(RunningStore running) : JournalTest(running)
     }
 
     [Fact]
-    public async Task A_copy_that_ignores_an_added_property_of_a_command_goes_on_but_leaves_the_snapshot_to_the_submitter()
+    public async Task A_copy_that_ignores_an_added_property_of_a_command_goes_on_and_leaves_the_snapshot_to_an_earlier_submitter()
     {
         var (old, next) = (await StartAsync<Till, Sale>(), await StartAsync<Till, GroupSale>());
-        await old.Copy.SubmitAsync(new("ann"));
         await next.Copy.SubmitAsync(new("bob", Friends: 2));
+        await old.Copy.SubmitAsync(new("ann"));
+        HallHost.Patient(old.Copy.Status.Options);
         Assert.Equal((20, 1), (await old.RevenueAsync(), Logged("ignores the property 'Friends'")));
         await old.DisposeAsync();
         await next.DisposeAsync();

@@ -7,7 +7,7 @@ using static Lutra.Extensions.Tests.StateMachines.HallHost;
 
 namespace Lutra.Extensions.Tests.StateMachines;
 
-/// <summary>A copy that may be wrong is the last to store a snapshot.</summary>
+/// <summary>A copy that has thrown on an earlier process's command, whose caller got a result, is the last to store a snapshot.</summary>
 public sealed class DoubtTests(RunningStore running) : HallTest(running)
 {
     [Fact]
@@ -25,7 +25,7 @@ public sealed class DoubtTests(RunningStore running) : HallTest(running)
     }
 
     [Theory]
-    [InlineData(1)]
+    [InlineData(2)]
     [InlineData(20)]
     public async Task A_lone_host_that_throws_on_replayed_commands_stores_no_snapshot_even_if_it_has_callers(int sales)
     {
@@ -38,6 +38,23 @@ public sealed class DoubtTests(RunningStore running) : HallTest(running)
         Assert.Contains(faulty.Warnings, warning => Regex.IsMatch(warning, "stops without a snapshot.*The email is missing"));
     }
 
+    [Fact]
+    public async Task A_quiet_host_with_a_large_state_reports_on_its_last_command_without_a_snapshot()
+    {
+        await using (var first = await StartAsync<Hall>())
+        {
+            await Task.WhenAll(Enumerable.Range(1, 10_000).Select(customer => first.SellAsync(-customer)));
+            await first.StopAsync();
+        }
+
+        var old = await StartAsync<Hall>(Timed, Hasty);
+        await Poll.UntilAsync(async () => await old.SellAsync(-1) is null && old.Status.State == CopyState.Senior);
+        await old.SellAsync(1);
+        var (canary, snapshots) = (await StartAsync<NeedsEmailHall>(), await SnapshotsAsync());
+        await Poll.UntilAsync(() => canary.Status.State == CopyState.InDoubt);
+        Assert.Equal(snapshots, await SnapshotsAsync());
+    }
+
     [Theory]
     [InlineData("time")]
     [InlineData("size")]
@@ -48,7 +65,7 @@ public sealed class DoubtTests(RunningStore running) : HallTest(running)
         var faulty = await StartAsync<NeedsEmailHall>(limit switch
         {
             "time" => [Hasty, Timed, options => options.PostponedTime = TimeSpan.FromMilliseconds(5)],
-            "size" => [options => options.SnapshotAfterBytes = Often, options => options.PostponedBytes = 100],
+            "size" => [Hasty, options => options.SnapshotAfterBytes = Often, options => options.PostponedBytes = 100],
             _ => [options => options.Version = 2],
         });
         if (limit == "size")
@@ -73,67 +90,6 @@ public sealed class DoubtTests(RunningStore running) : HallTest(running)
         await StartAsync<Hall>(Hasty, options => options.SnapshotAfterBytes = Often, options => options.PostponedBytes = 2000);
         await Poll.UntilAsync(async () => await SnapshotsAsync() == 1);
         await AssertNothingLostAsync(faulty);
-    }
-
-    [Fact]
-    public async Task A_command_that_throws_between_a_request_and_its_batch_prevents_that_snapshot()
-    {
-        var old = await StartAsync<Hall>();
-        var client = new ScriptedClient(Store.Node);
-        var canary = Keep(await HallHost.StartAsync<NeedsEmailHall>(client, Prefix, [Hasty]));
-        await SellAsync(canary, 1);
-        client.Write = async (_, send) =>
-        {
-            client.Write = (_, later) => later();
-            await SellAsync(old, 1);
-            return await send();
-        };
-        await canary.StopAsync();
-        await AssertNothingLostAsync(old);
-    }
-
-    [Theory]
-    [InlineData(0, false)]
-    [InlineData(0, true)]
-    [InlineData(2, false)]
-    public async Task A_canary_that_computes_other_results_leaves_the_snapshot_to_the_main_writer(int canarySales, bool isTimed)
-    {
-        var old = await StartAsync<Hall>();
-        await SellAsync(old, 3);
-        var canary = await StartAsync<DearHall>(isTimed ? [Patient, Timed] : [Patient]);
-        await SellAsync(canary, canarySales);
-        await (isTimed ? Poll.UntilAsync(async () => await SnapshotsAsync() == 1) : canary.StopAsync());
-        var tickets = await (await StartAsync<DearHall>()).TicketsAsync();
-        Assert.Equal(Enumerable.Repeat(10, 3 + canarySales), tickets.Values.Select(ticket => ticket.Price));
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_copy_without_callers_stores_the_snapshot_once_the_writers_are_gone(bool isTimed)
-    {
-        var idle = await StartAsync<Hall>(Hasty);
-        await SellAndKillAsync(3);
-        await (isTimed ? StartAsync<Hall>(Hasty, Timed) : idle.StopAsync());
-        await Poll.UntilAsync(async () => await SnapshotsAsync() == 1);
-        await AssertNothingLostAsync(await StartAsync<DearHall>());
-    }
-
-    [Fact]
-    public async Task A_copy_without_callers_that_accepts_a_refused_command_invites_the_writer_and_takes_no_final_snapshot()
-    {
-        var lax = await StartAsync<LaxHall>(Hasty);
-        await using (var old = await StartAsync<Hall>())
-        {
-            await SellAsync(old, 1);
-            Assert.Null(await old.SellAsync(1));
-            await Poll.UntilAsync(async () => await SnapshotsAsync() == 1);
-            Assert.Null(await old.SellAsync(1));
-            await SellAsync(old, 1);
-        }
-
-        await lax.StopAsync();
-        await AssertNothingLostAsync(await StartAsync<Hall>());
     }
 
     [Fact]
@@ -169,54 +125,26 @@ public sealed class DoubtTests(RunningStore running) : HallTest(running)
     }
 
     [Fact]
-    public async Task An_exception_that_its_writer_never_confirms_is_a_warning_and_a_late_note_ends_the_doubt()
+    public async Task A_deliberate_exception_whose_note_a_kill_has_lost_is_no_doubt_but_the_snapshot_mentions_it()
     {
         var host = await StartAsync<Hall>(Hasty);
-        await SellAsync(host, 2);
-        await AppendAsync(host, 1, """{"time":1,"command":{"Customer":1}} {"enable":-2,"time":0}""");
-        await Poll.UntilAsync(() => !host.Warnings.IsEmpty);
-        Assert.Contains("has not confirmed", Assert.Single(host.Warnings));
-        Assert.Empty(host.Problems);
-
-        await AppendAsync(host, 2, """{"enable":-1,"time":400000} {"enable":-2,"time":4} {"enable":-99,"time":1}""");
+        await AppendAsync(host, 1, """{"time":1,"command":{"Customer":7}} {"enable":-2,"time":0} {"enable":-5,"time":0}""");
+        await AppendAsync(host, 2, """{"time":1,"command":{"Customer":7}} {"enable":-2,"time":2} {"enable":-5,"time":1}""");
         await host.StopAsync();
         Assert.Equal(1, await SnapshotsAsync());
+        Assert.Matches("has not confirmed.*lutra revert --to", Assert.Single(host.Warnings));
+        Assert.Empty(host.Problems);
     }
 
-    [Theory]
-    [InlineData(0, 0)]
-    [InlineData(1, 0)]
-    [InlineData(2, 1)]
-    public async Task Exceptions_of_an_older_release_raise_no_alarm_and_leave_the_snapshot_to_the_main_writer(int ownSales, int snapshots)
+    [Fact]
+    public async Task A_repeated_report_and_an_unknown_note_raise_no_alarm()
     {
+        const string Report = """{"enable":-1,"time":200001} {"enable":-2,"time":2} {"enable":-5,"time":1} {"enable":-99,"time":1}""";
         var host = await StartAsync<Hall>(Hasty);
-        await AppendAsync(host, 1, """{"time":1,"command":{"Customer":7}} {"time":1,"command":{"Customer":7}}""");
-        await SellAsync(host, ownSales);
-        await host.StopAsync();
-        Assert.DoesNotContain("threw", string.Concat(host.Problems.Concat(host.Warnings)));
-        Assert.Equal(snapshots, await SnapshotsAsync());
-    }
-
-    [Fact]
-    public async Task A_lone_host_that_has_only_replayed_commands_takes_no_final_snapshot()
-    {
-        await SellAndKillAsync(3);
-        await (await StartAsync<DearHall>(Hasty)).StopAsync();
-        await AssertNothingLostAsync(await StartAsync<Hall>());
-    }
-
-    [Fact]
-    public async Task One_wrong_result_of_a_canary_puts_the_main_writer_in_doubt_but_does_not_replace_its_results()
-    {
-        var old = await StartAsync<Hall>();
-        var canary = await StartAsync<LaxHall>(Hasty);
-        await SellAsync(old, 30);
-        Assert.NotNull(await canary.SellAsync(1));
-        Assert.NotNull(await canary.SellAsync(2));
-        await old.TicketsAsync();
-        await SellAsync(old, 1);
-        await canary.StopAsync();
-        await AssertNothingLostAsync(old);
+        await AppendAsync(host, 1, """{"time":1,"command":{"Customer":7}} {"time":1,"command":{"Customer":7}} {"enable":-2,"time":0}""");
+        await AppendAsync(host, 2, Report);
+        await AppendAsync(host, 3, Report);
+        Assert.Empty(host.Problems.Concat(host.Warnings));
     }
 
     [Fact]
@@ -233,47 +161,17 @@ public sealed class DoubtTests(RunningStore running) : HallTest(running)
     }
 
     [Fact]
-    public async Task A_canary_does_not_become_the_main_writer_by_failing_many_requests()
+    public async Task The_rollback_of_a_lone_host_in_doubt_is_not_put_in_doubt_by_the_tickets_that_it_sold_twice()
     {
-        var old = await StartAsync<Hall>();
-        var canary = await StartAsync<BrokenHall>(Patient);
-        await SellAsync(old, 1);
-        for (var attempt = 0; attempt < 5; attempt++)
-            Assert.Null(await canary.SellAsync(300));
+        await SellAndKillAsync(3);
+        var faulty = await StartAsync<NeedsEmailHall>(Hasty);
+        Assert.NotNull(await faulty.SellAsync(1));
+        await faulty.StopAsync();
 
-        // The first attempt has succeeded in the correct code.
-        Told[300] = new(Seat: 2, Price: 10);
-        await SellAsync(old, 1);
-        await canary.StopAsync();
-        await AssertNothingLostAsync(old);
-    }
-
-    [Fact]
-    public async Task A_kill_after_an_exception_that_callers_of_all_hosts_get_leaves_no_doubt()
-    {
-        var host = await StartAsync<Hall>(Hasty);
-        await SellAsync(host, 3);
-        Assert.Null(await host.SellAsync(1));
-        await SellAsync(host, 1);
-        await using (var other = await StartAsync<Hall>())
-        {
-            Assert.Null(await other.SellAsync(1));
-            await SellAsync(other, 1);
-        }
-
-        await AppendAsync(host, 1, """{"time":1,"command":{"Customer":1}} {"enable":-2,"time":0}""");
-        await host.StopAsync();
+        var back = await StartAsync<Hall>(Hasty);
+        await SellAsync(back, 1);
+        await back.StopAsync();
+        Assert.Empty(back.Problems);
         await AssertNothingLostAsync(await StartAsync<DearHall>());
     }
-
-    private async Task SellAndKillAsync(int count)
-    {
-        await using var host = await StartAsync<Hall>();
-        await SellAsync(host, count);
-    }
-
-    /// <summary>Appends a batch as another process would.</summary>
-    private async Task AppendAsync(HallHost reader, int number, string records) =>
-        await new StoredMachine(Store.Node, Prefix).AppendAsync(
-            reader.Status.Current.Cursor!, $"{Guid.Empty:N}-{number}", System.Text.Encoding.UTF8.GetBytes(records), default);
 }

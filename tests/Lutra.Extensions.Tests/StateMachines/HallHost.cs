@@ -17,12 +17,19 @@ internal abstract class HallHost(ILutraClient store) : IAsyncDisposable
 
     public ConcurrentQueue<string> Warnings { get; } = [];
 
-    public abstract CopyStatus Status { get; }
+    public CopyStatus Status { get; private set; } = null!;
 
-    /// <summary>For a host that must wait for a running writer, however busy the machine is.</summary>
+    /// <summary>While set, the host cannot reach the store.</summary>
+    public bool IsCut
+    {
+        get => client.IsCut;
+        set => client.IsCut = value;
+    }
+
+    /// <summary>For a host that must wait for a running senior, however busy the machine is.</summary>
     public static void Patient(StateMachineOptions options) => options.ResponseTime = TimeSpan.FromMinutes(1);
 
-    /// <summary>For a host that would wait for a writer in vain.</summary>
+    /// <summary>For a host that would wait for an earlier one in vain.</summary>
     public static void Hasty(StateMachineOptions options) => options.ResponseTime = TimeSpan.FromMilliseconds(30);
 
     public static void Timed(StateMachineOptions options) => options.SnapshotAfter = TimeSpan.FromMilliseconds(5);
@@ -44,6 +51,7 @@ internal abstract class HallHost(ILutraClient store) : IAsyncDisposable
         });
         configure?.Invoke(builder.Services);
         started.host = builder.Build();
+        started.Status = started.host.Services.GetRequiredService<Replicated<T, Purchase, Ticket>>().Status;
         await started.host.StartAsync();
         await started.TicketsAsync();
         return started;
@@ -67,15 +75,14 @@ internal abstract class HallHost(ILutraClient store) : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
-        client.IsCut = true;
+        IsCut = true;
+        Status.Close();
         return ((IAsyncDisposable)host).DisposeAsync();
     }
 
     private sealed class Release<T>(ILutraClient store) : HallHost(store)
         where T : Hall, new()
     {
-        public override CopyStatus Status => Copy.Status;
-
         private Replicated<T, Purchase, Ticket> Copy => host.Services.GetRequiredService<Replicated<T, Purchase, Ticket>>();
 
         public override async Task<Ticket?> SellAsync(int customer)

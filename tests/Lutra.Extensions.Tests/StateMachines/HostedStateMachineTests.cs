@@ -24,10 +24,11 @@ public sealed class HostedStateMachineTests(RunningStore running) : JournalTest(
         await Poll.UntilAsync(async () => (await HealthAsync()).Status == HealthStatus.Healthy);
 
         var copy = host.Services.GetRequiredService<Replicated<Journal, string, int>>();
+        await using var senior = await OpenAsync(store, Often);
+        await senior.SubmitAsync(".");
         await copy.SubmitAsync("random");
         Assert.Equal("", await EntriesAsync(host.Services.GetRequiredKeyedService<Replicated<Journal, string, int>>("second/")));
-        await using (var other = await OpenAsync(store, Often))
-            await SnapshotAsync(other, store);
+        await SnapshotAsync(senior, store);
         await Poll.UntilAsync(async () => (await HealthAsync()).Status == HealthStatus.Degraded);
         Assert.Contains("has diverged", (await HealthAsync()).Description);
         await Poll.UntilAsync(() => log.Lines.Any(line => line.Contains("has diverged", StringComparison.Ordinal)));

@@ -6,7 +6,7 @@ namespace Lutra.Extensions.Tests.StateMachines;
 public sealed class RandomDeploymentTests(RunningStore running)
 {
     [Fact]
-    public async Task Callers_keep_their_tickets_through_canaries_kills_hotfixes_and_rollbacks()
+    public async Task The_callers_of_the_older_hosts_keep_their_tickets_through_canaries_kills_hotfixes_and_rollbacks()
     {
         foreach (var seed in Search.Rounds(Tier.Pick(3, full: 300)))
         {
@@ -16,7 +16,10 @@ public sealed class RandomDeploymentTests(RunningStore running)
         }
     }
 
-    /// <summary>A fleet of hosts with one release, which serves all callers. Other releases come and go beside it, or replace it.</summary>
+    /// <summary>
+    /// A fleet of hosts with one release. Other releases come and go beside it, with any share of the traffic, or replace it. A host is
+    /// patient while an earlier one with other code runs.
+    /// </summary>
     private sealed class Service(RunningStore running, Random random) : HallTest(running)
     {
         private readonly int snapshotAfterBytes = random.Next(2) == 0 ? Never : 3000;
@@ -29,6 +32,7 @@ public sealed class RandomDeploymentTests(RunningStore running)
             Dear,
             NeedsEmail,
             Broken,
+            Lax,
         }
 
         public List<string> Steps { get; } = [];
@@ -36,7 +40,7 @@ public sealed class RandomDeploymentTests(RunningStore running)
         public async Task RunAsync()
         {
             Func<Task>[] steps = [RollBackCanaryAsync, RunReaderAsync, DeployAsync, ReplaceHostAsync, RestartWithThrowingCodeAsync];
-            fleet = await StartFleetAsync(code);
+            fleet = await StartFleetAsync(code, Hasty);
             for (var count = 0; count < 12; count++)
             {
                 var step = Pick(steps);
@@ -50,16 +54,38 @@ public sealed class RandomDeploymentTests(RunningStore running)
 
         private async Task RollBackCanaryAsync()
         {
-            var canary = await StartAsync(AnyCode(), random.Next(2) == 0 ? [Patient] : [Patient, Timed]);
-            await ServeAsync();
+            await SellAsync(fleet[0], 1);
+            var mayLoseOne = fleet.Count > 1 && random.Next(2) == 0;
+            if (mayLoseOne)
+                await SellAsync(fleet[1], 1);
+
+            var canary = await StartAsync(Pick(Enum.GetValues<Code>()), random.Next(2) == 0 ? [Patient, BySize] : [Patient, Timed]);
+            for (var round = random.Next(3); round > 0; round--)
+            {
+                // The fleet is quiet in some rounds.
+                await Task.WhenAll(SellToStrangersAsync(canary, random.Next(20)), random.Next(2) == 0 ? ServeAsync() : Task.CompletedTask);
+                if (random.Next(2) == 0)
+                    await Record.ExceptionAsync(() => RetryAsync(canary));
+            }
+
+            if (mayLoseOne)
+                await ReplaceAsync(random.Next(2));
             await EndAsync(canary);
+
+            // A later fleet would be in doubt about the commands of a killed canary, and store no final snapshot.
+            await RunReaderAsync();
         }
 
         // Its timer is the only one, and must lead to a snapshot.
         private async Task RunReaderAsync()
         {
             var reader = await StartAsync(AnyCode(), [Patient, Timed, options => options.PostponedTime = TimeSpan.FromMilliseconds(5)]);
-            await Poll.UntilAsync(() => !fleet[0].Status.Current.HasChanged);
+            var position = (await Store.Node.GetAsync(Prefix + "log/tail"))!.Version;
+            await Poll.UntilAsync(async () =>
+            {
+                await SellAsync(fleet[0], 1);
+                return (await HeadAsync()).Position >= position;
+            });
             await EndAsync(reader);
         }
 
@@ -67,57 +93,63 @@ public sealed class RandomDeploymentTests(RunningStore running)
         private async Task DeployAsync()
         {
             var next = AnyCode();
-            var early = random.Next(2) == 0 ? await StartFleetAsync(next) : null;
-            await ServeAsync();
+            var early = random.Next(2) == 0 ? await StartFleetAsync(next, Patient) : null;
+            await Task.WhenAll(early is null ? Task.CompletedTask : SellToStrangersAsync(Pick(early), random.Next(10)), ServeAsync());
             foreach (var together in fleet.Chunk(random.Next(1, 4)))
                 await Task.WhenAll(together.Select(host => host.StopAsync()));
             code = next;
-            fleet = early ?? await StartFleetAsync(code);
+            fleet = early ?? await StartFleetAsync(code, Hasty);
+            fleet.ForEach(host => Hasty(host.Status.Options));
         }
 
-        private async Task ReplaceHostAsync()
+        private Task ReplaceHostAsync() => ReplaceAsync(random.Next(fleet.Count));
+
+        private async Task ReplaceAsync(int index)
         {
-            var index = random.Next(fleet.Count);
             await EndAsync(fleet[index]);
-            fleet[index] = await StartMemberAsync(code);
+            fleet[index] = await StartAsync(code, [Hasty, BySize]);
         }
 
         private async Task RestartWithThrowingCodeAsync()
         {
+            // Only a host's next batch shows that the callers of its last one got results.
+            foreach (var host in fleet)
+                await RetryAsync(host);
             foreach (var host in fleet)
                 await host.DisposeAsync();
             await EndAsync(await StartAsync(Code.NeedsEmail, [Hasty, Timed]));
-            fleet = await StartFleetAsync(code);
+            fleet = await StartFleetAsync(code, Hasty);
         }
 
         private async Task ServeAsync()
         {
-            await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => SellAsync(Pick(fleet), random.Next(1, 4))));
-            if (random.Next(3) == 0)
-                Assert.Null(await Pick(fleet).SellAsync(Told.Keys.Min()));
-
-            // A kill before an exception is reported leaves all copies in doubt, and a change of code may then lose results.
-            await using var witness = await StartAsync(code, [Patient]);
-            await Poll.UntilAsync(() => witness.Status.Current.Standing.Suspect is null);
+            var shares = Enumerable.Range(0, 3).Select(_ => (Host: Pick(fleet), Sales: random.Next(1, 4))).ToList();
+            var retrying = random.Next(3) == 0 ? Pick(fleet) : null;
+            await Task.WhenAll(shares.Select(share => SellAsync(share.Host, share.Sales)));
+            if (retrying is not null)
+                Assert.Null(await RetryAsync(retrying));
         }
+
+        private Task<Ticket?> RetryAsync(HallHost host) => host.SellAsync(Told.Keys.Min());
 
         private Task EndAsync(HallHost host) => random.Next(3) == 0 ? host.DisposeAsync().AsTask() : host.StopAsync();
 
-        private async Task<List<HallHost>> StartFleetAsync(Code release) =>
-            [.. await Task.WhenAll(Enumerable.Range(0, random.Next(1, 4)).Select(_ => StartMemberAsync(release)))];
+        private async Task<List<HallHost>> StartFleetAsync(Code release, Action<StateMachineOptions> patience) =>
+            [.. await Task.WhenAll(Enumerable.Range(0, random.Next(1, 4)).Select(_ => StartAsync(release, [patience, BySize])))];
 
-        private Task<HallHost> StartMemberAsync(Code release) =>
-            StartAsync(release, [Hasty, options => options.SnapshotAfterBytes = snapshotAfterBytes]);
+        private void BySize(StateMachineOptions options) => options.SnapshotAfterBytes = snapshotAfterBytes;
 
         private Task<HallHost> StartAsync(Code release, Action<StateMachineOptions>[] settings) => release switch
         {
             Code.Correct => StartAsync<Hall>(settings),
             Code.Dear => StartAsync<DearHall>(settings),
             Code.NeedsEmail => StartAsync<NeedsEmailHall>(settings),
-            _ => StartAsync<BrokenHall>(settings),
+            Code.Broken => StartAsync<BrokenHall>(settings),
+            _ => StartAsync<LaxHall>(settings),
         };
 
-        private Code AnyCode() => Pick(Enum.GetValues<Code>());
+        // Lax code would replace the tickets of its own callers.
+        private Code AnyCode() => Pick([Code.Correct, Code.Dear, Code.NeedsEmail, Code.Broken]);
 
         private T Pick<T>(IReadOnlyList<T> choices) => choices[random.Next(choices.Count)];
     }

@@ -95,6 +95,7 @@ public sealed class ReplicationTests(RunningStore running) : JournalTest(running
     {
         var (client, broken) = (new ScriptedClient(Store.Node), new TaskCompletionSource());
         var (copy, other) = (await OpenAsync(client), await OpenAsync(snapshotAfterBytes: Often));
+        HallHost.Hasty(other.Status.Options);
         client.Deliver = async (_, _) =>
         {
             await broken.Task;
@@ -145,9 +146,8 @@ public sealed class ReplicationTests(RunningStore running) : JournalTest(running
                 largest += step;
         }
 
-        var name = (await Store.Node.GetAsync(Prefix + "log/tail"))!.Text();
-        var batch = await Store.Node.GetAsync($"{Prefix}log/batches/0000000001/{name}");
-        Assert.EndsWith("x\"}", batch!.Text().TrimEnd(), StringComparison.Ordinal);
+        var batch = await Store.Node.ListAsync(Prefix + "log/batches/").OrderBy(key => key.Value.Length).LastAsync();
+        Assert.EndsWith("x\"}", batch.Text().TrimEnd(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -156,6 +156,7 @@ public sealed class ReplicationTests(RunningStore running) : JournalTest(running
         for (var run = 0; run < 4; run++)
         {
             await using var copy = await OpenAsync(snapshotAfterBytes: Often);
+            HallHost.Hasty(copy.Status.Options);
             await copy.SubmitAsync(new string('x', 300_000));
         }
 
@@ -223,7 +224,8 @@ public sealed class ReplicationTests(RunningStore running) : JournalTest(running
         var keys = await Store.Node.ListAsync(Prefix).Select(key => $"{key.KeyText()[Prefix.Length..]} = {key.Text()}").ToArrayAsync();
         string[] expected =
         [
-            "log/batches/0000000001/ID-1 = {\"time\":1234,\"command\":\"a\"}\n{\"enable\":-2,\"time\":0}\n",
+            "log/batches/0000000001/ID-1 = {\"time\":1234,\"command\":\"a\"}\n{\"enable\":-2,\"time\":0}\n"
+                + "{\"enable\":-5,\"time\":0}\n",
             """log/head = {"generation":1,"position":1,"revision":0,"version":1,"format":1,"id":"1-ID","state_bytes":14"""
                 + ""","sha256":"SHA","fingerprint":"FINGERPRINT"}""",
             "log/tail = ID-1",
