@@ -20,9 +20,6 @@ public sealed partial class BoundaryTests
 
         // Its project cannot reference the boundary. Its work item only starts a task.
         "Lutra.Tls/TrustMonitor.cs",
-
-        // Its timer only cancels a token of its own.
-        "Lutra.Abstractions/StateMachines/LogFollower.cs",
     ];
 
     // BannedSymbols cannot say this: it has one switch for all bans, which is off in the files of Lutra.Node that start threads.
