@@ -45,9 +45,9 @@ public abstract class HallTest(RunningStore running) : JournalTest(running)
     }
 
     /// <summary>Appends a batch as another process would, and waits until a host has applied it.</summary>
-    private protected async Task AppendAsync(HallHost reader, int number, string records)
+    private protected async Task AppendAsync(HallHost reader, int number, string records, Guid writer = default)
     {
-        var (stored, name) = (new StoredMachine(Store.Node, Prefix), $"{Guid.Empty:N}-{number}");
+        var (stored, name) = (new StoredMachine(Store.Node, Prefix), $"{writer:N}-{number}");
         var (_, end) = await stored.ReadEndAsync(default, default);
         Assert.True(await stored.AppendAsync(end!, name, Encoding.UTF8.GetBytes(records), default));
         await reader.TicketsAsync();

@@ -185,8 +185,54 @@ public sealed class SeniorityTests(RunningStore running) : HallTest(running)
         await SellAsync(host, 5);
         await AppendAsync(host, 1, """{"enable":-3,"time":100} {"enable":-2,"time":0}""");
         var batches = Store.Node.ListAsync(Prefix + "log/batches/");
-        await Poll.UntilAsync(async () => await batches.AnyAsync(batch => batch.Text().Contains("""{"enable":-3,"time":0}""")));
+        await Poll.UntilAsync(async () => await batches.AnyAsync(batch => batch.Text().Contains("""{"enable":-3,"time":-1}""")));
         Assert.Equal(0, await SnapshotsAsync());
+    }
+
+    [Fact]
+    public async Task A_quiet_host_of_an_older_release_that_stored_the_snapshot_is_invited_although_it_ignores_the_roll_call()
+    {
+        var reader = await StartAsync<Hall>();
+        await AppendAsync(reader, 1, """{"enable":-2,"time":0} {"snapshot_after":1}""");
+        var (stored, at) = (new StoredMachine(Store.Node, Prefix), reader.Status.Current.Cursor!);
+        var head = at.Head with { Generation = 2, Position = at.Position, Revision = at.TailRevision.Value };
+        Assert.True(await stored.SaveAsync(head, at.HeadRevision, (await stored.ReadSnapshotAsync(at, default))!, default));
+
+        var canary = await StartAsync<DearHall>(Hasty);
+        await SellToStrangersAsync(canary, 1);
+        await Poll.UntilAsync(() => !canary.Status.Seniority.NeedsRollCall);
+        Assert.Equal(CopyState.Junior, canary.Status.State);
+    }
+
+    [Fact]
+    public async Task A_correct_host_that_starts_while_the_senior_is_quiet_does_not_take_a_canary_for_the_senior()
+    {
+        var (old, canary) = (await StartAsync<Hall>(), await StartAsync<LaxHall>());
+        await SellAsync(old, 2);
+        await (await StartAsync<Hall>(Patient)).StopAsync();
+        var late = await StartAsync<Hall>();
+        Assert.NotNull(await canary.SellAsync(1));
+        Assert.NotNull(await canary.SellAsync(2));
+        await late.TicketsAsync();
+        Assert.Single(late.Warnings);
+        Assert.Empty(late.Problems);
+    }
+
+    [Fact]
+    public async Task Short_programs_that_exit_without_a_word_do_not_hold_up_a_host_that_only_reads()
+    {
+        const string Sale = """{"time":1,"command":{"Customer":7}} {"enable":-2,"time":0} {"enable":-5,"time":0}""";
+        var client = new ScriptedClient(Store.Node);
+        var reader = Keep(await HallHost.StartAsync<Hall>(client, Prefix, [Hasty]));
+        await AppendAsync(reader, 1, Sale, Guid.NewGuid());
+        client.Write = async (transaction, send) =>
+        {
+            if (ScriptedClient.Puts(transaction, "log/tail"))
+                await AppendAsync(reader, 1, Sale, Guid.NewGuid());
+            return await send();
+        };
+        await reader.StopAsync();
+        Assert.Equal(1, await SnapshotsAsync());
     }
 
     private Task<HallHost> StartCanaryAsync(string cause) => StartAsync<DearHall>(cause switch

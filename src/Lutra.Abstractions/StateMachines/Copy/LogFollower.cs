@@ -170,9 +170,14 @@ internal sealed class LogFollower(StoredMachine stored, StateJson json, StateMac
 
         snapshots.Forget();
         status.Seniority.Load(end);
+
+        // Its writer was the senior, and may have been quiet since.
+        if (log.Request is { } request && Batch.WriterOf(request) is var senior && senior != Writer)
+            status.Seniority.AddOther(new(senior, end.Head.Position, request.ModRevision, LogRecord.DecodeAll(request.Value), [], true));
+
         var loaded = new MachineCopy(json, status, options.Version, end.Head, content);
         var position = end.Head.Position;
-        foreach (var batch in log)
+        foreach (var batch in log.Batches)
         {
             Apply(loaded, batch, ++position);
 

@@ -48,6 +48,9 @@ internal sealed class Seniority
 
     public bool IsEarlier(Rank other) => other.IsBefore(age);
 
+    /// <summary>Whether one of the earlier processes had submitted its first command by a revision.</summary>
+    public bool HasEarlier(Revision submittedBy) => earlier.Any(known => known.Value.Rank.Value <= submittedBy.Value);
+
     /// <summary>Whether a process is earlier than this one, and none that has written since a snapshot is earlier still.</summary>
     public bool IsSenior(Rank other, SnapshotHead since) =>
         IsEarlier(other) && !earlier.Any(known => known.Value.Rank.IsBefore(other) && known.Value.HeardAt.Value >= since.Revision);

@@ -6,6 +6,11 @@ internal readonly record struct LogNote(NoteKind Kind, long Value)
     /// <summary>Keeps hosts of 0.8.0 from comparing the exceptions of this batch.</summary>
     public static readonly LogNote InDoubt = new(NoteKind.InDoubt, 2);
 
+    /// <summary>Hosts of 0.8.0 follow it whatever their weight, and so also if they have been quiet.</summary>
+    public static readonly LogNote Invitation = new(NoteKind.Invitation, -1);
+
+    public static readonly LogNote RollCall = new(NoteKind.RollCall, 0);
+
     // More than the commands that fit into a batch.
     private const long IdsPerBatch = 100_000;
 

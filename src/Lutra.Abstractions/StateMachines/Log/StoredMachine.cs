@@ -98,8 +98,8 @@ internal sealed class StoredMachine
         return (revision, EndOf(revision, read.ReadKey(0), read.ReadKey(1)));
     }
 
-    /// <summary>The batches after the snapshot, in order; null if they are not those that were appended.</summary>
-    public Task<List<KeyValue>?> ReadBatchesAsync(LogCursor end, CancellationToken cancellationToken) =>
+    /// <returns>Null if the batches are not those that were appended.</returns>
+    public Task<StoredLog?> ReadBatchesAsync(LogCursor end, CancellationToken cancellationToken) =>
         ReadBatchesAsync(end, KeysAt(client, end.Revision, cancellationToken));
 
     /// <summary>The content of the head's chunks; null if it is not what was stored.</summary>
@@ -162,7 +162,7 @@ internal sealed class StoredMachine
         return EndOf(default, head.FirstOrDefault(), tail.FirstOrDefault()) is { } end
             && await ReadBatchesAsync(end, keys).ConfigureAwait(false) is { } log
             && await ReadSnapshotAsync(end, keys).ConfigureAwait(false) is { } snapshot
-                ? new Past(end.Head, Join(log.Select(batch => batch.Value).Prepend(snapshot)))
+                ? new Past(end.Head, Join(log.Batches.Select(batch => batch.Value).Prepend(snapshot)))
                 : null;
     }
 
@@ -208,14 +208,14 @@ internal sealed class StoredMachine
 
     private string BatchesOf(long generation) => string.Create(CultureInfo.InvariantCulture, $"{batches}{generation:D10}/");
 
-    private async Task<List<KeyValue>?> ReadBatchesAsync(LogCursor end, KeyReader keys)
+    private async Task<StoredLog?> ReadBatchesAsync(LogCursor end, KeyReader keys)
     {
         var listed = await ListAsync(keys, Do.GetPrefix(batches)).ConfigureAwait(false);
         List<KeyValue> log = [.. listed.Where(batch => batch.ModRevision.Value > end.Head.Revision).OrderBy(batch => batch.ModRevision)];
         var isIntact = end.Head.Position + log.Count == end.Position && log.TrueForAll(batch => batch.Version == 1)
             && log.DistinctBy(batch => batch.ModRevision).Count() == log.Count
             && (log.Count == 0 || log[^1].ModRevision == end.TailRevision);
-        return isIntact ? log : null;
+        return isIntact ? new(listed.Find(batch => batch.ModRevision.Value == end.Head.Revision), log) : null;
     }
 
     private async Task<byte[]?> ReadSnapshotAsync(LogCursor at, KeyReader keys)
@@ -239,6 +239,10 @@ internal sealed class StoredMachine
     /// <param name="Content">The state, followed by the records of the log.</param>
     internal sealed record Past(SnapshotHead Head, byte[] Content);
 }
+
+/// <param name="Request">The batch that asked for the snapshot; null after a creation or a revert.</param>
+/// <param name="Batches">Those after it, in order.</param>
+internal sealed record StoredLog(KeyValue? Request, List<KeyValue> Batches);
 
 /// <summary>Lists keys as they were at one revision, in a store or a backup.</summary>
 internal delegate IAsyncEnumerable<KeyValue> KeyReader(KeyRange range);

@@ -93,22 +93,18 @@ internal sealed class FinalSnapshot(
 
     private async Task RequestAsync(CopyStatus.Progress seen, CancellationToken limit)
     {
-        // An earlier process that answers the first invitation may have to wait as long for those before it.
-        await scheduler.InviteAsync(seen, policy.ResponseTime, limit).ConfigureAwait(false);
-        if (status.State == CopyState.Junior && !seen.IsUnsaved(seen.LastCommands.OfOlderRelease))
-            await scheduler.InviteAsync(seen, policy.ResponseTime, limit).ConfigureAwait(false);
-
+        var isOwnTask = await scheduler.InviteAsync(seen, policy.ResponseTime, limit).ConfigureAwait(false);
         var now = await status.LoadedAsync(limit).ConfigureAwait(false);
         if (now.HasSnapshotSince(seen))
             return;
-        if (Objection(now) is { } objection)
+        if (Objection(now, isOwnTask) is { } objection)
             throw new StateMachineException(objection);
         await scheduler.RequestAsync(seen, limit).ConfigureAwait(false);
         await follower.FinishSavingAsync(limit).ConfigureAwait(false);
     }
 
     /// <returns>Why this copy must not store the snapshot; null if it may.</returns>
-    private string? Objection(CopyStatus.Progress now)
+    private string? Objection(CopyStatus.Progress now, bool isOwnTask)
     {
         if (status.Seniority.Doubt is { } doubt)
             return doubt.Describe().Message;
@@ -116,7 +112,7 @@ internal sealed class FinalSnapshot(
             return "A process with Lutra 0.8.0 or earlier has submitted some, and may still be running.";
         if (now.IsUnsaved(now.LastCommands.Replayed) && !status.Seniority.HasSubmitted)
             return "This copy has submitted none of them, and has itself replayed them.";
-        return status.State == CopyState.Senior ? null : "An earlier process is running, and has not stored one yet.";
+        return isOwnTask ? null : "An earlier process is running, and has not stored one yet.";
     }
 
     // The last hosts of an embedded cluster have no majority. They wait for an election only if they have something to save.

@@ -30,18 +30,20 @@ internal sealed class NoteSender(LogFollower follower, BatchWriter writer, CopyS
     {
         await status.WaitAsync(_ => status.State == CopyState.Junior && status.Seniority.NeedsRollCall, ending).ConfigureAwait(false);
         await Task.Delay(RollCallDelay, ending).ConfigureAwait(false);
-        await CallAsync(NoteKind.RollCall, _ => !status.Seniority.NeedsRollCall, policy.LongResponseTime, ending).ConfigureAwait(false);
+        await CallAsync(LogNote.RollCall, _ => !status.Seniority.NeedsRollCall, policy.LongResponseTime, ending).ConfigureAwait(false);
     }
 
     /// <summary>Calls the earlier processes. Unless the call is over before the time, those that have not answered count as gone.</summary>
-    public async Task CallAsync(NoteKind call, Func<CopyStatus.Progress, bool> isOver, TimeSpan time, CancellationToken cancellationToken)
+    /// <returns>A revision just before the call.</returns>
+    public async Task<Revision> CallAsync(
+        LogNote call, Func<CopyStatus.Progress, bool> isOver, TimeSpan time, CancellationToken cancellationToken)
     {
-        var before = await status.LoadedAsync(cancellationToken).ConfigureAwait(false);
-        await writer.WriteAsync(new(Note: new(call, 0)), cancellationToken).ConfigureAwait(false);
-        if (await follower.WaitForOthersAsync(isOver, time, cancellationToken).ConfigureAwait(false))
-            return;
-        status.Seniority.ForgetSilent(call, before.Cursor!.Revision);
+        var before = (await status.LoadedAsync(cancellationToken).ConfigureAwait(false)).Cursor!.Revision;
+        await writer.WriteAsync(new(Note: call), cancellationToken).ConfigureAwait(false);
+        if (!await follower.WaitForOthersAsync(isOver, time, cancellationToken).ConfigureAwait(false))
+            status.Seniority.ForgetSilent(call.Kind, before);
         status.WakeWaiters();
+        return before;
     }
 
     /// <summary>Tells the later processes not to wait for this one. If that fails, they find out by a call.</summary>

@@ -33,10 +33,19 @@ internal sealed class SnapshotScheduler(
             await InviteOrRequestAsync(seen, policy.ResponseTime, Stopwatch.GetTimestamp(), cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Returns once there is a snapshot since <paramref name="seen"/>, this copy is the senior, or the time has passed.</summary>
-    public Task InviteAsync(CopyStatus.Progress seen, TimeSpan responseTime, CancellationToken cancellationToken)
+    /// <summary>Invites the earlier processes, until there is a snapshot after <paramref name="seen"/> or this is the senior.</summary>
+    /// <returns>Whether none of them is running, so that the snapshot is this copy's task.</returns>
+    public async Task<bool> InviteAsync(CopyStatus.Progress seen, TimeSpan responseTime, CancellationToken cancellationToken)
     {
-        return IsOver(status.Current) ? Task.CompletedTask : notes.CallAsync(NoteKind.Invitation, IsOver, responseTime, cancellationToken);
+        if (!IsOver(status.Current))
+            await notes.CallAsync(LogNote.Invitation, IsOver, responseTime, cancellationToken).ConfigureAwait(false);
+        if (IsOver(status.Current) || status.State != CopyState.Junior)
+            return status.State == CopyState.Senior;
+
+        // A process that has answered may have to wait as long for those before it, and one that has just begun was not invited yet.
+        // Those that begin later still do not count, or a stream of short programs would hold up a copy that only reads.
+        var before = await notes.CallAsync(LogNote.Invitation, IsOver, responseTime, cancellationToken).ConfigureAwait(false);
+        return status.State is CopyState.Senior or CopyState.Junior && !status.Seniority.HasEarlier(submittedBy: before);
 
         bool IsOver(CopyStatus.Progress now) => now.HasSnapshotSince(seen) || status.State == CopyState.Senior;
     }
@@ -52,8 +61,8 @@ internal sealed class SnapshotScheduler(
     private async Task InviteOrRequestAsync(
         CopyStatus.Progress seen, TimeSpan responseTime, long dueSince, CancellationToken cancellationToken)
     {
-        await InviteAsync(seen, responseTime, cancellationToken).ConfigureAwait(false);
-        if (status.State == CopyState.Senior || policy.IsOverdue(status.Current, Stopwatch.GetElapsedTime(dueSince)))
+        var isOwnTask = await InviteAsync(seen, responseTime, cancellationToken).ConfigureAwait(false);
+        if (isOwnTask || policy.IsOverdue(status.Current, Stopwatch.GetElapsedTime(dueSince)))
             await RequestAsync(seen, cancellationToken).ConfigureAwait(false);
     }
 
