@@ -24,7 +24,15 @@ internal static class FailureExit
             Environment.Exit(0);
         if (latest is not { } failure || !IsCausedBy(unhandled.ExceptionObject as Exception, failure))
             return;
-        Console.Error.WriteLine($"The Lutra node failed: {failure.Message}");
+        try
+        {
+            Console.Error.WriteLine($"The Lutra node failed: {failure.Message}");
+        }
+        catch (Exception)
+        {
+            // Opening standard error takes a file descriptor and loads an assembly, and a lack of descriptors may be the failure.
+        }
+
         Environment.Exit(1);
     }
 

@@ -61,6 +61,18 @@ internal readonly struct EncodedValue
     public static int CompressedBytesMax(ReadOnlySpan<byte> value) =>
         value.Length >= CompressedLengthMin && !LooksRandom(value) ? value.Length - (value.Length / 8) : 0;
 
+    /// <summary>
+    /// Loads the assemblies of the codec. .NET never repeats a load that has failed, so a brief lack of file descriptors at the first
+    /// large value would otherwise fail all later ones.
+    /// </summary>
+    public static void LoadCodec()
+    {
+        Span<byte> value = stackalloc byte[64];
+        Span<byte> block = stackalloc byte[LZ4Codec.MaximumOutputSize(value.Length)];
+        value.Clear();
+        LZ4Codec.Decode(block[..LZ4Codec.Encode(value, block)], value);
+    }
+
     /// <summary>False if the compressed form does not fit, so that it would save less than an eighth.</summary>
     public static bool TryCompress(ReadOnlySpan<byte> value, Span<byte> buffer, out int compressedBytes)
     {

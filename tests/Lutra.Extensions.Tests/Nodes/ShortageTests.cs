@@ -67,6 +67,7 @@ public sealed class ShortageTests : IDisposable
         {
             await Assert.ThrowsAsync<IOException>(LutraNode.StartInMemoryAsync);
             lease = await HeldLease.GrantAsync(single);
+            await single.PutAsync("the first value that is compressed", new string('x', 1000));
 
             // They dial again and again until the leader has given up, and log that.
             Array.ForEach(nodes, node => node.HangUpPeers());

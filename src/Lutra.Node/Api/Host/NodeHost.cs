@@ -37,6 +37,7 @@ internal sealed class NodeHost
     {
         Options = options;
         this.log = log ?? (_ => { });
+        EncodedValue.LoadCodec();
         var backupKey = BackupKey.Load(options.Backup?.KeyFile);
         clock = new NodeClock(options.Tuning.Time ?? TimeProvider.System);
         var random = new SystemRandom();
