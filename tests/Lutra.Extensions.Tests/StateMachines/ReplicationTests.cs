@@ -94,7 +94,7 @@ public sealed class ReplicationTests(RunningStore running) : JournalTest(running
     public async Task After_a_compaction_a_waiting_command_gets_its_result_unless_a_snapshot_hides_it(bool isHidden)
     {
         var (client, broken) = (new ScriptedClient(Store.Node), new TaskCompletionSource());
-        var (copy, other) = (await OpenAsync(client), await OpenAsync(snapshotAfterBytes: Often));
+        var (copy, other) = (await OpenAsync(client), await OpenAsync(snapshotAfterBytes: isHidden ? Often : Never));
         HallHost.Hasty(other.Status.Options);
         client.Deliver = async (_, _) =>
         {
