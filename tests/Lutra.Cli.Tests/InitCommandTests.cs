@@ -110,6 +110,24 @@ public sealed class InitCommandTests : IDisposable
         Assert.Equal(before, Contents());
     }
 
+    [Fact]
+    public async Task An_expired_CA_renews_nothing()
+    {
+        await InitAsync("db1");
+        using var expired = Lutra.Tls.CertificateAuthority.Create("Lutra CA", DateTimeOffset.UtcNow.AddDays(-9), TimeSpan.FromDays(1));
+        await File.WriteAllTextAsync(In("ca.crt"), expired.CertificatePem);
+        await File.WriteAllTextAsync(In("ca.key"), expired.KeyPem);
+        var before = Contents();
+        var run = await RunAsync();
+        Assert.Equal(1, run.Exit);
+        Assert.Contains("ca.crt has expired", run.Errors, StringComparison.Ordinal);
+        Assert.Equal(before, Contents());
+    }
+
+    [Fact]
+    public async Task Hosts_that_are_joined_by_commas_get_a_warning() =>
+        Assert.Contains("A cluster of one machine", (await InitAsync("db1,db2,db3")).Output, StringComparison.Ordinal);
+
     [Theory]
     [InlineData("There is no cluster")]
     [InlineData("named twice", "db1", "DB1")]

@@ -89,6 +89,16 @@ public sealed class StatusTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Doctor_gives_no_all_clear_if_most_endpoints_are_silent()
+    {
+        nodes.Add(await ServedNode.StartAsync());
+        var endpoints = $"{nodes[0].Address},{UnusedAddress()},{UnusedAddress()}";
+        var doctor = await CommandRun.OfAsync(["doctor", "-s", endpoints, "--timeout", "50"]);
+        Assert.Contains("1 of 1 member is reachable.", doctor.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("No problems found", doctor.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_feature_level_is_shown()
     {
         nodes.Add(await ServedNode.StartAsync());

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Lutra.Cli.Output;
 using Lutra.Tls;
 
@@ -59,10 +60,13 @@ internal sealed class Authorities(string folder, DateTimeOffset now, TimeSpan va
         return made;
     }
 
-    private static CertificateAuthority Read(string certificate, string key)
+    private CertificateAuthority Read(string certificate, string key)
     {
         try
         {
+            using var stored = X509Certificate2.CreateFromPem(PemText.Read(certificate, PemText.Certificate));
+            if (stored.NotAfter <= now)
+                throw new IOException($"{certificate} has expired, and so would its certificates. Use another --dir to create a new CA.");
             return CertificateAuthority.Read(PemText.Read(certificate, PemText.Certificate), PemText.Read(key, PemText.PrivateKey));
         }
         catch (Exception fault) when (fault is ArgumentException or CryptographicException)

@@ -40,11 +40,22 @@ internal sealed class DoctorCommand : ClientCommand
             foreach (var line in findings.SelectMany(finding => finding.Lines(width)))
                 Console.Out.WriteLine(line);
             var members = Plural.Of(reply.Members, "member is", "members are");
-            var isHealthy = findings.All(finding => finding.Level == FindingLevel.Note);
-            Console.Out.WriteLine($"{reply.Answering} of {members} reachable.{(isHealthy ? " No problems found." : "")}");
+            Console.Out.WriteLine($"{reply.Answering} of {members} reachable.{Verdict(findings, clusters)}");
         }
 
         return findings.Any(finding => finding.Level == FindingLevel.Problem) ? ExitCode.Error : ExitCode.Ok;
+    }
+
+    private static string Verdict(Finding[] findings, EndpointIdentity[] endpoints)
+    {
+        if (findings.Any(finding => finding.Level != FindingLevel.Note))
+            return "";
+
+        // A list may have an outdated address. But if most are silent, the node that has answered may have formed a cluster of its own.
+        var silent = endpoints.Count(each => each.Cluster is null);
+        return silent > endpoints.Length / 2
+            ? $" But {silent} of the {endpoints.Length} endpoints did not answer as members. Read their logs."
+            : " No problems found.";
     }
 
     private static async Task<EndpointIdentity> AskAsync(OperatorClient reports, string address, CancellationToken cancellationToken)

@@ -12,6 +12,8 @@ internal static class NextSteps
     {
         foreach (var machine in cluster.Machines)
             yield return $"{cluster.In(machine.Host)}: node {machine.Id}, {StateOf(machine, written)}";
+        if (cluster.Machines is [{ IsNew: true }])
+            yield return "A cluster of one machine survives no failure. If you meant several, separate their names with spaces.";
         yield return "";
         if (written.Find(machine => !machine.IsNew) is { } renewed)
         {
@@ -51,6 +53,7 @@ internal static class NextSteps
             yield return "Tell the running cluster of each new machine, with one of:";
             yield return $"  lutra member add {machine.PeerAddress} --id {machine.Id}";
             yield return $"  lutra member replace OLD_ID {machine.PeerAddress} --id {machine.Id}";
+            yield return "If a machine above was a mistake and has never run, delete its directory instead, and run 'lutra init' again.";
         }
 
         yield return "Install the package on each new machine, copy its files, and start it there:";

@@ -119,7 +119,8 @@ internal static class FormationText
         }
 
         return $"{start}. This node ({self.Label} at {self.PeerAddress}) is not a member. To join that cluster, "
-            + $"start it with {self.Names[OptionTable.Join]}; otherwise remove {foundAt} from {self.Names[OptionTable.Peers]}.";
+            + $"start it with {self.Names[OptionTable.Join]}, or first run 'lutra member add {self.PeerAddress} --id {self.Label}'. "
+            + $"Otherwise remove {foundAt} from {self.Names[OptionTable.Peers]}, or empty its directory if that cluster was a mistake.";
     }
 
     /// <summary>Why an empty node that was called by a member creates no cluster, and what to do.</summary>
