@@ -13,10 +13,18 @@ internal sealed record PreviewedChange(string Name, string? Before, string? Afte
     /// <summary>Null unless this is the change of a key.</summary>
     public KeyDifference? Versions { get; private init; }
 
-    public static PreviewedChange Of(KeyDifference change) =>
-        new(ResultWriter.Text(change.Key.Span), TextOf(change.Before), TextOf(change.After)) { Versions = change };
+    /// <summary>The names that decide whether the values are masked, a line for each; null shows secrets.</summary>
+    public string? MaskedNames { get; private init; }
 
-    private static string? TextOf(KeyValue? version) => version is null ? null : ResultWriter.Text(DiffView.Masked(version).Value.Span);
+    public static PreviewedChange Of(KeyDifference change, string? maskedNames) =>
+        new(ResultWriter.Text(change.Key.Span), TextOf(change.Before, maskedNames), TextOf(change.After, maskedNames))
+        {
+            Versions = change,
+            MaskedNames = maskedNames,
+        };
+
+    private static string? TextOf(KeyValue? version, string? maskedNames) =>
+        version is null ? null : ResultWriter.Text(DiffView.Masked(version, maskedNames).Value.Span);
 }
 
 /// <summary>Shows what applying a file, or copying keys, would change.</summary>
@@ -39,7 +47,7 @@ internal static class ChangePreview
                 omitted++;
             else if (!showsValues)
                 text.WriteLine(heading);
-            else if (view?.TryWrite(heading, change.Versions?.Before, change.Versions?.After) is not true)
+            else if (view?.TryWrite(heading, change.MaskedNames, change.Versions?.Before, change.Versions?.After) is not true)
                 text.WriteLine(Line(change, isWhole));
         }
 

@@ -11,4 +11,7 @@ internal sealed class ShowValuesOption : Option<bool>
     public bool Of(ParseResult parsed) => parsed.GetResult(this) is { Implicit: false }
         ? parsed.GetValue(this)
         : !Console.IsOutputRedirected && !Console.IsErrorRedirected;
+
+    /// <summary>Whoever asks for the values gets them without masks.</summary>
+    public bool Masks(ParseResult parsed) => parsed.GetResult(this) is not { Implicit: false };
 }

@@ -68,7 +68,7 @@ internal sealed class ApplyCommand : ClientCommand
 
         // Standard output has only JSON, if that was asked for.
         var text = writer.IsJson ? Console.Error : Console.Out;
-        var changes = plan.Changes.Select(PreviewedChange.Of);
+        var changes = plan.Changes.Select(change => PreviewedChange.Of(change, showValues.Masks(parsed) ? NameOf(change, given) : null));
         ChangePreview.Write(text, changes, plan.Unchanged, confirmation.IsDryRun(parsed), showValues.Of(parsed));
         foreach (var note in review.Notes.Concat(NotesOf(plan, document, CanUndo(client))))
             ErrorOutput.Note(note);
@@ -90,6 +90,9 @@ internal sealed class ApplyCommand : ClientCommand
             ResultWriter.Json(ChangePreview.JsonOf(plan.Changes, plan.Unchanged, revision, writes));
         return ExitCode.Ok;
     }
+
+    private static string NameOf(KeyDifference change, string prefix) =>
+        SecretMask.NameWithin(SettingNames.Folder(prefix), (change.After ?? change.Before)!.KeyText());
 
     private static async Task<Revision?> WriteAsync(SettingsPreview plan, CancellationToken cancellationToken)
     {

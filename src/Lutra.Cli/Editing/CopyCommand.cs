@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
@@ -51,7 +52,8 @@ internal sealed class CopyCommand : ClientCommand
         // Standard output has only JSON, if that was asked for.
         var text = writer.IsJson ? Console.Error : Console.Out;
         var isDryRun = confirmation.IsDryRun(parsed);
-        ChangePreview.Write(text, plan.Changes.Select(PreviewOf), plan.Unchanged, isDryRun, showValues.Of(parsed));
+        var changes = plan.Changes.Select(change => PreviewOf(change, showValues.Masks(parsed) ? NamesOf(change, request) : null));
+        ChangePreview.Write(text, changes, plan.Unchanged, isDryRun, showValues.Of(parsed));
         foreach (var note in plan.Notes)
             ErrorOutput.Note(note);
         if (plan.Overwritten > 0 && !parsed.GetValue(overwrite))
@@ -80,8 +82,15 @@ internal sealed class CopyCommand : ClientCommand
         return ExitCode.Ok;
     }
 
+    // A value is a secret if its old or its new name says so. Only the originals of a move are deleted.
+    private static string NamesOf(KeyDifference change, CopyRequest request)
+    {
+        var rest = change.Key.Span[(change.After is null ? request.From : request.To).Length..];
+        return Encoding.UTF8.GetString([.. request.From.Span, .. rest, (byte)'\n', .. request.To.Span, .. rest]);
+    }
+
     // A value that only gets another name needs no review.
-    private static PreviewedChange PreviewOf(KeyDifference difference) => PreviewedChange.Of(difference) switch
+    private static PreviewedChange PreviewOf(KeyDifference difference, string? names) => PreviewedChange.Of(difference, names) switch
     {
         { Before: null, After: { } value } created => created with { After = PrintableText.Shorten(value, DiffView.ShortValueBytes) },
         { Before: { } value, After: null } deleted => deleted with { Before = PrintableText.Shorten(value, DiffView.ShortValueBytes) },

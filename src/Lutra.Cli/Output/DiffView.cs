@@ -36,31 +36,36 @@ internal sealed class DiffView(DiffLimits limits, int keysInDetail, string? opti
         : OnTerminal(lines: 20, "--dry-run");
 
     /// <summary>A key as a table or a preview shows it: on a terminal, with its secrets masked.</summary>
-    public static KeyValue Masked(KeyValue key)
+    /// <param name="names">The names that decide whether it is masked, a line for each; null shows secrets.</param>
+    public static KeyValue Masked(KeyValue key, string? names)
     {
-        if (Console.IsOutputRedirected)
+        if (Console.IsOutputRedirected || names is null)
             return key;
         var text = key.Text();
-        var masked = SecretMask.Hide(key.KeyText(), text);
+        var masked = SecretMask.Hide(names, text);
         return masked == text ? key : key with { Value = Encoding.UTF8.GetBytes(masked) };
     }
 
     /// <returns>False, with nothing written, if the values themselves on one line say as much.</returns>
-    public bool TryWrite(string heading, KeyValue? before, KeyValue? after)
+    public bool TryWrite(string heading, KeyValue? before, KeyValue? after) =>
+        TryWrite(heading, $"{before?.KeyText()}\n{after?.KeyText()}", before, after);
+
+    /// <inheritdoc cref="TryWrite(string, KeyValue?, KeyValue?)"/>
+    public bool TryWrite(string heading, string? names, KeyValue? before, KeyValue? after)
     {
         var oldValue = (before?.Value ?? default).Span;
         var newValue = (after?.Value ?? default).Span;
         var isPlain = before is null || after is null || (IsShort(oldValue) && IsShort(newValue));
         if (oldValue.SequenceEqual(newValue) || (isPlain && !IsWhole))
             return false;
-        Write(heading, $"{before?.KeyText()}\n{after?.KeyText()}", oldValue, newValue);
+        Write(heading, names, oldValue, newValue);
         return true;
     }
 
-    /// <param name="key">The name that decides whether the values are masked. Two keys that are compared have a line each.</param>
-    public void Write(string heading, string key, ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
+    /// <param name="names">The names that decide whether the values are masked, a line for each; null shows secrets.</param>
+    public void Write(string heading, string? names, ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
     {
-        var diff = ValueDiff.Of(before, after, limits, IsWhole ? null : key);
+        var diff = ValueDiff.Of(before, after, limits, IsWhole ? null : names);
         if (++keys > keysInDetail)
         {
             Console.Out.WriteLine($"{heading}  {Excerpt(diff)}");

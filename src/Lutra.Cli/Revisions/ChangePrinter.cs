@@ -47,9 +47,11 @@ internal sealed class ChangePrinter(ResultWriter writer, bool withLeases, DiffVi
     {
         if (MayBeRename && Rename.Of(held) is { } rename)
         {
-            var count = rename.Keys > 1 ? $"  ({rename.Keys} keys)" : "";
+            // Two unrelated flags with the same value also look like a rename, so a single key shows its value.
+            var names = $"{held[0].Current.KeyText()}\n{held[^1].Current.KeyText()}";
+            var detail = rename.Keys > 1 ? $"({rename.Keys} keys)" : $"= {ChangeText.Short(VersionOf(held[0])!, names)}";
             string[] cells = [.. Cells(held[0])[..^2], "rename", ResultWriter.Text(rename.From.Span)];
-            WriteRow(cells, $"-> {ResultWriter.Text(rename.To.Span)}{count}");
+            WriteRow(cells, $"-> {ResultWriter.Text(rename.To.Span)}  {detail}");
             held.Clear();
         }
 

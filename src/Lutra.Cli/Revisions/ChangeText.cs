@@ -29,9 +29,12 @@ internal static class ChangeText
     public static string Whole(KeyValue? version) => version is null ? "" : ResultWriter.Text(version.Value.Span);
 
     /// <summary>The beginning of a value, for people.</summary>
-    public static string Short(KeyValue version)
+    public static string Short(KeyValue version) => Short(version, version.KeyText());
+
+    /// <inheritdoc cref="DiffView.Masked"/>
+    public static string Short(KeyValue version, string? names)
     {
-        var value = DiffView.Masked(version).Value.Span;
+        var value = DiffView.Masked(version, names).Value.Span;
         if (value.Length <= ShortValueBytes)
             return value.IsEmpty ? "(empty)" : ResultWriter.Text(value);
 

@@ -65,10 +65,11 @@ internal abstract class Reversal<T>
             if (choices.IsDryRun || plan.CountLike(revert) <= KeysShown)
             {
                 shown++;
+                var name = choices.Masks ? (revert.Difference.After ?? revert.Difference.Before)?.KeyText() : null;
                 if (choices.IsDryRun && isJson)
                     Console.Out.WriteLine(JsonLine(item));
-                else if (!TryWriteDiff(view, revert))
-                    text.WriteLine(RevertTally.Line(revert, choices.ShowsValues));
+                else if (!TryWriteDiff(view, revert, name))
+                    text.WriteLine(RevertTally.Line(revert, choices.ShowsValues, name));
             }
             else if (plan.Keys % KeysPerReport == 0)
             {
@@ -82,9 +83,10 @@ internal abstract class Reversal<T>
     }
 
     // A reversal leads from the later version to the earlier one.
-    private static bool TryWriteDiff(DiffView? view, KeyRevert revert) =>
+    private static bool TryWriteDiff(DiffView? view, KeyRevert revert, string? maskedName) =>
         view is not null && revert is { Action: UndoAction.Restore or UndoAction.RestoreWithoutLease, StateMachine: null }
-        && view.TryWrite(RevertTally.Line(revert, showsValue: false), revert.Difference.After, revert.Difference.Before);
+        && view.TryWrite(
+            RevertTally.Line(revert, showsValue: false, maskedName), maskedName, revert.Difference.After, revert.Difference.Before);
 
     private string JsonLine(T item)
     {

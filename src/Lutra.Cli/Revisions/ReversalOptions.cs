@@ -4,7 +4,7 @@ using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Revisions;
 
-internal readonly record struct ReversalChoices(bool IsConfirmed, bool IsDryRun, bool DropsEndedLeases, bool ShowsValues);
+internal readonly record struct ReversalChoices(bool IsConfirmed, bool IsDryRun, bool DropsEndedLeases, bool ShowsValues, bool Masks);
 
 /// <summary>The options of both undo and revert.</summary>
 internal sealed class ReversalOptions
@@ -24,6 +24,10 @@ internal sealed class ReversalOptions
         command.Add(showValues);
     }
 
-    public ReversalChoices Of(ParseResult parsed) =>
-        new(confirmation.IsGiven(parsed), confirmation.IsDryRun(parsed), parsed.GetValue(dropEndedLeases), showValues.Of(parsed));
+    public ReversalChoices Of(ParseResult parsed) => new(
+        confirmation.IsGiven(parsed),
+        confirmation.IsDryRun(parsed),
+        parsed.GetValue(dropEndedLeases),
+        showValues.Of(parsed),
+        showValues.Masks(parsed));
 }

@@ -48,10 +48,10 @@ internal sealed class RevertTally
         detached += isWrite && after is { Lease: not 0 } && after.Lease != before?.Lease ? 1 : 0;
     }
 
-    public static string Line(KeyRevert revert, bool showsValue)
+    public static string Line(KeyRevert revert, bool showsValue, string? maskedName)
     {
         var (key, (before, after)) = (ResultWriter.Text(revert.Difference.Key.Span), revert.Difference);
-        var value = showsValue && before is not null ? $"  {ChangeText.Short(before)}" : "";
+        var value = showsValue && before is not null ? $"  {ChangeText.Short(before, maskedName)}" : "";
         return revert.Action switch
         {
             UndoAction.Restore when revert.StateMachine is { } machine => $"  restore  {ResultWriter.Text(machine)}  (a state machine)",

@@ -9,46 +9,114 @@ namespace Lutra.Server.Changes;
 internal static partial class SecretMask
 {
     /// <summary>Matches within the name of a key, or of a field in a text, whose whole value is a secret.</summary>
-    public const string NamePattern = "passw(or)?d|passphrase|pwd|secret|token|credential|connection[-_.]?string"
-        + "|(api|access|account|private|signing|encryption|master|licen[sc]e)[-_./]?key"
+    public const string NamePattern = $"(passw(or)?d|passphrase|pwd|secret|{Token}|(?<!allow[-_.]?)credential|connection[-_.]?string"
+        + $"|(api|access|account|private|signing|encryption|master|licen[sc]e)[-_./]?key){NoProperty}"
         + @"|(?<![a-z])(pass|dsn)(?![a-z])|([-_.]|jwt.)key(?![\w./-])";
 
     /// <summary>Matches where a secret within a text begins.</summary>
     public const string ContentPattern = $"{BeforeField}|{BeforeUrlPassword}|{BeforePrivateKey}|{BeforeBase64Line}";
 
+    // Each character is read once for every secret that it lies in, so deeper nesting hides the rest of the text.
+    private const int NestedSecretsMax = 8;
+
+    // The exceptions are listed, so that an unknown name is masked: MaxTokens, TokenUrl and PasswordLength only describe secrets.
+    private const string Token = "token(?!(?<=max[-_.]?((in|out)put[-_.]?)?token)s|[-_.]?ur[il])";
+    private const string NoProperty = "(?![-_.]?(endpoint|lifetime|expir(y|ation|es)|timeout|length|enabled))";
+
     // ${NAME} only says where a secret will come from.
     private const string NoPlaceholder = """(?![ \t]*["']?\$\{\w+\}(["'\s,;@]|$))""";
     private const string BeforeField = $$"""({{NamePattern}})[\w.-]{0,32}\\?["']?[ \t]*[:=]{{NoPlaceholder}}[ \t]*""";
-    private const string BeforeUrlPassword = $$"""://[^/\s:@"]{0,256}:{{NoPlaceholder}}(?=[^/\s"]{1,256}@)""";
+    private const string NoWebPort = @"(?!(?<=https?://[^/]{0,257})\d{1,5}/)";
+    private const string BeforeUrlPassword = $$"""://[^/\s:@"]{0,256}:{{NoPlaceholder}}{{NoWebPort}}(?=[^\s"]{1,256}@)""";
     private const string BeforePrivateKey = "-----BEGIN[ A-Z]{0,32}PRIVATE KEY[ A-Z]{0,8}-----";
     private const string BeforeBase64Line = @"^[ \t]*(?![0-9a-f]+\r?$)(?=[a-z0-9+/]{64,70}\r?$)";
 
+    // The field has no value, and the quote ends the string around it, as in prompt: "Password:".
+    private const string ClosingQuote =
+        """(?<= [:=][ \t]* (?<quote>["']) [^"'\n]{1,256} ) \k<quote> (?= [ \t]* (\r?$|[,}\]]) ) (?<secret>)""";
+
     // The forms of a field's value. One whose end is missing takes the rest of the text.
+    // Within another string, a quote is itself escaped. A doubled quote, or one after a backslash, does not end the value.
+    private const string Quoted = """
+        (?<quote> "{3} | '{3} | ["'`] | \\+" | \\u002[27] | &quot; )
+        (?<secret> (?> \k<quote>{2} | (?!\k<quote>) (\\[\s\S]|[\s\S]) )* )
+        ( \k<quote> (?<secret> \w[^\s,;"]* ) )?
+        """;
+
     private const string InDoubleQuotes = """[^"\\]*(\\[\s\S][^"\\]*)*""";
-    private const string InSingleQuotes = "[^']*(''[^']*)*";
     private const string InBrackets =
         $$"""[{\[] (?> "{{InDoubleQuotes}}"? | [^"{}\[\]]+ | (?<open>[{\[]) | (?<-open>[}\]]) )* [}\]]? [^\s,"}\]]*""";
+
+    private const string InOdbcBraces = @"(?<==) \{ (?> [^}]+ | \}\} )* \}?";
+    private const string HereDocument = @"<<[-~]? (?<end>\w+) \r?\n [\s\S]*? ( ^[ \t]* \k<end> \r?$ | \z )";
+    private const string OnNextLine = $$"""(//.*|\r)? \n \s* ( {{Quoted}} | (?<secret> {{InBrackets}} | [0-9]+ ) )""";
+
+    // A field that begins its line has all of it, unless it begins a connection string.
+    private const string WholeLine = """(?<= ^[ \t-]* (export[ ])? (?!(?-i:Pwd|Password)=) [\w.-]{1,128} [ \t]*[:=][ \t]* )"""
+        + $@"(?> \\\r?\n | . )* {DeeperLines}";
 
     // It ends before the next field of a connection string or of JSON. At the end of its line, it goes on as a block of YAML does.
     private const string Bare = $$"""(?> (?! ;[\w ]{1,40}= | ,[ ]*" | "[ ]*[,}\]] ) . )* ( $ {{DeeperLines}} )?""";
     private const string DeeperLines =
         @"(?<= ^ (?= (?<indent>[ \t]*) (?<item>-[ ])? ) .* ) (?> \s*\n \k<indent> (?(item)[ ]{2}) ([ \t]|-[ ]) .* )*";
 
+    // The format of the text is unknown, so every reading that fits is hidden.
+    private const string Unquoted = $"(?= (?<secret>{InOdbcBraces}|{HereDocument})? ) (?= ({OnNextLine})? )"
+        + $"(?= (?<secret>{InBrackets})? ) (?<secret>{WholeLine}|{InBrackets}|{Bare})";
+
     /// <summary>The value with asterisks for its secrets. It keeps its length and its lines, so positions in it stay valid.</summary>
-    public static string Hide(string key, string value) => Name().IsMatch(key) ? Stars(value) : Content().Replace(value, HideSecret);
+    public static string Hide(string key, string value)
+    {
+        var shown = value.ToCharArray();
+        foreach (var secret in Name().IsMatch(key) ? [Range.All] : SecretsIn(value))
+        {
+            var text = shown.AsSpan(secret);
+            foreach (var line in LineText().EnumerateMatches(value.AsSpan(secret)))
+                text.Slice(line.Index, line.Length).Fill('*');
+        }
 
-    private static string HideSecret(Match found) =>
-        found.Value[..(found.Groups["secret"].Index - found.Index)] + Stars(found.Groups["secret"].Value);
+        return new string(shown);
+    }
 
-    private static string Stars(string secret) => LineText().Replace(secret, line => new string('*', line.Length));
+    /// <summary>The key without a folder that only mentions a secret, as <c>token-service/</c> does, but not <c>secrets/</c>.</summary>
+    public static string NameWithin(string folder, string key) =>
+        Name().IsMatch(folder) && !FolderOfSecrets().IsMatch(folder) && key.StartsWith(folder, StringComparison.Ordinal)
+            ? key[folder.Length..]
+            : key;
+
+    /// <summary>The search goes on within each secret, so one whose end was misjudged cannot swallow the name of the next.</summary>
+    private static IEnumerable<Range> SecretsIn(string value)
+    {
+        var openEnds = new List<int>();
+        var found = Content().Match(value);
+        while (found.Success)
+        {
+            var readings = found.Groups["secret"].Captures;
+            var start = readings.Min(reading => reading.Index);
+            openEnds.RemoveAll(end => end <= start);
+            openEnds.Add(readings.Max(reading => reading.Index + reading.Length));
+            if (openEnds.Count > NestedSecretsMax)
+            {
+                yield return start..;
+                yield break;
+            }
+
+            foreach (Capture reading in readings)
+                yield return reading.Index..(reading.Index + reading.Length);
+            found = Content().Match(value, Math.Max(start, found.Index + 1));
+        }
+    }
 
     [GeneratedRegex(NamePattern, RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Name();
 
+    [GeneratedRegex($"({NamePattern})(s(?![a-z])|[/:])", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex FolderOfSecrets();
+
     [GeneratedRegex(
         $$"""
-          (?-x:{{BeforeField}}) ( "(?<secret>{{InDoubleQuotes}}) | '(?<secret>{{InSingleQuotes}}) | (?<secret>{{InBrackets}}|{{Bare}}) )
-        | (?-x:{{BeforeUrlPassword}}) (?<secret>[^/\s"]{1,256}) (?=@)
+          (?-x:{{BeforeField}}) ( {{ClosingQuote}} | {{Quoted}} | {{Unquoted}} )
+        | (?-x:{{BeforeUrlPassword}}) (?<secret>[^\s"]{1,256}) (?=@)
         | (?-x:{{BeforePrivateKey}}) (?<secret>[\s\S]*?) (?=-----END|\z)
         | (?-x:{{BeforeBase64Line}}) (?<secret>.*)
         """,

@@ -12,6 +12,8 @@ public sealed class DisplayTests : IAsyncLifetime
 {
     private const string Variables = "SMTP_PASS=hunter1\nHOST=blue\nSECRET_KEY_BASE=hunter2\nDB_PASSWORD=hunter3\n";
 
+    private readonly string file = Path.Combine(Path.GetTempPath(), $"lutra-{Guid.NewGuid():N}.json");
+
     private RealCluster cluster = null!;
 
     public async ValueTask InitializeAsync()
@@ -23,6 +25,7 @@ public sealed class DisplayTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
+        File.Delete(file);
         if (cluster is not null)
             await cluster.DisposeAsync();
     }
@@ -71,6 +74,26 @@ public sealed class DisplayTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_preview_masks_by_both_names_unless_the_values_are_asked_for()
+    {
+        await cluster.Client.PutAsync("token-service/Password", "hunter1");
+        await cluster.Client.PutAsync("k/Password", "hunter2");
+        await cluster.Client.PutAsync("k/Password", "hunter3");
+        await File.WriteAllTextAsync(file, """{"Port": 81, "Password": "hunter4"}""");
+
+        var apply = $"apply '{file}' --prefix token-service";
+        Assert.Contains("Port = 81", await OnTerminalAsync($"{apply} --dry-run"), StringComparison.Ordinal);
+        foreach (var line in (string[])[apply, "mv k/Password k/Old", "undo 4"])
+        {
+            Assert.DoesNotContain("hunter", await OnTerminalAsync($"{line} --dry-run"), StringComparison.Ordinal);
+            Assert.Contains("hunter", await OnTerminalAsync($"{line} --dry-run --show-values"), StringComparison.Ordinal);
+        }
+
+        await PipedAsync("mv k/Password k/Old --yes");
+        Assert.Contains("-> k/Old  = *******", await OnTerminalAsync("history"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_rename_is_one_row_unless_it_changes_more_than_names()
     {
         var settings = string.Join(',', Enumerable.Range(0, 1500).Select(key => $"\"flag{key}\": {key}"));
@@ -82,12 +105,13 @@ public sealed class DisplayTests : IAsyncLifetime
             [], [new DeleteOperation(KeyRange.Single("one"u8.ToArray())), new PutOperation("two"u8.ToArray(), "other"u8.ToArray())], []));
 
         var renames = Regex.Matches(await OnTerminalAsync("history"), @" rename +(\S+) +-> (.*\S)");
-        Assert.Equal(["old/ renamed/  (1500 keys)", "renamed/flag1 one"], renames.Select(row => $"{row.Groups[1]} {row.Groups[2]}"));
+        Assert.Equal(["old/ renamed/  (1500 keys)", "renamed/flag1 one  = 1"], renames.Select(row => $"{row.Groups[1]} {row.Groups[2]}"));
         Assert.DoesNotContain("->", await PipedAsync("history -o table"), StringComparison.Ordinal);
 
         await using var console = await ConsolePage.OpenAsync(cluster.Urls[0], "history");
         await Expect(console.Page.Locator("tr:has(.kind:text-is('renamed')) .name"))
             .ToHaveTextAsync(["renamed/flag1 → one", "old/ → renamed/"]);
+        await Expect(console.Page.Locator("tr:has(.kind:text-is('renamed')) .change")).ToHaveTextAsync(["1", "1,500 keys"]);
         await console.ClickAsync("1,500 keys");
         await Expect(console.Text("Revision 3")).ToBeVisibleAsync();
         console.HasNoComplaints();

@@ -10,7 +10,7 @@ import { isLockEntry } from './locks.js';
 import { RangeChooser } from './ranges.js';
 import { renameOf } from './renames.js';
 import { revert, revertFrom, undo } from './revert.js';
-import { preview } from './secrets.js';
+import { isSecretName, preview } from './secrets.js';
 
 const revisionsAtOnce = 50;
 const rowsAtOnce = 200;
@@ -215,15 +215,16 @@ const changeCells = ({ type, kv, previous }) => [
     : kindCell('deleted', type === 'delete' ? 'deleted' : type.replace('_', ' ')),
   keyCell(kv), changeCell(previous, type === 'put' ? kv : undefined)];
 
-const renameCells = ({ from, to, keys }, showKeys) => [
+const renameCells = ({ from, to, keys }, changes, showKeys) => [
   kindCell('changed', 'renamed'), h('td', { class: 'name' }, h('bdi', {}, show(from)), ' → ', h('bdi', {}, show(to))),
-  h('td', { class: 'change' }, actionButton(counted(keys, 'key'), showKeys, 'quiet'))];
+  h('td', { class: 'change' }, keys > 1 ? actionButton(counted(keys, 'key'), showKeys, 'quiet')
+    : preview(isSecretName(from) ? from : to, field(changes.find(each => each.type === 'put').kv, 'value')))];
 
 function revisionRows(changes, rename, button, shownRange) {
   const [{ revision, time, user }] = changes;
   const blank = () => h('td', { colspan: 3 });
   const showKeys = () => showRevision(revision, shownRange);
-  const cells = rename ? [renameCells(rename, showKeys)] : changes.slice(0, keysShown).reverse().map(changeCells);
+  const cells = rename ? [renameCells(rename, changes, showKeys)] : changes.slice(0, keysShown).reverse().map(changeCells);
   const rows = cells.map((own, at) => h('tr', { class: at > 0 && 'same' },
     at > 0 ? blank() : [revisionCell(revision), h('td', { title: time }, time ? dateAndTime(time) : '–'),
       h('td', { 'data-label': 'User' }, h('bdi', {}, user ? show(encode(user)) : '–'))],
