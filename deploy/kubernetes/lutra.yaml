@@ -24,7 +24,7 @@ data:
   members: "3"
   join: "false"
   acceptOlderCopy: "false"
-  pods: "8884ac6b2b0b302d"
+  pods: "0ce7704fe4d4d39d"
 ---
 # Source: lutra/templates/services.yaml
 apiVersion: v1
