@@ -68,8 +68,6 @@ public sealed class DoubtTests(RunningStore running) : HallTest(running)
             "size" => [Hasty, options => options.SnapshotAfterBytes = Often, options => options.PostponedBytes = 100],
             _ => [options => options.Version = 2],
         });
-        if (limit == "size")
-            await faulty.SellAsync(1);
         if (limit == "version")
             await faulty.EnableVersionAsync(2);
         await Poll.UntilAsync(async () => await SnapshotsAsync() == 1);

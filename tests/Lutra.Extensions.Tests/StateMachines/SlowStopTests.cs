@@ -28,7 +28,7 @@ public sealed class SlowStopTests(RunningStore running) : HallTest(running)
         // The overtime is short, so a busy machine can miss it.
         await Poll.UntilAsync(async () =>
         {
-            var host = await StartWithStreamAsync();
+            var host = await StartWithStreamAsync(HallHost.Hasty);
             await SellAsync(host, 3);
             await host.StopAsync(new CancellationToken(canceled: true));
             return host.Warnings.IsEmpty;
@@ -36,8 +36,8 @@ public sealed class SlowStopTests(RunningStore running) : HallTest(running)
         await AssertNothingLostAsync(await StartAsync<DearHall>());
     }
 
-    private async Task<HallHost> StartWithStreamAsync() =>
-        Keep(await HallHost.StartAsync<Hall>(Store.Node, Prefix, [], services => services.AddHostedService<OpenStream>()));
+    private async Task<HallHost> StartWithStreamAsync(params Action<StateMachineOptions>[] settings) =>
+        Keep(await HallHost.StartAsync<Hall>(Store.Node, Prefix, settings, services => services.AddHostedService<OpenStream>()));
 
     private sealed class OpenStream : IHostedService
     {
