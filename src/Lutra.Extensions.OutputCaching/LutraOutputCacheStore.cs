@@ -9,7 +9,7 @@ namespace Lutra.Extensions.OutputCaching;
 
 /// <summary>
 /// Responses in the store, and in memory those that it does not take. An eviction leaves a mark, which outdates the latter, and keeps the
-/// responses that were being generated from being stored. See docs/decisions/caches.md.
+/// responses that were being generated from being stored. See docs/design/decisions/caches.md.
 /// </summary>
 internal sealed class LutraOutputCacheStore(TaggedStore entries, long memoryBytes, RequestStarts starts, TimeProvider time)
     : IOutputCacheStore, IDisposable

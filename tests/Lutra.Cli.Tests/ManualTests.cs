@@ -57,7 +57,7 @@ public sealed partial class ManualTests
     [Fact]
     public void Every_code_path_exists()
     {
-        var inArchitecture = ArchitecturePath().Matches(Page("architecture.md")).Select(found => $"src/Lutra.{found.Groups[1].Value}").ToArray();
+        var inArchitecture = ArchitecturePath().Matches(Page("design/architecture.md")).Select(found => $"src/Lutra.{found.Groups[1].Value}").ToArray();
         Assert.True(inArchitecture.Length > 40, $"Only {inArchitecture.Length} paths were found.");
         foreach (var path in pages.SelectMany(page => CodePath().Matches(page.Text)).Select(found => found.Groups[1].Value).Concat(inArchitecture).Select(path => Path.Combine(root, path)))
             Assert.True(Directory.Exists(path) || File.Exists(path) || File.Exists($"{path}.cs"), $"There is no {path}.");

@@ -1,6 +1,6 @@
 /*
- * Three voters, and a node that returns on an older copy of its directory (docs/decisions/identity.md), for Spin. See ./run for the sizes.
- * Every follower gets offers (docs/decisions/one-round-trip.md).
+ * Three voters, and a node that returns on an older copy of its directory (docs/design/decisions/identity.md), for Spin. See ./run for the sizes.
+ * Every follower gets offers (docs/design/decisions/one-round-trip.md).
  *
  * Elections and the survey of the members take several steps. A message may arrive at any later time, twice or never. Disks are
  * synchronous, the members do not change, and the copy is always detected. Node 0 begins as the leader of term 1.

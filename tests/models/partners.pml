@@ -1,5 +1,5 @@
 /*
- * Raft with the two rules of docs/decisions/one-round-trip.md, for Spin. See ./run for the sizes.
+ * Raft with the two rules of docs/design/decisions/one-round-trip.md, for Spin. See ./run for the sizes.
  *
  * The network is not a queue. What the leader of a term has appended or offered stays in that term's variables, and a follower in that
  * term may act on it at any later time, or never. So may the leader on an acknowledgement. This covers loss, delay and duplication.

@@ -5,7 +5,7 @@ namespace Lutra.Extensions.Hosting;
 
 /// <summary>
 /// Cache entries with tags. Each tag is a key that lives as long as its longest-lived entry, and an entry counts only while the keys of
-/// its tags have existed since it was written. So removing by tag deletes one key. See docs/decisions/caches.md. Thread-safe.
+/// its tags have existed since it was written. So removing by tag deletes one key. See docs/design/decisions/caches.md. Thread-safe.
 /// </summary>
 internal sealed class TaggedStore
 {

@@ -6,7 +6,7 @@ namespace Lutra.Hosting.Following;
 
 /// <summary>
 /// Implements <c>--follow</c> in one node. Every node probes the source, and the leader runs a <see cref="FollowSession"/>. See
-/// <c>docs/decisions/following.md</c>.
+/// <c>docs/design/decisions/following.md</c>.
 /// </summary>
 internal sealed class Follower : IFollower, IDisposable
 {

@@ -4,7 +4,7 @@ namespace Lutra.Keyspace.Following;
 
 /// <summary>
 /// The leader's decisions in the phases of a takeover, without input or output. Each phase is in the log before its first request to the
-/// source, and can be run again from its beginning. See <c>docs/decisions/following.md</c>.
+/// source, and can be run again from its beginning. See <c>docs/design/decisions/following.md</c>.
 /// </summary>
 /// <param name="current">The state that this node has applied.</param>
 internal sealed class TakeoverPlan(ulong session, Func<FollowState> current)

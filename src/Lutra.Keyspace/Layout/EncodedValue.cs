@@ -6,7 +6,7 @@ namespace Lutra.Keyspace;
 
 /// <summary>
 /// A client's value as the log and the tables hold it: unchanged, or compressed, as its length and an LZ4 block. The length is a u16, or
-/// for a long value a u16 zero and a u32. See <c>docs/decisions/compression.md</c>.
+/// for a long value a u16 zero and a u32. See <c>docs/design/decisions/compression.md</c>.
 /// </summary>
 internal readonly struct EncodedValue
 {

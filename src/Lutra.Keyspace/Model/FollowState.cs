@@ -1,6 +1,6 @@
 namespace Lutra.Keyspace.Following;
 
-/// <summary>The numbers are stored in the tables and in the log. See <c>docs/decisions/following.md</c>.</summary>
+/// <summary>The numbers are stored in the tables and in the log. See <c>docs/design/decisions/following.md</c>.</summary>
 internal enum FollowPhase : byte
 {
     /// <summary>A snapshot of the source is being loaded. Readers see the revision before it.</summary>

@@ -4,7 +4,7 @@ namespace Lutra.Keyspace.Snapshots;
 
 /// <summary>
 /// The first revision of a restored cluster follows from the time of its creation. This clock advances faster than a cluster writes, so it
-/// is above every revision of an earlier cluster, even of one that nobody remembers. See docs/decisions/restoring.md.
+/// is above every revision of an earlier cluster, even of one that nobody remembers. See docs/design/decisions/restoring.md.
 /// </summary>
 internal static class RevisionClock
 {

@@ -2,7 +2,7 @@ namespace Lutra.Node.Admission;
 
 /// <summary>
 /// The capacities and thresholds of admission. Four constants divide messages and connections into classes, and everything else follows
-/// from the memory limit. docs/internals/admission.md explains the rules that use them.
+/// from the memory limit. docs/design/admission.md explains the rules that use them.
 /// </summary>
 /// <param name="options">Fitted to the memory limit by <see cref="MemoryBudget"/>.</param>
 internal sealed class AdmissionLimits(LutraNodeOptions options)

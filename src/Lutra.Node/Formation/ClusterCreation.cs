@@ -7,7 +7,7 @@ namespace Lutra.Node.Formation;
 
 /// <summary>
 /// How nodes that list each other create a cluster. The node with the smallest id proposes one; when all have accepted the proposal, the
-/// cluster exists. docs/decisions/creating-a-cluster.md explains why there is never a second one.
+/// cluster exists. docs/design/decisions/creating-a-cluster.md explains why there is never a second one.
 /// </summary>
 internal sealed class ClusterCreation(FormationState state, Random random, Action<NodeId, FormationMessage> send)
 {

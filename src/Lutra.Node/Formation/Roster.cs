@@ -5,7 +5,7 @@ namespace Lutra.Node.Formation;
 
 /// <summary>
 /// The members together with what the connected ones announce, and what automatic membership concludes from that. Has no side effects.
-/// docs/decisions/automatic-membership.md explains the rules.
+/// docs/design/decisions/automatic-membership.md explains the rules.
 /// </summary>
 /// <param name="helloOf">The hello of this node or a connected one; null for other nodes.</param>
 internal sealed class Roster(Configuration configuration, Func<NodeId, Hello?> helloOf)

@@ -5,7 +5,7 @@ namespace Lutra.Node.Platform;
 
 /// <summary>
 /// Runs the stages of a node: prompt stages on the thread pool, background stages on a shared thread, and all others on a thread each,
-/// which starts when the stage is first needed. See docs/decisions/stages-and-threads.md.
+/// which starts when the stage is first needed. See docs/design/decisions/stages-and-threads.md.
 /// </summary>
 /// <param name="failed">Takes the exception of a stage, or the reason why it has no thread. It must not throw.</param>
 internal sealed class ThreadScheduler(Action<IStage, Exception> failed) : IScheduler, IDisposable

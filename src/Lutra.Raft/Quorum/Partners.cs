@@ -4,7 +4,7 @@ namespace Lutra.Raft;
 
 /// <summary>
 /// A partner is a follower that forms a quorum with the leader alone, as both followers of three voters do. It needs no third node to
-/// commit or to read, which saves it a round trip (docs/decisions/one-round-trip.md). A leader has one instance for its term.
+/// commit or to read, which saves it a round trip (docs/design/decisions/one-round-trip.md). A leader has one instance for its term.
 /// </summary>
 internal sealed class Partners(RaftState state, Followers followers)
 {

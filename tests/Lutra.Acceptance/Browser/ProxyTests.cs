@@ -14,7 +14,7 @@ public sealed class ProxyTests
     {
         Tools.Require("nginx");
         await using var cluster = await RealCluster.StartAsync(1, $"--allowed-hosts={ConsolePage.MappedName}");
-        var manual = await File.ReadAllTextAsync(Path.Combine(Repository.Root(), "docs/getting-started/console.md"));
+        var manual = await File.ReadAllTextAsync(Path.Combine(Repository.Root(), "docs/using/console.md"));
         location ??= manual.Split("```nginx")[1].Split("```")[0];
         var (port, folder) = (LoopbackPorts.Next(), cluster.Folder);
         await File.WriteAllTextAsync($"{folder}/nginx.conf", $$"""

@@ -22,7 +22,7 @@ public sealed class OwnNameTests : IDisposable
 
     [Theory]
     [InlineData("operating/tls.md", "lutra cert secret")]
-    [InlineData("operating/cluster.md", "--auto-membership")]
+    [InlineData("operating/members.md", "--auto-membership")]
     public async Task The_commands_of_the_manual_form_a_cluster(string page, string containing)
     {
         await File.WriteAllTextAsync(Path.Combine(folder.Path, "peer.secret"), await LutraProcess.LineAsync("cert", "secret"));

@@ -116,7 +116,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
 
     private string Example(string containing)
     {
-        var page = File.ReadAllText(Path.Combine(Repository.Root(), "docs/getting-started/recipes.md"));
+        var page = File.ReadAllText(Path.Combine(Repository.Root(), "docs/using/locks.md"));
         return Assert.Single(CodeBlock().Matches(page), block => block.Value.Contains(containing, StringComparison.Ordinal)).Groups[1].Value
             .Replace("localhost:2379", cluster.Address(0), StringComparison.Ordinal)
             .Replace("/etc/nginx", folder.Path, StringComparison.Ordinal);

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Lutra.Acceptance.Faults;
 
 /// <summary>
-/// How much of a fault a test injects: the tier's count, unless an environment variable overrides it (docs/internals/testing.md).
+/// How much of a fault a test injects: the tier's count, unless an environment variable overrides it (docs/design/testing.md).
 /// </summary>
 internal static class Amount
 {

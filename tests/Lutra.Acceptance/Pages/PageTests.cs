@@ -11,7 +11,7 @@ public sealed class PageTests
     private static readonly (string Page, string Start, string Reason)[] Exceptions =
     [
         ("docs/getting-started/tutorial.md", "", "TutorialTests runs them and compares their output."),
-        ("docs/getting-started/recipes.md", "", "RecipeTests runs them with the programs of the page."),
+        ("docs/using/locks.md", "", "RecipeTests runs them with the programs of the page."),
         ("docs/getting-started/install.md", "", "They change the machine. See tests/hosts, and the tests in Packages."),
         ("docs/etcd/containers.md", "", "They need Docker or a kubelet. tests/hosts runs them."),
         ("docs/operating/two-sites.md", "lutra serve --id=3 --peer-addr", "ThirdVoterTests runs it beside embedded nodes."),
@@ -19,7 +19,7 @@ public sealed class PageTests
         ("docs/operating/upgrading.md", "systemctl ", "It needs systemd. tests/hosts runs it."),
         ("docs/reference/upgrades.md", "sed ", "It needs Kubernetes. ManifestTests runs it."),
         ("docs/reference/upgrades.md", "helm ", "It needs Kubernetes. ManifestTests runs it."),
-        ("docs/internals/testing.md", "", "They run the tests."),
+        ("docs/design/testing.md", "", "They run the tests."),
         ("docs/formats.md", "", "Its blocks are layouts, not commands."),
         ("docs/reference/command-reference.md", "", "Its examples are not a procedure. HelpTests parses them."),
         ("docs/reference/performance.md", "", "Benchmarks need an idle machine."),
@@ -51,7 +51,7 @@ public sealed class PageTests
             Tools.Require("minio");
         }
 
-        if (page == "docs/operating/services.md")
+        if (page == "docs/using/rollouts.md")
             Array.ForEach(["gunicorn", "nginx"], tool => Tools.Require(tool));
         if (page == "docs/using/languages.md")
             LanguageExampleTests.RequireTools();

@@ -145,7 +145,7 @@ public sealed class LoadBalancerTests : IDisposable
     }
 
     private static string Recipe(string containing, string url) =>
-        LoadBalancer.Block("docs/getting-started/recipes.md", containing).Replace("http://localhost:2379", url, StringComparison.Ordinal);
+        LoadBalancer.Block("docs/using/locks.md", containing).Replace("http://localhost:2379", url, StringComparison.Ordinal);
 
     private static async Task<IAsyncDisposable> HoldAsync(ILutraClient client) => await client.Locks.AcquireAsync("scheduler");
 

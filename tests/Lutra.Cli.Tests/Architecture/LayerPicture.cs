@@ -1,12 +1,12 @@
 namespace Lutra.Cli.Tests.Architecture;
 
 /// <summary>
-/// The picture of layers in docs/architecture.md. A line names siblings, indented by two spaces below their parent and followed by two
+/// The picture of layers in docs/design/architecture.md. A line names siblings, indented by two spaces below their parent and followed by two
 /// spaces and a description.
 /// </summary>
 internal static class LayerPicture
 {
-    private static readonly string Page = Path.Combine(Repository.Root(), "docs", "architecture.md");
+    private static readonly string Page = Path.Combine(Repository.Root(), "docs", "design", "architecture.md");
 
     // The line of each project and folder, by its path below "src/Lutra.".
     private static readonly Dictionary<string, int> lines = Read();

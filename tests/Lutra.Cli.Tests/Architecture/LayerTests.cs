@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace Lutra.Cli.Tests.Architecture;
 
-/// <summary>Holds the source to the layers that docs/architecture.md draws.</summary>
+/// <summary>Holds the source to the layers that docs/design/architecture.md draws.</summary>
 public sealed class LayerTests
 {
     [Theory]

@@ -5,7 +5,7 @@ using Lutra.Keyspace.Following;
 
 namespace Lutra.Keyspace.Tests.Following;
 
-/// <summary>The phases of docs/decisions/following.md, and the bytes in docs/formats.md.</summary>
+/// <summary>The phases of docs/design/decisions/following.md, and the bytes in docs/formats.md.</summary>
 public sealed class FollowPhaseTests : IDisposable
 {
     private readonly Follower follower = new();

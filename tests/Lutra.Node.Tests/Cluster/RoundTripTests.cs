@@ -3,7 +3,7 @@ using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Cluster;
 
-/// <summary>Calls at a follower, in virtual time (docs/decisions/one-round-trip.md).</summary>
+/// <summary>Calls at a follower, in virtual time (docs/design/decisions/one-round-trip.md).</summary>
 public sealed class RoundTripTests
 {
     [Theory]

@@ -4,7 +4,7 @@ using Lutra.Simulation.Workloads;
 
 namespace Lutra.Simulation.Tests.Workloads;
 
-/// <summary>The example of a new workload in docs/internals/simulator.md.</summary>
+/// <summary>The example of a new workload in docs/design/simulator.md.</summary>
 public sealed class PairWorkloadTests
 {
     [Fact]

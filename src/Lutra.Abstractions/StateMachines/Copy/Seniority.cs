@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Lutra.StateMachines;
 
 /// <summary>
-/// This process's age, and the earlier processes that may be running (docs/decisions/state-machines.md). A process enters that list with
+/// This process's age, and the earlier processes that may be running (docs/design/decisions/state-machines.md). A process enters that list with
 /// any batch, and leaves it by saying so or by not answering a call. It outlives a reload of the copy. Only the follower's loop passes it
 /// the log; any thread may use the other members.
 /// </summary>

@@ -16,7 +16,7 @@ internal sealed record Observation(RolloutState State, SettingsVersion Current, 
 {
     public bool CurrentWorks => HasCurrent && IsReady;
 
-    /// <summary>The state to report, as in <c>docs/decisions/rollouts.md</c>.</summary>
+    /// <summary>The state to report, as in <c>docs/design/decisions/rollouts.md</c>.</summary>
     public string ReplicaState(PendingChange? change)
     {
         if (change is not null)

@@ -10,7 +10,7 @@ using static Microsoft.Extensions.Caching.Hybrid.HybridCacheEntryFlags;
 namespace Lutra.Extensions.Hosting;
 
 /// <summary>
-/// A cache in each replica's memory above one in the store, whose changes reach all replicas. See docs/decisions/caches.md.
+/// A cache in each replica's memory above one in the store, whose changes reach all replicas. See docs/design/decisions/caches.md.
 /// </summary>
 internal sealed class LutraHybridCache : HybridCache, IAsyncDisposable, IDisposable
 {

@@ -7,7 +7,7 @@ namespace Lutra.Node.Restore;
 
 /// <summary>
 /// Restores a snapshot into the folder of a new node with a new node id. The restored nodes create a new cluster when they first meet; the
-/// snapshot's own cluster is never reused. See docs/decisions/restoring.md.
+/// snapshot's own cluster is never reused. See docs/design/decisions/restoring.md.
 /// </summary>
 internal static class SnapshotRestore
 {

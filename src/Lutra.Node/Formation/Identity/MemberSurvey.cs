@@ -6,7 +6,7 @@ namespace Lutra.Node.Identity;
 
 /// <summary>
 /// What the other members tell a node that waits on an older copy of its directory. Together they know every vote and every committed
-/// entry that it has forgotten; docs/decisions/identity.md has the argument. Loop only.
+/// entry that it has forgotten; docs/design/decisions/identity.md has the argument. Loop only.
 /// </summary>
 internal sealed class MemberSurvey(RaftNode raft, Witness witness, long beganMs)
 {

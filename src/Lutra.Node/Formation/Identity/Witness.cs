@@ -6,7 +6,7 @@ namespace Lutra.Node.Identity;
 
 /// <summary>
 /// Collects, stores and spreads evidence of what each member's directory contains, and checks this node against the evidence of the others.
-/// docs/decisions/identity.md has the argument. Loop only.
+/// docs/design/decisions/identity.md has the argument. Loop only.
 /// </summary>
 internal sealed class Witness
 {

@@ -396,7 +396,7 @@ internal static class OptionTable
     { Property = nameof(LutraNodeOptions.BcryptCost), Bounds = new(4, 31), Default = 10 };
 
     public static readonly TextOption AuthToken = new(
-        "auth-token", "KIND", "The kind of login tokens: simple, or jwt,sign-method=RS256,... (docs/operating/auth.md)")
+        "auth-token", "KIND", "The kind of login tokens: simple, or jwt,sign-method=RS256,... (docs/operating/users.md)")
     { Property = "AuthOptions.Jwt", Default = "simple" };
 
     public static readonly NumberOption<int> AuthTokenTtl = new(

@@ -90,7 +90,7 @@ internal sealed class LinkReader(LinkSet links, IPeerEvents events)
 
     /// <summary>
     /// Safety depends on resolving rivals before <see cref="IPeerEvents.Validate"/>. That tells an older copy where this node's log ends,
-    /// so by then nothing may arrive from the member's earlier process any more (docs/decisions/identity.md).
+    /// so by then nothing may arrive from the member's earlier process any more (docs/design/decisions/identity.md).
     /// </summary>
     private void OnHello(PeerLink link, Hello hello)
     {

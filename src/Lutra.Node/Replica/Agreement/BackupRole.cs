@@ -3,7 +3,7 @@ using Lutra.Raft;
 
 namespace Lutra.Node.Agreement;
 
-/// <summary>What a node may do with its backup destination (docs/decisions/backup.md).</summary>
+/// <summary>What a node may do with its backup destination (docs/design/decisions/backup.md).</summary>
 internal sealed record BackupRole
 {
     /// <summary>The term in which this node writes the backup; null if it does not.</summary>

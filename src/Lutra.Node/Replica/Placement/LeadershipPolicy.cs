@@ -3,7 +3,7 @@ using Lutra.Raft;
 
 namespace Lutra.Node.Placement;
 
-/// <summary>Decides whether a leader transfers leadership, and to whom (docs/decisions/leadership.md). A pure function.</summary>
+/// <summary>Decides whether a leader transfers leadership, and to whom (docs/design/decisions/leadership.md). A pure function.</summary>
 internal static class LeadershipPolicy
 {
     /// <summary>The successor of a leader that cannot do its work; null if nobody would do better.</summary>

@@ -6,7 +6,7 @@ namespace Lutra.Storage.Log.Recovery;
 
 /// <summary>
 /// A place in a damaged log before which nothing is needed. A record replaces the entries from its index on, so each one before this
-/// place is either replaced or at an index that the tables contain (docs/decisions/log.md).
+/// place is either replaced or at an index that the tables contain (docs/design/decisions/log.md).
 /// </summary>
 /// <param name="Position">The entry before this place.</param>
 /// <param name="Batches">The number of complete batches before it.</param>

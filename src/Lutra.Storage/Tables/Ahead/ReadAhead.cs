@@ -5,7 +5,7 @@ namespace Lutra.Storage.Tables;
 
 /// <summary>
 /// Loads blocks into the cache, several at a time, for a consumer that would read them one after another. It only fills the cache, so no
-/// result depends on it. Thread-safe. See docs/decisions/read-ahead.md.
+/// result depends on it. Thread-safe. See docs/design/decisions/read-ahead.md.
 /// </summary>
 /// <param name="ready">Schedules a reader. Readers are created when they are first needed.</param>
 internal sealed class ReadAhead(TableStore tables, Action<IStage> ready, int readersMax = ReadAhead.ReadersDefault)

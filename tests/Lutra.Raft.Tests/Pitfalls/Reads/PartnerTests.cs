@@ -3,7 +3,7 @@ using static Lutra.Raft.Tests.Harness.ClusterSteps;
 
 namespace Lutra.Raft.Tests.Pitfalls.Reads;
 
-/// <summary>The rules of docs/decisions/one-round-trip.md. In each cluster n1 leads, and entry 1 is committed.</summary>
+/// <summary>The rules of docs/design/decisions/one-round-trip.md. In each cluster n1 leads, and entry 1 is committed.</summary>
 public sealed class PartnerTests
 {
     [Theory]

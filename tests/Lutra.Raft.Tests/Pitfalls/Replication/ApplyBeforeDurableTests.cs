@@ -3,7 +3,7 @@ using static Lutra.Raft.Tests.Harness.ClusterSteps;
 
 namespace Lutra.Raft.Tests.Pitfalls.Replication;
 
-/// <summary>The core's part of docs/decisions/slow-disks.md. In each cluster n1 leads, and entry 1 is committed.</summary>
+/// <summary>The core's part of docs/design/decisions/slow-disks.md. In each cluster n1 leads, and entry 1 is committed.</summary>
 public sealed class ApplyBeforeDurableTests
 {
     private static readonly RaftOptions Enabled = new() { AppliesBeforeDurable = true };
