@@ -1,5 +1,5 @@
 using System.Text;
-using Lutra.Server.Changes;
+using Lutra.Server.Diffs;
 using Spectre.Console;
 
 namespace Lutra.Cli.Output;

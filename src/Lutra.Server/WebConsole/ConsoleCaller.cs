@@ -2,7 +2,7 @@ using System.Text.Json;
 using Lutra.Keyspace.Auth;
 using Lutra.Server.Calls;
 using Lutra.Server.Calls.Auth;
-using Lutra.Server.Changes;
+using Lutra.Server.Diffs;
 using Lutra.Server.Rest;
 using Lutra.Server.Transport.Tls;
 

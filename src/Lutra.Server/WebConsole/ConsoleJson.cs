@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Lutra.Server.Changes;
+using Lutra.Server.Diffs;
 
 namespace Lutra.Server.WebConsole;
 

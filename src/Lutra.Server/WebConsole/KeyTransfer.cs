@@ -1,7 +1,8 @@
 using Lutra.Documents;
 using Lutra.Protocol;
 using Lutra.Server.Calls.Errors;
-using Lutra.Server.Changes;
+using Lutra.Server.Copies;
+using Lutra.Server.Diffs;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Config;
 using Lutra.Server.Rest.Requests;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using Lutra.Secrets;
 using Lutra.Server.Calls.Errors;
-using Lutra.Server.Changes;
+using Lutra.Server.Diffs;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Requests;
 

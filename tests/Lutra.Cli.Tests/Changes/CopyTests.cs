@@ -1,5 +1,5 @@
 using Lutra.Cli.Tests.BadInput;
-using Lutra.Server.Changes;
+using Lutra.Server.Copies;
 
 namespace Lutra.Cli.Tests.Changes;
 

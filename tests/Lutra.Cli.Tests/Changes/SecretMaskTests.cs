@@ -1,4 +1,4 @@
-using Lutra.Server.Changes;
+using Lutra.Server.Diffs;
 
 namespace Lutra.Cli.Tests.Changes;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Lutra.Cli.Output;
-using Lutra.Server.Changes;
+using Lutra.Server.Diffs;
 
 namespace Lutra.Cli.Tests.Changes;
 

@@ -1,6 +1,6 @@
 using Lutra.Secrets;
 
-namespace Lutra.Server.Changes;
+namespace Lutra.Server.Diffs;
 
 /// <summary>What a <see cref="ChangeReview"/> knows of a key. It gets no plain value, and so cannot quote one.</summary>
 /// <param name="Secret">The value if it is marked as encrypted; otherwise null.</param>

@@ -1,7 +1,8 @@
 using System.Text;
 using Lutra.Documents;
+using Lutra.Server.Diffs;
 
-namespace Lutra.Server.Changes;
+namespace Lutra.Server.Copies;
 
 /// <summary>The writes that copy or move keys, for review before they are applied as one revision.</summary>
 internal sealed class CopyPlan

@@ -7,7 +7,7 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
-using Lutra.Server.Changes;
+using Lutra.Server.Diffs;
 
 namespace Lutra.Cli.Editing;
 

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Lutra.Documents;
 using Lutra.Secrets;
 
-namespace Lutra.Server.Changes;
+namespace Lutra.Server.Diffs;
 
 /// <summary>
 /// Finds the mistakes in a change of settings that show without a private key. Every tool that writes settings shows these notes.

@@ -1,6 +1,6 @@
 using System.Text;
 using Lutra.Documents;
-using Lutra.Server.Changes;
+using Lutra.Server.Diffs;
 
 namespace Lutra.Cli.Transfer;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Lutra.Server.Changes;
+namespace Lutra.Server.Diffs;
 
 /// <summary>Compares two prefixes, or two keys, at one revision. It holds only a page of each in memory.</summary>
 internal static class PrefixComparison

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using DiffPlex.Model;
 
-namespace Lutra.Server.Changes;
+namespace Lutra.Server.Diffs;
 
 /// <summary>Surrounds changed lines with context, marks their changed words, and shortens long lines around those.</summary>
 internal sealed partial class HunkBuilder(DiffSide before, DiffSide after, BoundedDiffer differ, DiffLimits limits)

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Lutra.Server.Changes;
+namespace Lutra.Server.Diffs;
 
 /// <summary>The characters in which two texts differ. Both lists are in order, and their ranges correspond one to one.</summary>
 internal sealed partial record ChangedWords(List<Range> Before, List<Range> After)

@@ -1,7 +1,7 @@
 using DiffPlex;
 using DiffPlex.Model;
 
-namespace Lutra.Server.Changes;
+namespace Lutra.Server.Diffs;
 
 /// <summary>Finds the blocks in which two lists of lines or words differ. All calls of an instance share one budget of work.</summary>
 /// <remarks>

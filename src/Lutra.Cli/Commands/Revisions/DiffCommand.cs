@@ -4,7 +4,7 @@ using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Documents;
-using Lutra.Server.Changes;
+using Lutra.Server.Diffs;
 
 namespace Lutra.Cli.Revisions;
 

@@ -1,4 +1,4 @@
-namespace Lutra.Server.Changes;
+namespace Lutra.Server.Diffs;
 
 /// <param name="Sign">'-' for a removed line, '+' for an added one, and a space for context.</param>
 /// <param name="Number">Counts from 1: in the old value for a removed line, and otherwise in the new one.</param>

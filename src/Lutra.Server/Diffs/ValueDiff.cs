@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Unicode;
 
-namespace Lutra.Server.Changes;
+namespace Lutra.Server.Diffs;
 
 /// <summary>The difference of two values, for people to read. Equal values have neither hunks nor notes; others have either.</summary>
 /// <param name="Hunks">Runs of changed lines with their context.</param>

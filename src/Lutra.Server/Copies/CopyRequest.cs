@@ -1,4 +1,4 @@
-namespace Lutra.Server.Changes;
+namespace Lutra.Server.Copies;
 
 /// <summary>Asks to copy a key to another name, or all keys with a prefix to another prefix. No separator is added to either.</summary>
 internal sealed record CopyRequest(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To, bool IsPrefix)

@@ -4,7 +4,7 @@ using Lutra.Cli.Client;
 using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
-using Lutra.Server.Changes;
+using Lutra.Server.Copies;
 
 namespace Lutra.Cli.Editing;
 

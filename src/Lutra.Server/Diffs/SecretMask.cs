@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Lutra.Server.Changes;
+namespace Lutra.Server.Diffs;
 
 /// <summary>Guesses from names and forms what is a password, to keep it off the screen. This is no access control.</summary>
 /// <remarks>
