@@ -69,9 +69,7 @@ internal static class EtcdErrors
     public static readonly EtcdError LeaseProvided = new(InvalidArgument, "etcdserver: lease is provided");
     public static readonly EtcdError DuplicateKey = new(InvalidArgument, "etcdserver: duplicate key given in txn request");
     public static readonly EtcdError InvalidSortOption = new(InvalidArgument, "etcdserver: invalid sort option");
-    public static readonly EtcdError InvalidClientApiVersion = new(InvalidArgument, "etcdserver: invalid client api version");
     public static readonly EtcdError LeaseTtlTooLarge = new(OutOfRange, "etcdserver: too large lease TTL");
-    public static readonly EtcdError WatchCanceled = new(Cancelled, "etcdserver: watch canceled");
     public static readonly EtcdError BadMemberUrls = new(InvalidArgument, "etcdserver: given member URLs are invalid");
     public static readonly EtcdError MemberNotLearner = new(FailedPrecondition, "etcdserver: can only promote a learner member");
     public static readonly EtcdError LearnerNotReady =

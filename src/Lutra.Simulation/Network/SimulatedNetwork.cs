@@ -34,8 +34,6 @@ public sealed class SimulatedNetwork : INetwork
         listeners.Add(address, accept);
     }
 
-    public void StopListening(string address) => listeners.Remove(address);
-
     public void Dial(string address, IConnectionHandler handler)
     {
         ArgumentNullException.ThrowIfNull(handler);

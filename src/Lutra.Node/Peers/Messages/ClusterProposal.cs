@@ -29,6 +29,4 @@ internal sealed record ClusterProposal(Ballot Ballot, ClusterId Cluster, Configu
     public override int GetHashCode() => HashCode.Combine(Ballot.Number, Ballot.Proposer, Cluster);
 
     public Member? MemberOf(NodeId node) => Configuration.MemberOf(node);
-
-    public Member? MemberCalled(string label) => Configuration.Members.FirstOrDefault(member => member.Label == label);
 }
