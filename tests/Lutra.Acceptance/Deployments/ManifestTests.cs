@@ -34,7 +34,7 @@ public sealed class ManifestTests : KubernetesTest
         await Cluster.HealthyAsync(3, OldClientOptions);
         await using var load = new ServiceLoad(Cluster, await Cluster.SecretAsync("lutra-certs", "ca.crt"), "");
         await load.CheckAsync(3, OldClientOptions);
-        await Cluster.ShellAsync(Manual.Commands("reference/upgrades.md", procedure));
+        await Cluster.ShellAsync(Manual.Commands("../CHANGELOG.md", procedure));
         await load.CheckAsync(3);
         await Cluster.ShellAsync(Manual.Commands("operating/kubernetes.md", "delete pvc data-lutra-1"));
         await load.CheckAsync(3);
