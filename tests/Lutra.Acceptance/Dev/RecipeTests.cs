@@ -3,9 +3,11 @@ using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Dev;
 
-/// <summary>Runs the examples of recipes.md as printed, except for the node's address and nginx's directory.</summary>
+/// <summary>Runs the examples of locks.md and settings.md as printed, except for the node's address and nginx's directory.</summary>
 public sealed partial class RecipeTests : IAsyncLifetime
 {
+    private const string Settings = "docs/using/settings.md";
+
     private readonly ProcessFolder folder = new();
     private RealCluster cluster = null!;
 
@@ -50,15 +52,15 @@ public sealed partial class RecipeTests : IAsyncLifetime
     {
         Tools.Require("python3");
         Save("shop", "#!/bin/sh\necho \"host=$Mail__Host\"; exec sleep 600");
-        Save("live.py", Example("&initial"));
+        Save("live.py", Example("&initial", Settings));
         await cluster.Client.PutAsync("shop/Mail/Host", "first");
         await cluster.Client.PutAsync("shop/Old", "x");
-        var (shop, live) = (Start(Example("lutra run")), Start("python3 live.py"));
+        var (shop, live) = (Start(Example("lutra run", Settings)), Start("python3 live.py"));
         await PrintsAsync(shop, "host=first");
         await PrintsAsync(live, "{'shop/Mail/Host': 'first', 'shop/Old': 'x'}");
 
         Save("shop.yaml", "Mail:\n  Host: second\n");
-        await FinishAsync(Start(Example("lutra apply")));
+        await FinishAsync(Start(Example("lutra apply", Settings)));
         await PrintsAsync(shop, "host=second");
         await PrintsAsync(live, "{'shop/Mail/Host': 'second'}");
 
@@ -114,9 +116,9 @@ public sealed partial class RecipeTests : IAsyncLifetime
         return process.Output;
     }
 
-    private string Example(string containing)
+    private string Example(string containing, string path = "docs/using/locks.md")
     {
-        var page = File.ReadAllText(Path.Combine(Repository.Root(), "docs/using/locks.md"));
+        var page = File.ReadAllText(Path.Combine(Repository.Root(), path));
         return Assert.Single(CodeBlock().Matches(page), block => block.Value.Contains(containing, StringComparison.Ordinal)).Groups[1].Value
             .Replace("localhost:2379", cluster.Address(0), StringComparison.Ordinal)
             .Replace("/etc/nginx", folder.Path, StringComparison.Ordinal);

@@ -43,7 +43,7 @@ public sealed class LoadBalancerTests : IDisposable
         }));
         await browser.Page.GotoAsync($"{url}/page");
         var counter = Start($"LUTRA_ENDPOINTS={url}", "node", Path.Combine(Repository.Root(), "samples/languages/counter.mjs"));
-        var settings = Start("python3", "-c", Recipe("&initial", url));
+        var settings = Start("python3", "-c", Recipe("&initial", url, "docs/using/settings.md"));
         Start("node", "--input-type=module", "-e", Recipe("process.argv", url), "register", "web-1");
         await Poll.UntilAsync(async () => await cluster.Client.GetAsync("services/web/web-1") is not null);
 
@@ -144,8 +144,8 @@ public sealed class LoadBalancerTests : IDisposable
         Assert.Contains("second", await http.GetStringAsync(url), StringComparison.Ordinal);
     }
 
-    private static string Recipe(string containing, string url) =>
-        LoadBalancer.Block("docs/using/locks.md", containing).Replace("http://localhost:2379", url, StringComparison.Ordinal);
+    private static string Recipe(string containing, string url, string page = "docs/using/locks.md") =>
+        LoadBalancer.Block(page, containing).Replace("http://localhost:2379", url, StringComparison.Ordinal);
 
     private static async Task<IAsyncDisposable> HoldAsync(ILutraClient client) => await client.Locks.AcquireAsync("scheduler");
 
