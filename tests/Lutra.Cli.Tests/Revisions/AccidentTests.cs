@@ -4,7 +4,7 @@ using Lutra.Cli.Client;
 
 namespace Lutra.Cli.Tests.Revisions;
 
-/// <summary>A script damages 3,000 keys over and over, and the commands of docs/operating/revert.md get them back.</summary>
+/// <summary>A script damages 3,000 keys over and over, and the commands of docs/using/history.md get them back.</summary>
 public sealed partial class AccidentTests
 {
     private const int Keys = 3000;
@@ -42,13 +42,16 @@ public sealed partial class AccidentTests
     }
 
     private static IEnumerable<string[]> GuideCommands(string time, string backup) =>
-        CommandLine().Matches(File.ReadAllText(Path.Combine(Repository.Root(), "docs/operating/revert.md")))
+        CommandLine().Matches(Guide())
             .Select(found => WordSplitter.Split(found.Groups[1].Value).Select(word => word switch
             {
                 "2026-03-14 14:02" => time,
                 "/mnt/backup" => backup,
                 _ => word,
             }).ToArray());
+
+    private static string Guide() => File.ReadAllText(Path.Combine(Repository.Root(), "docs/using/history.md"))
+        .Split("\n## ").Single(section => section.StartsWith("Revert an accident", StringComparison.Ordinal));
 
     private static async Task DamageAsync(ILutraClient script)
     {
@@ -73,6 +76,6 @@ public sealed partial class AccidentTests
 
     private static PutOperation Put(string key, string value) => new(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value));
 
-    [GeneratedRegex(@"^    lutra ([^\r\n]+)", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^lutra ([^\r\n]+)", RegexOptions.Multiline)]
     private static partial Regex CommandLine();
 }
