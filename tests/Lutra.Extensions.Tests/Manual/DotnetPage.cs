@@ -7,7 +7,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace Lutra.Extensions.Tests.Manual;
 
 /// <summary>
-/// The code of the README and docs/dotnet/embedding.md, which <see cref="DotnetPageTests"/> runs.
+/// The code of the README and docs/dotnet/embedding.md, and the examples of a leader service and of Orleans.
+/// <see cref="DotnetPageTests"/> runs it.
 /// </summary>
 internal static class DotnetPage
 {

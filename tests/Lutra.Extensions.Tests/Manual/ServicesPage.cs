@@ -8,7 +8,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Lutra.Extensions.Tests.Manual;
 
-/// <summary>The code of docs/dotnet/services.md, which <see cref="DotnetPageTests"/> runs.</summary>
+/// <summary>The code of docs/dotnet/services.md and docs/dotnet/caches.md, which <see cref="DotnetPageTests"/> runs.</summary>
 internal static class ServicesPage
 {
     public static void AddSecrets(WebApplicationBuilder builder, string endpoints, string keyFile)
