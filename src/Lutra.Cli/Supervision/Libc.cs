@@ -41,6 +41,10 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", EntryPoint = "getsid")]
     public static partial int SessionOf(int process);
 
+    /// <summary>Linux only.</summary>
+    [LibraryImport("libc", EntryPoint = "prctl")]
+    public static partial void Control(int option, nint value, nint unused1 = 0, nint unused2 = 0, nint unused3 = 0);
+
     [LibraryImport("libc", EntryPoint = "access", StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Access(string path, int mode);
 
