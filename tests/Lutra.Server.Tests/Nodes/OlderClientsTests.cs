@@ -91,6 +91,7 @@ public sealed class OlderClientsTests : IAsyncLifetime
     [InlineData("PUT", "/key/a", """{"value":"x","key":"b"}""", 400)]
     [InlineData("PUT", "/key/a?forward=perhaps", """{"value":"x"}""", 400)]
     [InlineData("PUT", "/key/a?forward=false", """{"value":"x"}""", 200)]
+    [InlineData("PUT", "/key/a?forward=False", """{"value":"x"}""", 200)]
     public async Task Older_clients_get_the_expected_status(string method, string target, string? body, int status) =>
         Assert.Equal(status, (int)(await SendAsync(method, target, body)).Status);
 

@@ -10,10 +10,8 @@ internal static class Forwarding
 {
     public static async ValueTask CheckAsync(RestCall call, QueryParameters query)
     {
-        if (!query.Has("forward") || query.Text("forward") is "true" or "")
+        if (!query.Has("forward") || query.Flag("forward"))
             return;
-        if (query.Text("forward") != "false")
-            throw new RefusedException(Problem.Malformed("The query parameter 'forward' must be true or false."));
         var status = await call.Node.StatusAsync(call.Aborted);
         if (status.Role != NodeRole.Leader)
             throw new RefusedException(Problem.NotLeader(status.LeaderLabel is { } leader ? new LeaderHint(leader, status.LeaderAddress) : null));
