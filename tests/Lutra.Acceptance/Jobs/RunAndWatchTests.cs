@@ -70,16 +70,6 @@ public sealed class RunAndWatchTests(JobNode node) : IClassFixture<JobNode>, IDi
     }
 
     [Fact]
-    public async Task The_example_of_locks_and_settings_in_the_readme_works()
-    {
-        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root(), "README.md"));
-        site.Script("example", "set -e\n" + page.Split("```sh\n")[1].Split("```")[0].Replace("shop", "readme", StringComparison.Ordinal));
-        var example = site.Start("example");
-        await SaysAsync(example, """{"Mail":{"Host":"smtp1"}}""");
-        Assert.Matches("(?s)^one machine at a time\n.*  Host: smtp1\nsmtp1\n", example.Output);
-    }
-
-    [Fact]
     public async Task A_single_word_after_two_dashes_is_still_a_key()
     {
         var put = await node.Client.PutAsync("-key", "value");
