@@ -37,9 +37,8 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("README.md")]
     [InlineData("docs/operating/users.md")]
-    [InlineData("docs/operating/snapshots.md")]
+    [InlineData("docs/operating/recovery.md")]
     [InlineData("docs/operating/members.md")]
     [InlineData("docs/etcd/api.md")]
     [InlineData("docs/reference/guarantees.md")]
@@ -47,7 +46,7 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
     [InlineData("docs/reference/rest.md")]
     [InlineData("docs/operating/tls.md")]
     [InlineData("docs/operating/troubleshooting.md")]
-    [InlineData("docs/reference/upgrades.md")]
+    [InlineData("CHANGELOG.md")]
     public Task The_examples_work(string page) => RunExamplesAsync(page, line => line);
 
     [Fact]

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Lutra.Cli.Tests;
 
-/// <summary>Checks that every reference to a page of the manual leads somewhere, and that the index leads to every page.</summary>
+/// <summary>Checks that every reference to a page of the manual leads somewhere, and that an index leads to every page.</summary>
 public sealed partial class ManualLinkTests
 {
     private static readonly string root = Repository.Root();
@@ -28,11 +28,11 @@ public sealed partial class ManualLinkTests
     }
 
     [Fact]
-    public void The_index_lists_every_page()
+    public void The_manual_or_the_design_pages_list_every_page()
     {
-        var index = Path.Combine(docs, "README.md");
+        string[] indexes = [Path.Combine(docs, "README.md"), Path.Combine(docs, "design", "README.md")];
         var pages = Directory.EnumerateFiles(docs, "*.md", SearchOption.AllDirectories);
-        Assert.Empty(pages.Except(LinksOf(index).Select(link => link.Target).Append(index)));
+        Assert.Empty(pages.Except(indexes.SelectMany(LinksOf).Select(link => link.Target)));
     }
 
     private static void AssertAllExist(Reference[] references)

@@ -40,7 +40,7 @@ auth:
   enabled: true
   # A Secret with the key "password". Default: Helm generates one.
   existingSecret: ""
-  # Roles, users, issuers and bindings, as for "lutra auth apply" (docs/reference/access-file.md).
+  # Roles, users, issuers and bindings, as for "lutra auth apply" (docs/operating/users.md#keeping-access-in-git).
   accounts: {}
   # Delete those that are not listed, except root.
   prune: false

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Lutra.Extensions.Hosting;
 
-/// <summary>The instruments of one cache, which docs/dotnet/services.md lists.</summary>
+/// <summary>The instruments of one cache, which docs/dotnet/caches.md lists.</summary>
 internal sealed class CacheMetrics : IDisposable
 {
     private readonly Meter meter = new("Lutra.Cache");

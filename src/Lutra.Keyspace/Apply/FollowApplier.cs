@@ -8,7 +8,8 @@ using Lutra.Storage.Tables;
 namespace Lutra.Keyspace.Following;
 
 /// <summary>
-/// Applies <see cref="FollowCommand"/>s: the source's revisions, and the changes of phase that <c>docs/design/decisions/following.md</c> lists.
+/// Applies <see cref="FollowCommand"/>s: the source's revisions, and the changes of phase that <c>docs/design/decisions/following.md</c>
+/// lists.
 /// </summary>
 /// <param name="historyBroken">Called before the revision moves past changes that the tables lack.</param>
 internal sealed class FollowApplier(

@@ -17,13 +17,10 @@ public sealed class PageTests
         ("docs/operating/two-sites.md", "lutra serve --id=3 --peer-addr", "ThirdVoterTests runs it beside embedded nodes."),
         ("docs/operating/kubernetes.md", "", "They need Kubernetes. The tests in Deployments run most of them."),
         ("docs/operating/upgrading.md", "systemctl ", "It needs systemd. tests/hosts runs it."),
-        ("docs/reference/upgrades.md", "sed ", "It needs Kubernetes. ManifestTests runs it."),
-        ("docs/reference/upgrades.md", "helm ", "It needs Kubernetes. ManifestTests runs it."),
         ("docs/design/testing.md", "", "They run the tests."),
         ("docs/formats.md", "", "Its blocks are layouts, not commands."),
         ("docs/reference/command-reference.md", "", "Its examples are not a procedure. HelpTests parses them."),
         ("docs/reference/performance.md", "", "Benchmarks need an idle machine."),
-        ("README.md", "git clone", "It needs a remote repository."),
         ("README.md", "dotnet test", "It runs the tests."),
     ];
 

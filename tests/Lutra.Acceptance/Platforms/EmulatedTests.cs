@@ -2,7 +2,7 @@ using Lutra.Acceptance.Packages;
 
 namespace Lutra.Acceptance.Platforms;
 
-/// <summary>The Windows and ARM builds. docs/reference/platforms.md says what emulation cannot show.</summary>
+/// <summary>The Windows and ARM builds. docs/getting-started/evidence.md#platforms says what emulation cannot show.</summary>
 [Collection(nameof(RunsAlone))]
 public abstract class EmulatedTests(string system, params string[] runnerOptions)
 {

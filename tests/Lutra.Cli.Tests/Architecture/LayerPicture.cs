@@ -1,8 +1,8 @@
 namespace Lutra.Cli.Tests.Architecture;
 
 /// <summary>
-/// The picture of layers in docs/design/architecture.md. A line names siblings, indented by two spaces below their parent and followed by two
-/// spaces and a description.
+/// The picture of layers in docs/design/architecture.md. A line names siblings, indented by two spaces below their parent and followed by
+/// two spaces and a description.
 /// </summary>
 internal static class LayerPicture
 {

@@ -3,9 +3,9 @@ using System.Collections.Concurrent;
 namespace Lutra.StateMachines;
 
 /// <summary>
-/// This process's age, and the earlier processes that may be running (docs/design/decisions/state-machines.md). A process enters that list with
-/// any batch, and leaves it by saying so or by not answering a call. It outlives a reload of the copy. Only the follower's loop passes it
-/// the log; any thread may use the other members.
+/// This process's age, and the earlier processes that may be running (docs/design/decisions/state-machines.md). A process enters that list
+/// with any batch, and leaves it by saying so or by not answering a call. It outlives a reload of the copy. Only the follower's loop passes
+/// it the log; any thread may use the other members.
 /// </summary>
 internal sealed class Seniority
 {

@@ -4,7 +4,9 @@ using System.Text;
 
 namespace Lutra.StateMachines;
 
-/// <summary>The keys of one state machine, and the transactions on them (docs/formats.md, docs/design/decisions/state-machines.md).</summary>
+/// <summary>
+/// The keys of one state machine, and the transactions on them (docs/formats.md, docs/design/decisions/state-machines.md).
+/// </summary>
 internal sealed class StoredMachine
 {
     private const string Reverting = "reverting";

@@ -1,8 +1,8 @@
 namespace Lutra.Node.Backup;
 
 /// <summary>
-/// A node's part in the backup of its cluster (docs/design/decisions/backup.md). <see cref="ShipLog"/> and <see cref="Maintain"/> are each called
-/// once a second by a thread that may block. They throw only once the node is stopping, and nothing else in it waits for them.
+/// A node's part in the backup of its cluster (docs/design/decisions/backup.md). <see cref="ShipLog"/> and <see cref="Maintain"/> are each
+/// called once a second by a thread that may block. They throw only once the node is stopping, and nothing else in it waits for them.
 /// </summary>
 internal sealed class ContinuousBackup : IDisposable
 {

@@ -4,8 +4,8 @@ using Lutra.Raft;
 namespace Lutra.Node.Replication;
 
 /// <summary>
-/// The committed entries that this node applies before its own log has them (docs/design/decisions/slow-disks.md). Keeps the other files from
-/// getting ahead of the log, and detects a disk that cannot keep up. Loop only, unless noted.
+/// The committed entries that this node applies before its own log has them (docs/design/decisions/slow-disks.md). Keeps the other files
+/// from getting ahead of the log, and detects a disk that cannot keep up. Loop only, unless noted.
 /// </summary>
 internal sealed class DiskBacklog(RaftNode raft, ReplicaStorage storage, int electionTicks)
 {

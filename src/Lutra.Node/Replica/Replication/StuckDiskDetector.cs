@@ -6,7 +6,8 @@ namespace Lutra.Node.Replication;
 
 /// <summary>
 /// Detects a disk that accepts writes but does not complete them, and stops the node once the others have gone on without it for 20 s
-/// (docs/design/decisions/slow-disks.md). Counts ticks, so that a paused process does not blame its disk. A full disk does answer. Loop only.
+/// (docs/design/decisions/slow-disks.md). Counts ticks, so that a paused process does not blame its disk. A full disk does answer. Loop
+/// only.
 /// </summary>
 /// <param name="isFull">Whether the log waits for disk space.</param>
 internal sealed class StuckDiskDetector(RaftNode raft, LutraNodeOptions options, NodeContext node, Func<bool> isFull)

@@ -4,7 +4,7 @@ using Lutra.Protocol;
 
 namespace Lutra.Server.Rest.Users;
 
-/// <summary>The content of an access file. See <c>docs/reference/access-file.md</c>.</summary>
+/// <summary>The content of an access file. See <c>docs/operating/users.md#keeping-access-in-git</c>.</summary>
 internal sealed record AccountsBody(
     RoleEntry[]? Roles = null, UserEntry[]? Users = null, IssuerEntry[]? Issuers = null, BindingEntry[]? Bindings = null,
     QuotaEntry[]? Quotas = null);

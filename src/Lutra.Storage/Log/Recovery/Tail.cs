@@ -5,9 +5,9 @@ using Lutra.Storage.Log.Segments;
 namespace Lutra.Storage.Log.Recovery;
 
 /// <summary>
-/// Decides what follows the last complete batch: nothing, a torn write that was never acknowledged, or damage (docs/design/decisions/log.md).
-/// A write begins only after the previous one is durable, so only the next batch can be torn. It is dropped unless something proves
-/// that it was complete: it is confirmed, a record of a later batch exists, or no part of it is missing.
+/// Decides what follows the last complete batch: nothing, a torn write that was never acknowledged, or damage
+/// (docs/design/decisions/log.md). A write begins only after the previous one is durable, so only the next batch can be torn. It is dropped
+/// unless something proves that it was complete: it is confirmed, a record of a later batch exists, or no part of it is missing.
 /// </summary>
 /// <param name="used">The number of segments with complete batches; they end at <paramref name="endOffset"/> of the last one.</param>
 internal sealed class Tail(

@@ -3,8 +3,8 @@ using Part = Lutra.Storage.Tables.KeyPartition<Lutra.Storage.Tables.Gap?>.Part;
 namespace Lutra.Storage.Tables;
 
 /// <summary>
-/// Remembers ranges in which every key is deleted, so that cursors seek past them (docs/design/decisions/deleted-keys.md). Readers add the gaps
-/// that they have walked, and the writer keeps them true. Forgetting a gap is always safe. Thread-safe.
+/// Remembers ranges in which every key is deleted, so that cursors seek past them (docs/design/decisions/deleted-keys.md). Readers add the
+/// gaps that they have walked, and the writer keeps them true. Forgetting a gap is always safe. Thread-safe.
 /// </summary>
 internal sealed class GapIndex(TableOptions options)
 {
