@@ -12,7 +12,7 @@ namespace Lutra.Keyspace;
 internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter counter, RecentKeys recent, PrefixWrites writes)
 {
     private readonly ByteWriter tableKey = new();
-    private readonly ByteWriter tableValue = new();
+    private readonly ByteWriter header = new();
     private long revisionBefore;
     private ulong index;
     private uint subNext;
@@ -89,9 +89,9 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
     {
         var revision = revisionBefore + 1;
         var live = new LiveKey(revision, previous.Exists ? previous.CreateRevision : revision, previous.Version + 1, lease);
-        tableValue.Clear();
-        KeyVersion.WritePut(tableValue, subNext, live.CreateRevision, live.Version, lease, value);
-        Change(key, revision);
+        header.Clear();
+        KeyVersion.WritePutHeader(header, subNext, live.CreateRevision, live.Version, lease, value.IsCompressed);
+        Change(key, revision, value.Bytes.Span);
         recent.Set(key, live);
         if (!previous.Exists)
         {
@@ -111,9 +111,9 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
     /// <param name="lease">The lease of the live version; 0 if none.</param>
     public void Delete(ReadOnlySpan<byte> key, long lease)
     {
-        tableValue.Clear();
-        KeyVersion.WriteTombstone(tableValue, subNext);
-        Change(key, revisionBefore + 1);
+        header.Clear();
+        KeyVersion.WriteTombstone(header, subNext);
+        Change(key, revisionBefore + 1, []);
         recent.Set(key, default);
         KeysAdded--;
         counter.Changed(key, -1, index);
@@ -121,10 +121,10 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
             leases.Detach(lease, key, index);
     }
 
-    private void Change(ReadOnlySpan<byte> key, long revision)
+    private void Change(ReadOnlySpan<byte> key, long revision, ReadOnlySpan<byte> value)
     {
-        tables.Put(TableKey(key), (ulong)revision, tableValue.Written);
-        writes.Add(tableKey.Written, tableValue.Length);
+        tables.Put(TableKey(key), (ulong)revision, header.Written, value);
+        writes.Add(tableKey.Written, header.Length + value.Length);
         Span<byte> index = stackalloc byte[TableKeys.RevisionBytes];
         TableKeys.WriteRevision(index, revision, subNext);
         tables.Put(index, (ulong)revision, key);

@@ -27,12 +27,18 @@ internal readonly record struct KeyVersion(
 
     public static void WritePut(ByteWriter target, uint sub, long createRevision, long version, long lease, in EncodedValue value)
     {
-        target.Byte(value.IsCompressed ? CompressedPut : Put);
+        WritePutHeader(target, sub, createRevision, version, lease, value.IsCompressed);
+        target.Raw(value.Bytes.Span);
+    }
+
+    /// <summary>Writes all that comes before the value.</summary>
+    public static void WritePutHeader(ByteWriter target, uint sub, long createRevision, long version, long lease, bool isCompressed)
+    {
+        target.Byte(isCompressed ? CompressedPut : Put);
         target.Varint((ulong)sub);
         target.Varint(createRevision);
         target.Varint(version);
         target.Varint(lease);
-        target.Raw(value.Bytes.Span);
     }
 
     public static void WriteTombstone(ByteWriter target, uint sub)

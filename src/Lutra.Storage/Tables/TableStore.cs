@@ -175,19 +175,22 @@ public sealed class TableStore : IDisposable
     /// Copies an entry to the memtable. New views see it after <see cref="Publish"/>. The versions of one key never decrease; the same
     /// version again replaces the value. Applier only.
     /// </summary>
-    public void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
+    public void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value) => Put(key, version, value, []);
+
+    /// <summary>The same for a value in two parts, which the caller need not join. A deletion has no second part.</summary>
+    internal void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value, ReadOnlySpan<byte> rest)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, KeyBytesMax);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, ValueBytesMax);
-        var sizeBytes = EntryOverheadBytes + key.Length + value.Length;
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length + rest.Length, ValueBytesMax, nameof(value));
+        var sizeBytes = EntryOverheadBytes + key.Length + value.Length + rest.Length;
         batchBytes += sizeBytes;
         sliceBytes += sizeBytes;
         if (rule.MayBeSkipped(key))
-            current.Gaps.OnPut(key, version, rule.IsDeletion(key, value));
+            current.Gaps.OnPut(key, version, rest.IsEmpty && rule.IsDeletion(key, value));
         if (current.Spilled is { } spilled)
-            spilled.Put(key, version, value);
+            spilled.Put(key, version, value, rest);
         else
-            (batch ??= current.BeginBatch()).Put(key, version, value);
+            (batch ??= current.BeginBatch()).Put(key, version, value, rest);
     }
 
     /// <summary>
@@ -243,7 +246,8 @@ public sealed class TableStore : IDisposable
         var read = cache.Enter();
         try
         {
-            var exists = held.TryGet(key, versionMax, held.Active.Count, out version, out var found, part);
+            var exists = held.Active.TryGetAsWriter(key, versionMax, out version, out var found)
+                || held.TryGetOlder(key, versionMax, out version, out found, part);
             value = (part == ValuePart.All ? found : found[..Math.Min(found.Length, BlobReference.HeadBytes)]).ToArray();
             return exists;
         }

@@ -57,6 +57,47 @@ public sealed class MemtableTests
         });
 
     [Fact]
+    public void Puts_near_the_last_put_or_lookup_keep_every_level_in_order()
+    {
+        var random = new Random(Seeded.Seed());
+        var memtable = new Memtable();
+        var newest = new Dictionary<int, ulong>();
+        var number = 0;
+        for (var version = 1ul; version <= 20_000; version++)
+        {
+            number = random.Next(4) == 0 ? random.Next(5000) : number + random.Next(3);
+            var key = KeyOf(number);
+            if (random.Next(2) == 0)
+            {
+                memtable.TryGetAsWriter(key, version, out var before, out _);
+                Assert.Equal(newest.GetValueOrDefault(number), before);
+            }
+
+            memtable.Put(key, version, []);
+            newest[number] = version;
+        }
+
+        Assert.All(newest, each =>
+        {
+            memtable.TryGet(KeyOf(each.Key), ulong.MaxValue, memtable.Count, out var found, out _);
+            Assert.Equal(each.Value, found);
+        });
+
+        static byte[] KeyOf(int number) => [(byte)(number / 2000), (byte)(number >> 8), (byte)number];
+    }
+
+    [Fact]
+    public void Keys_of_every_length_are_ordered_by_their_bytes() => Seeded.ForAll(20_000, random =>
+    {
+        var left = random.GetItems<byte>([0, 0x7F, 0x80, 0xFF], random.Next(80));
+        byte[] right = [.. left[..random.Next(left.Length + 1)], .. random.GetItems<byte>([0, 0x80], random.Next(3))];
+        var expected = left.AsSpan().SequenceCompareTo(right) is not 0 and var byKey ? Math.Sign(byKey) : -1;
+
+        Assert.Equal(expected, Math.Sign(EntryOrder.Compare(left, 2, right, 1)));
+        Assert.Equal(-expected, Math.Sign(EntryOrder.Compare(right, 1, left, 2)));
+    });
+
+    [Fact]
     public void Key_cursors_skip_old_versions_and_puts_that_the_view_does_not_see()
     {
         var random = new Random(Seeded.Seed(6));

@@ -14,6 +14,8 @@ internal sealed class Arena(ChunkPool? pool = null)
     public const int ChunkBytesMax = 1 << 20;
 
     private const int FirstChunkBytes = 1 << 16;
+    private const int SlabBytes = 4096;
+    private const int CacheLineBytes = 64;
     private const int OffsetBits = 17;
     private const int ChunksMax = 1 << (32 - OffsetBits);
 
@@ -27,7 +29,7 @@ internal sealed class Arena(ChunkPool? pool = null)
     /// <summary>Allocates <paramref name="sizeBytes"/> contiguous bytes, 8-byte aligned and not cleared.</summary>
     public uint Allocate(int sizeBytes)
     {
-        var size = checked(sizeBytes + 7) & ~7;
+        var size = Aligned(sizeBytes);
         if (size > chunks[current].Length - usedInCurrent)
         {
             // A large allocation gets its own chunk, and the current one stays in use.
@@ -41,15 +43,31 @@ internal sealed class Arena(ChunkPool? pool = null)
         return reference;
     }
 
+    /// <summary>The same, next to the last allocation from <paramref name="slab"/> unless it is large.</summary>
+    public uint Allocate(int sizeBytes, ref Slab slab)
+    {
+        var size = Aligned(sizeBytes);
+        if (size > SlabBytes / 16)
+            return Allocate(size);
+        if (size > slab.FreeBytes)
+            slab = new Slab(Allocate(SlabBytes), SlabBytes);
+        var reference = slab.Free;
+        slab = new Slab(reference + ((uint)size >> 3), slab.FreeBytes - size);
+        return reference;
+    }
+
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ref byte At(uint reference) => ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(ChunkOf(reference)), OffsetOf(reference));
 
-    /// <summary>Asks the processor to load what the reference points to.</summary>
+    /// <summary>Asks the processor to load the cache line that the reference points into, and the next.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public unsafe void Prefetch(uint reference)
     {
-        if (Sse.IsSupported)
-            Sse.Prefetch0(Unsafe.AsPointer(ref At(reference)));
+        if (!Sse.IsSupported)
+            return;
+        var start = (byte*)Unsafe.AsPointer(ref At(reference));
+        Sse.Prefetch0(start);
+        Sse.Prefetch0(start + CacheLineBytes);
     }
 
     public ReadOnlyMemory<byte> Memory(uint reference, int lengthBytes) => new(ChunkOf(reference), OffsetOf(reference), lengthBytes);
@@ -67,6 +85,8 @@ internal sealed class Arena(ChunkPool? pool = null)
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int OffsetOf(uint reference) => (int)(reference & ((1u << OffsetBits) - 1)) << 3;
+
+    private static int Aligned(int sizeBytes) => checked(sizeBytes + 7) & ~7;
 
     private int AddChunk(int sizeBytes)
     {
@@ -87,4 +107,7 @@ internal sealed class Arena(ChunkPool? pool = null)
         }
         return chunkCount++;
     }
+
+    /// <summary>The unused end of a page's worth of memory. The default has no room, and gets some at its first use.</summary>
+    public readonly record struct Slab(uint Free, int FreeBytes);
 }

@@ -29,11 +29,8 @@ internal sealed class Memtable
     private readonly Arena values;
     private readonly uint head;
 
-    // The last node of each level; null unless keys are expected in ascending order.
-    private readonly uint[]? tails;
-
-    // The last node that was put under each first byte of a key. An index that grows in order mostly needs no search.
-    private readonly uint[] recent = new uint[byte.MaxValue + 1];
+    // For each first byte of a key; writer only.
+    private readonly Section?[] sections = new Section[byte.MaxValue + 1];
     private int levels = 1;
 
     // The versions that contain it, and its flush. A memtable that is never flushed is left to the garbage collector.
@@ -42,8 +39,7 @@ internal sealed class Memtable
     // Deterministic: the same puts build the same list in every run.
     private uint heightState = 0x9E3779B9;
 
-    /// <param name="expectsAscending">Puts try the end of the list before they search.</param>
-    public Memtable(bool expectsAscending = false, ChunkPool? pool = null)
+    public Memtable(ChunkPool? pool = null)
     {
         values = new Arena(pool);
         head = arena.Allocate(LinksAt + (HeightMax * sizeof(uint)));
@@ -52,7 +48,6 @@ internal sealed class Memtable
         Unsafe.WriteUnaligned(ref Unsafe.Add(ref node, KeyLengthAt), 0);
         for (var level = 0; level < HeightMax; level++)
             Link(ref node, level) = 0;
-        tails = expectsAscending ? [.. Enumerable.Repeat(head, HeightMax)] : null;
     }
 
     /// <summary>The number of puts; writer only.</summary>
@@ -77,23 +72,19 @@ internal sealed class Memtable
             values.Free();
     }
 
-    public void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value)
+    /// <summary>The value is <paramref name="start"/> followed by <paramref name="rest"/>.</summary>
+    public void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> start, ReadOnlySpan<byte> rest = default)
     {
         var height = NextHeight();
         var size = LinksAt + (height * sizeof(uint)) + key.Length;
-        Span<uint> before = stackalloc uint[HeightMax];
-        before.Fill(head);
-        ref var previous = ref recent[key.IsEmpty ? 0 : key[0]];
-        if (tails is not null && Count > 0 && Compare(tails[0], key, version) < 0)
-            tails.CopyTo(before);
-        else if (previous != 0 && height <= HeightOf(previous) && IsDirectlyAfter(previous, key, version))
-            before.Fill(previous);
-        else
-            Search(key, version, before, out _);
-
-        var stored = value.IsEmpty ? 0 : values.Allocate(value.Length);
-        value.CopyTo(MemoryMarshal.CreateSpan(ref values.At(stored), value.Length));
-        var reference = previous = arena.Allocate(size);
+        var section = SectionOf(key);
+        var before = MoveFinger(section.Finger, key, version, height);
+        var valueBytes = start.Length + rest.Length;
+        var stored = valueBytes == 0 ? 0 : values.Allocate(valueBytes);
+        var value = MemoryMarshal.CreateSpan(ref values.At(stored), valueBytes);
+        start.CopyTo(value);
+        rest.CopyTo(value[start.Length..]);
+        var reference = arena.Allocate(size, ref section.SlabFor(height));
         ref var node = ref arena.At(reference);
         Unsafe.WriteUnaligned(ref node, version);
         Unsafe.WriteUnaligned(ref Unsafe.Add(ref node, SequenceAt), Count);
@@ -108,8 +99,7 @@ internal sealed class Memtable
         // The lowest level first: a reader that finds the node on a higher level can then continue below.
         for (var level = 0; level < height; level++)
             Volatile.Write(ref Link(ref arena.At(before[level]), level), reference);
-        for (var level = 0; tails is not null && level < height; level++)
-            tails[level] = before[level] == tails[level] ? reference : tails[level];
+        before.AsSpan(0, height).Fill(reference);
         if (height > levels)
             Volatile.Write(ref levels, height);
         Count++;
@@ -120,22 +110,12 @@ internal sealed class Memtable
     /// <summary>
     /// Finds the newest version at or below <paramref name="versionMax"/> among the first <paramref name="visible"/> puts.
     /// </summary>
-    public bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, uint visible, out ulong version, out ReadOnlyMemory<byte> value)
-    {
-        for (var node = FirstFrom(key, versionMax); node != 0; node = After(node))
-        {
-            if (!KeyOf(node).SequenceEqual(key))
-                break;
-            if (SequenceOf(node) >= visible)
-                continue;
-            version = VersionOf(node);
-            value = ValueOf(node);
-            return true;
-        }
-        version = 0;
-        value = default;
-        return false;
-    }
+    public bool TryGet(ReadOnlySpan<byte> key, ulong versionMax, uint visible, out ulong version, out ReadOnlyMemory<byte> value) =>
+        TryRead(FirstFrom(key, versionMax), key, visible, out version, out value);
+
+    /// <summary>The same among all puts. It saves a following put of the key its search. Writer only.</summary>
+    public bool TryGetAsWriter(ReadOnlySpan<byte> key, ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value) =>
+        TryRead(After(MoveFinger(SectionOf(key).Finger, key, versionMax, height: 1)[0]), key, Count, out version, out value);
 
     /// <summary>The first node at or after (key, version); 0 if there is none.</summary>
     public uint FirstFrom(ReadOnlySpan<byte> key, ulong version)
@@ -186,8 +166,39 @@ internal sealed class Memtable
         return values.Memory((uint)Int(ref start, ValueAt), Int(ref start, ValueLengthAt));
     }
 
-    private bool IsDirectlyAfter(uint node, ReadOnlySpan<byte> key, ulong version) =>
-        Compare(node, key, version) < 0 && (After(node) is not (> 0 and var next) || Compare(next, key, version) >= 0);
+    private bool TryRead(uint first, ReadOnlySpan<byte> key, uint visible, out ulong version, out ReadOnlyMemory<byte> value)
+    {
+        for (var node = first; node != 0 && KeyOf(node).SequenceEqual(key); node = After(node))
+        {
+            if (SequenceOf(node) >= visible)
+                continue;
+            version = VersionOf(node);
+            value = ValueOf(node);
+            return true;
+        }
+        version = 0;
+        value = default;
+        return false;
+    }
+
+    private Section SectionOf(ReadOnlySpan<byte> key) => sections[key.IsEmpty ? 0 : key[0]] ??= new Section(head);
+
+    /// <summary>Returns the finger, whose lowest <paramref name="height"/> nodes are then the last before (key, version).</summary>
+    private uint[] MoveFinger(uint[] finger, ReadOnlySpan<byte> key, ulong version, int height)
+    {
+        for (var level = 0; level < height; level++)
+        {
+            if (IsLastBefore(finger[level], level, key, version))
+                continue;
+            Search(key, version, finger, out _);
+            break;
+        }
+        return finger;
+    }
+
+    private bool IsLastBefore(uint node, int level, ReadOnlySpan<byte> key, ulong version) =>
+        (node == head || Compare(node, key, version) < 0)
+        && (After(node, level) is not (> 0 and var next) || Compare(next, key, version) >= 0);
 
     private int HeightOf(uint node) => Int(ref arena.At(node), HeightAt);
 
@@ -206,7 +217,8 @@ internal sealed class Memtable
             var next = After(node, level);
             while (next != first)
             {
-                // The other node that may be compared next.
+                // The node that is compared now, and the other one that may be compared next.
+                arena.Prefetch(next);
                 if (level > 0)
                     arena.Prefetch(After(node, level - 1));
                 if (Compare(next, key, version) >= 0)
@@ -253,5 +265,20 @@ internal sealed class Memtable
         for (var bits = heightState; (bits & 3) == 0 && height < HeightMax; bits >>= 2)
             height++;
         return height;
+    }
+
+    /// <summary>What the writer keeps about the keys with the same first byte, which are the records of one kind.</summary>
+    private sealed class Section(uint head)
+    {
+        private readonly Arena.Slab[] slabs = new Arena.Slab[4];
+
+        /// <summary>
+        /// Where the writer last looked up or put a key: for each level, the head or a node of that level. A put that follows the lookup
+        /// of its key, or that continues an ascending index, belongs directly after these nodes and needs no search.
+        /// </summary>
+        public uint[] Finger { get; } = [.. Enumerable.Repeat(head, HeightMax)];
+
+        /// <summary>Nodes of the same height share their pages, so that the upper levels, which every search visits, take few.</summary>
+        public ref Arena.Slab SlabFor(int height) => ref slabs[Math.Min(height, slabs.Length) - 1];
     }
 }

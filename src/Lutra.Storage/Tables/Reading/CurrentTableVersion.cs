@@ -251,7 +251,7 @@ internal sealed class CurrentTableVersion
     private void PublishState(TableVersion version, LogPosition applied) =>
         Volatile.Write(ref published, new Published(version, version.Active.Count, applied, Gaps.Sequence));
 
-    private Memtable NewMemtable() => new(pool: chunks);
+    private Memtable NewMemtable() => new(chunks);
 
     private void RequireNoInstallation()
     {

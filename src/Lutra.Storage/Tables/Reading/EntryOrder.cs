@@ -6,22 +6,31 @@ namespace Lutra.Storage.Tables;
 /// <summary>The order of entries in memory and on disk: key bytes ascending (unsigned), then version descending.</summary>
 internal static class EntryOrder
 {
-    private const int InlineBytes = 32;
+    private const int InlineBytes = 64;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Compare(ReadOnlySpan<byte> leftKey, ulong leftVersion, ReadOnlySpan<byte> rightKey, ulong rightVersion)
     {
-        // Most keys differ within a few words, which take less time than the call for the rest.
-        var at = 0;
-        for (var end = Math.Min(InlineBytes, Math.Min(leftKey.Length, rightKey.Length)); at + sizeof(ulong) <= end; at += sizeof(ulong))
+        var sharedBytes = Math.Min(leftKey.Length, rightKey.Length);
+        var byKey = sharedBytes is >= sizeof(ulong) and <= InlineBytes
+            ? CompareWords(leftKey, rightKey, sharedBytes)
+            : leftKey.SequenceCompareTo(rightKey);
+        return byKey != 0 ? byKey : rightVersion.CompareTo(leftVersion);
+    }
+
+    /// <summary>A few words take less time than a call. The last word may overlap the one before it, whose bytes were equal.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int CompareWords(ReadOnlySpan<byte> leftKey, ReadOnlySpan<byte> rightKey, int sharedBytes)
+    {
+        for (var at = 0; at < sharedBytes; at += sizeof(ulong))
         {
-            var left = BinaryPrimitives.ReadUInt64BigEndian(leftKey[at..]);
-            var right = BinaryPrimitives.ReadUInt64BigEndian(rightKey[at..]);
+            var wordAt = Math.Min(at, sharedBytes - sizeof(ulong));
+            var left = BinaryPrimitives.ReadUInt64BigEndian(leftKey.Slice(wordAt, sizeof(ulong)));
+            var right = BinaryPrimitives.ReadUInt64BigEndian(rightKey.Slice(wordAt, sizeof(ulong)));
             if (left != right)
                 return left < right ? -1 : 1;
         }
 
-        var byKey = leftKey[at..].SequenceCompareTo(rightKey[at..]);
-        return byKey != 0 ? byKey : rightVersion.CompareTo(leftVersion);
+        return leftKey.Length - rightKey.Length;
     }
 }

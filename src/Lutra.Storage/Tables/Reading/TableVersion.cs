@@ -85,9 +85,13 @@ internal sealed class TableVersion
     /// </summary>
     /// <param name="visible">The number of visible puts in the active memtable.</param>
     public bool TryGet(
-        ReadOnlySpan<byte> key, ulong versionMax, uint visible, out ulong version, out ReadOnlyMemory<byte> value, ValuePart part)
+        ReadOnlySpan<byte> key, ulong versionMax, uint visible, out ulong version, out ReadOnlyMemory<byte> value, ValuePart part) =>
+        Active.TryGet(key, versionMax, visible, out version, out value) || TryGetOlder(key, versionMax, out version, out value, part);
+
+    /// <summary>The same without the active memtable.</summary>
+    public bool TryGetOlder(ReadOnlySpan<byte> key, ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value, ValuePart part)
     {
-        if (IsInMemtable(key, versionMax, visible, out version, out value))
+        if (TryGetWaiting(key, versionMax, out version, out value))
             return true;
         if (Tables.Length == 0)
             return false;
@@ -102,17 +106,8 @@ internal sealed class TableVersion
         return false;
     }
 
-    public bool IsInMemtable(ReadOnlySpan<byte> key, ulong versionMax, uint visible, out ulong version, out ReadOnlyMemory<byte> value)
-    {
-        if (Active.TryGet(key, versionMax, visible, out version, out value))
-            return true;
-        foreach (var memtable in readableWaiting)
-        {
-            if (memtable.TryGet(key, versionMax, uint.MaxValue, out version, out value))
-                return true;
-        }
-        return false;
-    }
+    public bool IsInMemtable(ReadOnlySpan<byte> key, ulong versionMax, uint visible) =>
+        Active.TryGet(key, versionMax, visible, out _, out _) || TryGetWaiting(key, versionMax, out _, out _);
 
     /// <summary>
     /// The index of the newest run that refers to a blob; null if none does. A reference counts even if a newer table hides it, because a
@@ -168,5 +163,17 @@ internal sealed class TableVersion
         foreach (var run in readableRuns)
             sources[place++] = new TableKeySource(run, Blobs, detachedFrom);
         return sources;
+    }
+
+    private bool TryGetWaiting(ReadOnlySpan<byte> key, ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value)
+    {
+        foreach (var memtable in readableWaiting)
+        {
+            if (memtable.TryGet(key, versionMax, uint.MaxValue, out version, out value))
+                return true;
+        }
+        version = 0;
+        value = default;
+        return false;
     }
 }

@@ -109,7 +109,7 @@ public sealed class TableView : IDisposable
 
     /// <summary>The first block that a lookup would not find in the cache. Reads only filters and roots, once for each table.</summary>
     internal ColdBlock? FindCold(ReadOnlySpan<byte> key, ulong versionMax, ValuePart part) =>
-        Held.IsInMemtable(key, versionMax, visible, out _, out _) ? null : ColdBlock.OfKey(Attached, key, versionMax, part);
+        Held.IsInMemtable(key, versionMax, visible) ? null : ColdBlock.OfKey(Attached, key, versionMax, part);
 
     /// <summary>The same for a cursor that seeks the key.</summary>
     internal ColdBlock? FindColdFrom(ReadOnlySpan<byte> key) => ColdBlock.OfSeek(Attached, key);

@@ -71,8 +71,8 @@ internal sealed class SpilledBatch(Memtable first, long memtableBytes) : IDispos
             return [.. written.NewestFirst];
     }
 
-    public void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value) =>
-        (open[SpilledTables.PartitionOf(key)] ??= new Memtable(expectsAscending: true)).Put(key, version, value);
+    public void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> start, ReadOnlySpan<byte> rest) =>
+        (open[SpilledTables.PartitionOf(key)] ??= new Memtable()).Put(key, version, start, rest);
 
     /// <summary>Queues the full memtables for writing.</summary>
     public void Rotate()
