@@ -42,6 +42,18 @@ public sealed class LargeRequestCostTests
     }
 
     [Fact]
+    public void Each_expiry_reads_a_few_blocks_however_many_leases_there_are()
+    {
+        using var store = Filled(Keys, OwnLease, areBound: true);
+        var expiries = Enumerable.Range(0, Keys).Select(number => store.Encode(new RevokeLeaseCommand(OwnLease(number)))).ToList();
+        var cost = CostOf(store, () => expiries.ForEach(expiry => store.Append(expiry, wantResult: false)));
+
+        Assert.Equal((0, 0), store.Store.Counts);
+        Assert.InRange(cost.Reads, Keys / 10, 4 * Keys);
+        Assert.Equal(0, cost.Refusals);
+    }
+
+    [Fact]
     public void Transactions_and_checkpoints_that_read_much_do_not_stop_the_cache()
     {
         using var store = Filled(Keys, OwnLease, areBound: true);
