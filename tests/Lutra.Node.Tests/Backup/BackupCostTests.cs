@@ -72,6 +72,23 @@ public sealed class BackupCostTests
     }
 
     [Fact]
+    public void A_new_leader_does_not_make_the_backup_of_an_idle_cluster_look_old()
+    {
+        var backup = new BackedUpCluster(nodes: 3);
+        backup.Put("n", "1");
+        for (var change = 0; change < 6; change++)
+        {
+            backup.Run(60);
+            backup.MakeLeader(backup.Cluster.Nodes.First(node => node != backup.Leader));
+            for (var second = 0; second < 40; second++)
+            {
+                Assert.All(backup.Statuses, status => Assert.InRange(status.Age.TotalSeconds, 0, 28));
+                backup.Run(1);
+            }
+        }
+    }
+
+    [Fact]
     public void Waiting_for_the_end_of_the_log_lists_only_that_end()
     {
         var backup = new BackedUpCluster();

@@ -1,3 +1,5 @@
+using Lutra.Raft;
+
 namespace Lutra.Node.Backup;
 
 /// <summary>
@@ -84,13 +86,27 @@ internal sealed class LogShipper
         {
             log.Refresh(applied);
             schedule.Watched(context.Clock.NowMillis);
-
-            // The backup lacks no write from before its first missing entry, which may be much newer than its last one.
-            if (Shipped.Head?.End is { } end && end.Index < applied.Index && context.ReadLog(end.Index + 1, end.Index + 1) is [var next])
-                log.Completed(end with { TimeMillis = LogContent.TimeOf(next) ?? end.TimeMillis });
+            if (Shipped.Head?.End is { } end && end.Index < applied.Index)
+                log.Completed(end with { TimeMillis = CompleteUntilMillis(end, applied) });
         }
 
         log.Completed(applied);
+    }
+
+    /// <summary>The backup lacks no write from before its first missing one, which may be much newer than its last one.</summary>
+    private long CompleteUntilMillis(BackupPoint end, BackupPoint applied)
+    {
+        for (var index = end.Index + 1; index <= applied.Index; index++)
+        {
+            if (context.ReadLog(index, index) is not [var missing])
+                return end.TimeMillis;
+
+            // Other entries, such as the first of a new leader, have no time and change no data.
+            if (missing.Kind == EntryKind.Command)
+                return LogContent.TimeOf(missing) ?? end.TimeMillis;
+        }
+
+        return applied.TimeMillis;
     }
 
     /// <summary>False if the log in the destination no longer ends where this node left it. Asks only after a pause.</summary>
