@@ -18,10 +18,12 @@ internal static partial class CommandReference
         [
             "# Command reference",
             $"<!-- Written by {RewriteCommand} -->",
-            "This page has the same content as `lutra COMMAND --help`. See also [The command line](commands.md) and\n"
-                + "[Configuration](configuration.md).",
+            "This page has the same content as `lutra COMMAND --help`. The guides explain the [common tasks](../using/keys.md), and\n"
+                + "[how a node is configured](../operating/deploy.md#configuring-a-node-by-hand).",
             Table("command", commands.Where(root.Subcommands.Contains).Select(Row)),
             "## Common options",
+            "The commands that connect to a cluster have these options, which their own sections leave out. Some of them lack\n"
+                + "`--transport`, because they need a particular protocol.",
             Table("option", common),
             .. commands.SelectMany(command => Section(command, common)),
         ];
@@ -32,21 +34,21 @@ internal static partial class CommandReference
     {
         var path = CommandPage.PathOf(command);
         var topic = HelpTopics.Of(path);
-        var byIsCommon = OptionsOf(command).ToLookup(option => common.Contains(Row(option)));
+        var connects = OptionsOf(command).Any(option => option.Name == "--endpoints" && common.Contains(Row(option)));
+        var own = OptionsOf(command).Where(option => !connects || !common.Contains(Row(option)));
         yield return $"{(path == command.Name ? "##" : "###")} lutra {path}";
         yield return $"`lutra {CommandPage.Form(command)}`";
         yield return Markdown(command.Description).TrimEnd('.') + ".";
         yield return Names("Aliases", command.Aliases);
         yield return Markdown(topic.Details);
         yield return Table("command", SubcommandsOf(command).Select(Row));
-        var groups = OptionGroups.Of(command, byIsCommon[false]).ToArray();
+        var groups = OptionGroups.Of(command, own).ToArray();
         foreach (var (heading, options) in groups)
         {
             yield return groups.Length > 1 ? $"**{heading}**" : "";
             yield return Table("parameter", command.Arguments.Select(Row).Concat(options.Select(Row)));
         }
 
-        yield return Names("[Common options](#common-options)", byIsCommon[true].Select(option => option.Name));
         yield return string.Join('\n', topic.Examples.Select(example => $"    {example}"));
         if (topic.ExitCodes.Length > 0)
             yield return $"Exit codes: {Markdown(topic.ExitCodes)}";
