@@ -1,5 +1,6 @@
 using Lutra.Client;
 using Lutra.Extensions.Tests.Support;
+using Lutra.Tls;
 using Microsoft.Extensions.Hosting;
 
 namespace Lutra.Extensions.Tests.Manual;
@@ -63,6 +64,17 @@ internal static class ClientPage
 
         Assert.Equal(("otter", new Product(5), "ann", true), (found?.Text(), product, guests, claim.Succeeded));
         Assert.Equal("open", (await client.GetAsync("doors/front"))?.Text());
+    }
+
+    /// <summary>Only compiled, because it needs the cluster of the deployment guide.</summary>
+    public static async Task ConnectWithTlsAsync(string password)
+    {
+        await using var client = new LutraClient(new LutraClientOptions
+        {
+            Endpoints = Endpoints.ParseList("https://db1.example.org:2379,https://db2.example.org:2379,https://db3.example.org:2379"),
+            Tls = new ClientTlsOptions { Files = new TlsFiles(CertificateFile: null, KeyFile: null, TrustedCaFile: "ca.crt") },
+            Credentials = new ClientCredentials("shop", password),
+        });
     }
 
     private sealed record Product(decimal Price);
