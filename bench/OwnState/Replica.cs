@@ -15,7 +15,7 @@ internal static class Replica
     public static TimeSpan Measured { get; } = TimeSpan.FromSeconds(8);
 
     // On busy cores, the JIT takes this long to optimize the code.
-    private static TimeSpan WarmUp { get; } = TimeSpan.FromSeconds(12);
+    private static TimeSpan WarmUp { get; } = TimeSpan.FromSeconds(40);
 
     public static async Task<int> RunAsync(string form, int index, string folder, string[] peers)
     {

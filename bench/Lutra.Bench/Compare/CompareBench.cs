@@ -12,13 +12,14 @@ internal static class CompareBench
     /// <summary>If other programs used more of a core than this, the row is marked.</summary>
     private const double OthersMax = 0.4;
 
-    /// <param name="rest">Workloads (all), then <c>--pairs</c> (5) and <c>--nodes</c> (3).</param>
+    /// <param name="rest">Workloads (all), then <c>--pairs</c> (5), <c>--nodes</c> (3) and <c>--warm-up</c> (0 seconds).</param>
     public static async Task<int> RunAsync(string lutra, string[] rest)
     {
         string[] names = [.. rest.TakeWhile(word => !word.StartsWith('-'))];
         var options = LoadOptions.Parse(rest.AsSpan(names.Length));
         var pairs = Math.Max(1, options.Number("pairs", 5));
         var nodes = Math.Max(1, options.Number("nodes", 3));
+        var warmUp = options.Number("warm-up", 0);
         options.RefuseUnknown();
         if (names.Except(ComparedWorkload.All.Select(workload => workload.Name)).FirstOrDefault() is { } unknown)
         {
@@ -32,7 +33,7 @@ internal static class CompareBench
         {
             // One node has no follower to call.
             if (nodes > 1 || workload.RoundTripMillis == 0)
-                await CompareAsync(lutra, workload, new Deployment(nodes, workload.RoundTripMillis), pairs);
+                await CompareAsync(lutra, workload with { WarmUpSeconds = warmUp }, new Deployment(nodes, workload.RoundTripMillis), pairs);
         }
 
         return 0;

@@ -29,6 +29,9 @@ internal sealed record ComparedWorkload(string Name, string Flags, int Operation
         new("kube", "-op=kube -conns=9 -clients=200 -max-time=40s", Fill: KubeFill),
     ];
 
+    /// <summary>How long the load runs before it is measured. Managed code needs about 40 seconds on busy cores to be optimized.</summary>
+    public int WarmUpSeconds { get; init; }
+
     public static ComparedWorkload Puts(int clients, int seconds) =>
         new("put", $"-op=put -conns={Math.Min(clients, 10)} -clients={clients} -max-time={seconds}s");
 
@@ -42,6 +45,8 @@ internal sealed record ComparedWorkload(string Name, string Flags, int Operation
         var total = Operations == 0 ? int.MaxValue : Operations;
         var warmUp = Operations == 0 || Name == "watch-fanout" ? 0 : total / 20;
         var endpoints = RoundTripMillis > 0 ? (await LoadGenerator.FindLeaderAsync(cluster)).Followers : null;
+        if (WarmUpSeconds > 0)
+            await LoadGenerator.RunAsync(cluster, $"{Flags} -total={int.MaxValue} -max-time={WarmUpSeconds}s", endpoints);
 
         var (cpu, machine, written, started) = (cluster.CpuTime, MachineLoad.Now(), directory.DeviceWrittenBytes(), Stopwatch.GetTimestamp());
         var result = await LoadGenerator.RunAsync(cluster, $"{Flags} -total={total} -warm={warmUp}", endpoints);

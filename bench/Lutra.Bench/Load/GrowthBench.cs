@@ -7,6 +7,7 @@ namespace Lutra.Bench.Load;
 internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraClient client, int keys)
 {
     private const string Prefix = "session/";
+    private const string Refusals = "lutra_block_cache_refusals_total";
     private const int Callers = 64;
     private const int BatchKeys = 100;
 
@@ -25,12 +26,13 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
         var many = await MeasureAsync(lutra, nodes, memoryMib, keys);
 
         var role = nodes == 1 ? "a single node" : "a follower";
-        Console.WriteLine($"| CPU seconds of {role} | {keys / 10} keys | {keys} keys | ratio | blocks that the cache refused |");
-        Console.WriteLine("| --- | --- | --- | --- | --- |");
+        Console.WriteLine($"| CPU seconds of {role} | {keys / 10} keys | {keys} keys | ratio | merges after each | refused blocks |");
+        Console.WriteLine("| --- | --- | --- | --- | --- | --- |");
         foreach (var (row, cost) in many)
         {
-            var (small, large) = (few[row].Cpu.TotalSeconds, cost.Cpu.TotalSeconds);
-            Console.WriteLine($"| {row} | {small:F2} | {large:F2} | {large / small:F1} | {cost.Refusals} |");
+            var (small, large) = (few[row].Request.TotalSeconds, cost.Request.TotalSeconds);
+            var merges = $"{few[row].Merges.TotalSeconds:F2}, {cost.Merges.TotalSeconds:F2}";
+            Console.WriteLine($"| {row} | {small:F2} | {large:F2} | {large / small:F1} | {merges} | {cost.Refusals} |");
         }
 
         return 0;
@@ -84,27 +86,30 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
             await Task.Delay(TimeSpan.FromSeconds(1));
     }
 
-    /// <summary>Includes the flushes and merges that the request causes.</summary>
+    /// <summary>The merges that follow are counted apart, because they also rewrite what earlier requests have stored.</summary>
     private async Task MeasureAsync(string row, int keysLeft, Func<Task> request)
     {
         await Console.Error.WriteLineAsync($"{keys} keys: {row}");
-        var before = await SettledCostAsync();
+        await cluster.SettleAsync();
+        var refusals = await MetricAsync(Refusals);
+        var before = await CpuOnceAppliedAsync();
         await request();
-        var after = await SettledCostAsync();
-        costs[row] = new Cost(after.Cpu - before.Cpu, after.Refusals - before.Refusals);
+        var applied = await CpuOnceAppliedAsync();
+        await cluster.SettleAsync();
+        var settled = await CpuOnceAppliedAsync();
+        costs[row] = new Cost(applied - before, settled - applied, await MetricAsync(Refusals) - refusals);
         if ((await client.RangeAsync(new RangeOperation(Range, CountOnly: true))).Count is var count && count != keysLeft)
             throw new InvalidOperationException($"After the step '{row}' there are {count} keys, not {keysLeft}.");
     }
 
-    private async Task<Cost> SettledCostAsync()
+    private async Task<TimeSpan> CpuOnceAppliedAsync()
     {
         // A linearizable read returns once the node has applied all that came before.
         await cluster.ClientOf(measuredNode).GetAsync(Prefix);
-        await cluster.SettleAsync();
-        return new Cost(cluster.Process(measuredNode).Usage.TotalProcessorTime, await MetricAsync("lutra_block_cache_refusals_total"));
+        return cluster.Process(measuredNode).Usage.TotalProcessorTime;
     }
 
     private async Task<long> MetricAsync(string name) => (long)(await cluster.MetricsAsync(measuredNode))[name];
 
-    private readonly record struct Cost(TimeSpan Cpu, long Refusals);
+    private readonly record struct Cost(TimeSpan Request, TimeSpan Merges, long Refusals);
 }
