@@ -14,6 +14,7 @@ public sealed class PageTests
         ("docs/using/locks.md", "", "RecipeTests runs them with the programs of the page."),
         ("docs/getting-started/install.md", "", "They change the machine. See tests/hosts, and the tests in Packages."),
         ("docs/etcd/containers.md", "", "They need Docker or a kubelet. tests/hosts runs them."),
+        ("docs/etcd/kubernetes.md", "kube-apiserver ", "It needs nine nodes and a control plane. No test runs it."),
         ("docs/operating/two-sites.md", "lutra serve --id=3 --peer-addr", "ThirdVoterTests runs it beside embedded nodes."),
         ("docs/operating/kubernetes.md", "", "They need Kubernetes. The tests in Deployments run most of them."),
         ("docs/operating/upgrading.md", "systemctl ", "It needs systemd. tests/hosts runs it."),
