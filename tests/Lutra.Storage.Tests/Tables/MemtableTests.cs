@@ -57,7 +57,7 @@ public sealed class MemtableTests
         });
 
     [Fact]
-    public void Puts_near_the_last_put_or_lookup_keep_every_level_in_order()
+    public void Keys_that_are_put_near_the_last_put_or_lookup_are_found()
     {
         var random = new Random(Seeded.Seed());
         var memtable = new Memtable();
