@@ -136,7 +136,7 @@ internal sealed class WriteExecutor(KeyTable keys, KeyspaceMeasures measures)
 
     private OperationResult WithKeys(OperationResult result, RangeOperation range, ReadPoint at)
     {
-        var deferred = new DeferredKeys(result, new RangeCursor(range, at));
+        var deferred = new DeferredKeys(result, RangeCursor.Open(range, at));
         if (!storesResult)
             return deferred;
         // The idempotency record needs the keys now. Their size was checked before.

@@ -28,6 +28,9 @@ internal sealed class KeyCounter(int bucketKeys)
 
     public long FarKeys => (long)bucketKeys * FarBuckets;
 
+    /// <summary>The counts of a recent state, or null. Thread-safe.</summary>
+    public KeyCounts? Latest => Volatile.Read(ref shown) is [.., var last] ? last.Counts : null;
+
     /// <summary>What readers have counted in the history of a state. Thread-safe.</summary>
     public CountCache CacheOf(in StateRecord state)
     {

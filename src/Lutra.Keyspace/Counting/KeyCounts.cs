@@ -25,9 +25,21 @@ internal sealed class KeyCounts(byte[][] starts, int[][] pages)
             return Walk(view, revision, from, end);
         var count = Walk(view, revision, from, first + 1 < starts.Length ? starts[first + 1] : ReadOnlyMemory<byte>.Empty);
         for (var bucket = first + 1; bucket < last; bucket++)
-            count += pages[bucket / PageBuckets][bucket % PageBuckets];
+            count += CountOf(bucket);
         return last < starts.Length ? count + Walk(view, revision, starts[last], end) : count;
     }
+
+    /// <summary>The start of the last bucket that begins before <paramref name="end"/> and has keys; otherwise the empty key.</summary>
+    /// <param name="end">Empty: the end of the store.</param>
+    public byte[] BucketBefore(ReadOnlySpan<byte> end)
+    {
+        var bucket = end.IsEmpty ? starts.Length - 1 : BucketOf(end);
+        while (bucket > 0 && (CountOf(bucket) == 0 || end.SequenceEqual(starts[bucket])))
+            bucket--;
+        return starts[bucket];
+    }
+
+    private int CountOf(int bucket) => pages[bucket / PageBuckets][bucket % PageBuckets];
 
     private int BucketOf(ReadOnlySpan<byte> key) => CountBuckets.Find(starts, key);
 

@@ -14,6 +14,7 @@ internal sealed class RangeCounter(KeyCounter counter, LogPosition applied, KeyR
     private readonly CountCache known = counter.CacheOf(state);
     private KeyCounts? newest = at == state.Revision ? counter.At(applied) : null;
     private long? total;
+    private byte[] first = [];
 
     // The first key after the response, and the number of keys before it.
     private (byte[] From, long Before)? rest;
@@ -31,10 +32,19 @@ internal sealed class RangeCounter(KeyCounter counter, LogPosition applied, KeyR
         newest = counter.At(applied);
     }
 
-    /// <param name="first">The first live key of the range.</param>
-    public void Begin(ReadOnlySpan<byte> first) =>
+    /// <summary>Asks for the counts to be built if they are missing, and the range has so many keys that it should be divided.</summary>
+    public void NeedBuckets(long count) => MustBuild = count >= counter.FarKeys && counter.Latest is null;
+
+    /// <summary>Like <see cref="KeyCounts.BucketBefore"/>, but for any recent state. Null without counts.</summary>
+    public byte[]? BucketBefore(ReadOnlySpan<byte> key) => counter.Latest?.BucketBefore(key);
+
+    /// <param name="key">The first live key of the range.</param>
+    public void Begin(ReadOnlySpan<byte> key)
+    {
+        first = key.ToArray();
         total = start is [] or [0] && end.Length == 0 && at == state.Revision ? state.Keys
             : newest is null ? known.Find(at, first, end) : null;
+    }
 
     /// <summary>Called for each key after the response until it returns the number of keys in the range.</summary>
     /// <param name="before">The number of keys before this one.</param>
@@ -51,5 +61,13 @@ internal sealed class RangeCounter(KeyCounter counter, LogPosition applied, KeyR
         if (rest is var (from, before) && count - before >= counter.FarKeys)
             known.Add(at, from, end, count - before);
         rest = null;
+    }
+
+    /// <summary>The same for a page in descending order.</summary>
+    /// <param name="before">The number of keys before the page's last key.</param>
+    public void EndBackwards(ReadOnlyMemory<byte> last, long before)
+    {
+        if (before >= counter.FarKeys)
+            known.Add(at, first, last, before);
     }
 }

@@ -27,6 +27,9 @@ internal abstract class ChangeCursor<T> : PageCursor<T>
         CheckRevision(last, current, floor);
     }
 
+    /// <summary>It looks up the keys in the order of their changes.</summary>
+    public override bool IsScattered => !range.IsSingleKey;
+
     protected sealed override PageToken Start { get; }
 
     /// <summary>Makes the item of a change.</summary>
@@ -80,7 +83,7 @@ internal abstract class ChangeCursor<T> : PageCursor<T>
             _ => found.IsDelete ? ChangeKind.Delete : ChangeKind.Put,
         };
         var valueBytes = found.Current.Value.Length + (found.Previous?.Value.Length ?? 0) + (stamp?.User?.Length ?? 0);
-        budget -= (3 * LookupCost) + (valueBytes / LiveKeyCursor.BytesPerCost);
+        budget -= (3 * ReadPoint.LookupCost) + (valueBytes / LiveKeyCursor.BytesPerCost);
         return TryAdd(ItemOf(view, new KeyChange(kind, found.Current, found.Previous, stamp?.Time, stamp?.User)), key.Length, valueBytes);
     }
 }

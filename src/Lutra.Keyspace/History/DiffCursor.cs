@@ -63,7 +63,7 @@ internal abstract class DifferenceCursor<T> : PageCursor<T>
         var (left, right) = (Find(cursor, first, ref budget), Find(cursor, last, ref budget));
         if (left?.ModRevision == right?.ModRevision)
             return true;
-        budget -= LookupCost;
+        budget -= ReadPoint.LookupCost;
         var key = cursor.Key[1..];
         var (old, now) = (left?.ToKeyValue(key, withValue: true), right?.ToKeyValue(key, withValue: true));
         return RevertStep.HaveSameContent(old, now)

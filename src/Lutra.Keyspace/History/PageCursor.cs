@@ -5,9 +5,6 @@ namespace Lutra.Keyspace.History;
 /// <summary>Collects one page in slices. A page ends at a number of items, a size, or an amount of scanning, so every request is short.</summary>
 internal abstract class PageCursor<T> : ResultCursor
 {
-    /// <summary>The budget of looking up a version by its key.</summary>
-    protected const int LookupCost = 8;
-
     private const int ItemsMax = 1000;
     private const long CostMax = 256 * 1024;
 

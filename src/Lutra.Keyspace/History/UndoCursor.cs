@@ -7,9 +7,6 @@ namespace Lutra.Keyspace.History;
 internal sealed class UndoCursor(UndoRequest request, long current, long floor, Action<KeyRange>? check)
     : ChangeCursor<(KeyChange Change, RevertStep Step)>(QueryOf(request, floor), current, floor)
 {
-    /// <summary>Each key may have a lease of its own.</summary>
-    public override bool IsScattered => true;
-
     protected override KeyDifference RevertedBy((KeyChange Change, RevertStep Step) item) => item.Step.Difference;
 
     protected override (KeyChange Change, RevertStep Step) ItemOf(TableView view, KeyChange change)

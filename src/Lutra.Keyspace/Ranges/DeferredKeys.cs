@@ -40,6 +40,7 @@ internal sealed record DeferredKeys(OperationResult Shape, ResultCursor Cursor) 
         (PutResult put, _) => put with { Previous = keys.FirstOrDefault() },
         (DeleteResult delete, _) => delete with { Previous = keys },
         (_, RangeCursor range) => new RangeResult(Revision, keys, range.Count, range.More),
+        (_, SortedRangeCursor sorted) => new RangeResult(Revision, keys, sorted.Count, sorted.More),
         _ => new RangeResult(Revision, keys, keys.Length, More: false),
     };
 }

@@ -2,16 +2,16 @@ using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace;
 
-/// <summary>Reads a range at one point in history, in the same steps as etcd: count, filter by revision, sort, limit, omit values.</summary>
+/// <summary>
+/// Reads a range in ascending order of keys at one point in history, in the same steps as etcd: count, filter by revision, limit, omit
+/// values.
+/// </summary>
 internal sealed class RangeCursor : ResultCursor
 {
-    private const int LookupCost = 8;
-
     private readonly RangeOperation range;
     private readonly ReadPoint at;
     private readonly bool isFiltered;
     private readonly RangeCounter? counter;
-    private readonly SortedKeys? sorted;
 
     // Copies, because the request's memory is released while the cursor pauses. The first begins with the tables' prefix.
     private readonly byte[] from;
@@ -29,12 +29,16 @@ internal sealed class RangeCursor : ResultCursor
         from = [TableKeys.User, .. range.Range.From.Span];
         next = from.AsMemory(1);
         isFiltered = RevisionFilter.IsSet(range);
-        if (range.Range.End is not { } last)
-            return;
-        end = last.ToArray();
-        if (!range.CountOnly && (range.Sort != SortTarget.Key || range.Descending))
-            sorted = new SortedKeys(this.range);
+        if (range.Range.End is { } last)
+            end = last.ToArray();
     }
+
+    /// <summary>The cursor for the order that a range asks for.</summary>
+    /// <param name="counter">Null to count the keys one by one.</param>
+    public static ResultCursor Open(RangeOperation range, ReadPoint at, RangeCounter? counter = null) =>
+        !range.Range.IsSingleKey && !range.CountOnly && (range.Sort != SortTarget.Key || range.Descending)
+            ? new SortedRangeCursor(range, at, counter)
+            : new RangeCursor(range, at, counter);
 
     public bool IsSingleKey => end is null;
 
@@ -44,14 +48,12 @@ internal sealed class RangeCursor : ResultCursor
     /// <summary>Whether the limit cut off keys. Known with <see cref="Count"/>.</summary>
     public bool More { get; private set; }
 
-    public override long PeakBytes => sorted?.PeakBytes ?? 0;
-
     private bool IsFull => range.Limit > 0 && returned == range.Limit;
 
     // With a filter, versions are read beyond the limit until one passes, because only that one sets More.
     private bool OnlyCounts => range.CountOnly || (IsFull && (More || !isFiltered));
 
-    private bool ScansValues => sorted is null ? !range.KeysOnly && !IsFull : range.Sort == SortTarget.Value;
+    private bool ScansValues => !range.KeysOnly && !IsFull;
 
     private ValuePart Part => range.KeysOnly || range.CountOnly ? ValuePart.Head : ValuePart.All;
 
@@ -63,30 +65,24 @@ internal sealed class RangeCursor : ResultCursor
             ReadSingle(view, sink, ref budget);
         else if (counter is { MustBuild: true })
             counter.Build(ref budget);
-        else if (sorted is null)
-            IsDone = Scan(view, sink, ref budget, memoryBytesMax);
-        else if (sorted.IsComplete || Scan(view, sink, ref budget, memoryBytesMax))
-            ReturnSorted(sorted, view, sink, ref budget);
+        else
+            IsDone = Scan(view, sink, ref budget);
     }
 
-    public override void Rewind()
-    {
-        (next, seen, returned, IsDone) = (from.AsMemory(1), 0, 0, false);
-        sorted?.Rewind();
-    }
+    public override void Rewind() => (next, seen, returned, IsDone) = (from.AsMemory(1), 0, 0, false);
 
     private void ReadSingle(TableView view, IKeySink sink, ref long budget)
     {
-        var found = Find(view, from, ref budget);
+        var found = at.Find(view, from, Part, ref budget);
         count = found is null ? 0 : 1;
         IsDone = found is not { } version || range.CountOnly || !RevisionFilter.Passes(range, version)
             || version.TryAddTo(sink, next.Span, withValue: !range.KeysOnly);
     }
 
     /// <returns>False if it paused before the end of the range.</returns>
-    private bool Scan(TableView view, IKeySink sink, ref long budget, long memoryBytesMax)
+    private bool Scan(TableView view, IKeySink sink, ref long budget)
     {
-        var walk = new LiveKeyCursor(view, new KeyRange(next, end), at) { Budget = budget - LookupCost };
+        var walk = new LiveKeyCursor(view, new KeyRange(next, end), at) { Budget = budget - ReadPoint.LookupCost };
         var isInterrupted = false;
         for (bool onlyCounts; (onlyCounts = OnlyCounts) ? walk.MoveNextKey() : walk.MoveNext(ScansValues); seen++)
         {
@@ -100,7 +96,7 @@ internal sealed class RangeCursor : ResultCursor
                 if (count is not null || isInterrupted)
                     break;
             }
-            else if (!Offer(walk, sink, memoryBytesMax))
+            else if (!Offer(walk, sink))
             {
                 isInterrupted = true;
                 break;
@@ -119,14 +115,12 @@ internal sealed class RangeCursor : ResultCursor
         return true;
     }
 
-    private bool Offer(LiveKeyCursor walk, IKeySink sink, long memoryBytesMax)
+    private bool Offer(LiveKeyCursor walk, IKeySink sink)
     {
         var version = walk.Version;
         if (isFiltered && !RevisionFilter.Passes(range, version))
             return true;
-        if (sorted is not null)
-            sorted.Add(walk.Key, version, range.Limit > 0 ? range.Limit - returned : long.MaxValue, memoryBytesMax);
-        else if (IsFull)
+        if (IsFull)
             More = true;
         else if (version.TryAddTo(sink, walk.Key, withValue: !range.KeysOnly))
             returned++;
@@ -134,38 +128,4 @@ internal sealed class RangeCursor : ResultCursor
             return false;
         return true;
     }
-
-    private void ReturnSorted(SortedKeys keys, TableView view, IKeySink sink, ref long budget)
-    {
-        if (!keys.Sort(ref budget))
-            return;
-        for (; keys.Next is { } key; keys.Advance(), returned++)
-        {
-            if (budget-- <= 0)
-                return;
-            var isAdded = range.KeysOnly
-                ? sink.TryAdd(FoundKey.Of(key) with { Value = [] })
-                : Find(view, [TableKeys.User, .. key.Key.Span], ref budget)!.Value.TryAddTo(sink, key.Key.Span, withValue: true);
-            if (!isAdded)
-                return;
-        }
-
-        // Keys that did not fit in memory are found by another scan.
-        More |= keys.IsCut && IsFull;
-        IsDone = !keys.IsCut || IsFull;
-        (next, seen) = (from.AsMemory(1), 0);
-        keys.BeginNextScan();
-    }
-
-    private KeyVersion? Find(TableView view, ReadOnlySpan<byte> tableKey, ref long budget)
-    {
-        var found = FindAt(view, tableKey, at.Revision);
-        if (found is { } later && at.Hides(later))
-            found = FindAt(view, tableKey, at.Revision - 1);
-        budget -= LookupCost + ((found?.ValueBytes ?? 0) / LiveKeyCursor.BytesPerCost);
-        return found is { IsTombstone: false } ? found : null;
-    }
-
-    private KeyVersion? FindAt(TableView view, ReadOnlySpan<byte> tableKey, long revision) =>
-        view.TryGet(tableKey, (ulong)revision, Part, out var version, out var bytes) ? KeyVersion.Read(version, bytes, Part) : null;
 }

@@ -21,8 +21,9 @@ internal readonly struct ReadState(StateRecord state, LogPosition applied, KeyCo
         measures.Ranges.Add();
         var at = range.Revision.Value == 0 ? state.Revision : range.Revision.Value;
 
-        // Without a limit the response has every key, so there is nothing else to count.
-        var counts = !range.Range.IsSingleKey && (range.CountOnly || range.Limit > 0) ? new RangeCounter(counter, applied, range.Range, at, state, pinNewest) : null;
-        return DeferredKeys.OfRange(state.Revision, new RangeCursor(range, new ReadPoint(at), counts));
+        // Without a limit the response has every key, so there is nothing else to count. A descending range needs the buckets.
+        var usesCounts = !range.Range.IsSingleKey && (range.CountOnly || range.Limit > 0 || range.Descending);
+        var counts = usesCounts ? new RangeCounter(counter, applied, range.Range, at, state, pinNewest) : null;
+        return DeferredKeys.OfRange(state.Revision, RangeCursor.Open(range, new ReadPoint(at), counts));
     }
 }

@@ -13,8 +13,7 @@ internal sealed class SortedKeys
     private readonly PriorityQueue<KeyValue, KeyValue> lastFirst;
     private readonly Stack<KeyValue> ordered = new();
 
-    // The scan takes the keys between these two.
-    private KeyValue? lastReturned;
+    // The scan takes the keys between LastReturned and this one.
     private KeyValue? firstCut;
     private long heldBytes;
     private long returnedBytes;
@@ -34,12 +33,14 @@ internal sealed class SortedKeys
     /// <summary>Whether the scan found more keys than it kept.</summary>
     public bool IsCut => firstCut is not null;
 
+    public KeyValue? LastReturned { get; private set; }
+
     public KeyValue? Next => ordered.TryPeek(out var next) ? next : null;
 
     public void Add(ReadOnlySpan<byte> key, in KeyVersion version, long keysMax, long bytesMax)
     {
         var found = version.ToKeyValue(key, needsValues);
-        if ((lastReturned is not null && order(found, lastReturned) <= 0) || (firstCut is not null && order(found, firstCut) > 0))
+        if ((LastReturned is not null && order(found, LastReturned) <= 0) || (firstCut is not null && order(found, firstCut) > 0))
             return;
         lastFirst.Enqueue(found, found);
         heldBytes += KeyCollector.SizeBytes(FoundKey.Of(found));
@@ -64,13 +65,13 @@ internal sealed class SortedKeys
     /// <exception cref="LutraException">The result would take too many scans.</exception>
     public void Advance()
     {
-        lastReturned = ordered.Pop();
-        returnedBytes += KeyCollector.SizeBytes(FoundKey.Of(lastReturned));
+        LastReturned = ordered.Pop();
+        returnedBytes += KeyCollector.SizeBytes(FoundKey.Of(LastReturned));
         if (returnedBytes > KeyspaceLimits.ResponseBytesMax)
             throw KeyCollector.TooLarge(KeyspaceLimits.ResponseBytesMax);
     }
 
-    public void BeginNextScan()
+    public void BeginScan()
     {
         (IsComplete, firstCut, heldBytes) = (false, null, 0);
         lastFirst.Clear();
@@ -81,8 +82,8 @@ internal sealed class SortedKeys
 
     public void Rewind()
     {
-        BeginNextScan();
-        (lastReturned, returnedBytes) = (null, 0);
+        BeginScan();
+        (LastReturned, returnedBytes) = (null, 0);
     }
 }
 

@@ -89,6 +89,30 @@ public sealed class LargeRequestCostTests
         }
     }
 
+    [Fact]
+    public void The_history_and_a_sorted_range_do_not_stop_the_cache()
+    {
+        using var store = Filled(Keys, OwnLease, areBound: true);
+        var filled = store.Store.Revision.Value;
+        foreach (var number in Enumerable.Range(0, Keys))
+            store.Put(KeyOf(number * 1009 % Keys), new string('v', 100));
+        store.Flush();
+        store.ReopenTables();
+        var state = store.Store.BeginRead();
+        var history = new HistoryCursor(new HistoryQuery(KeyRange.All) { From = new Revision(filled + 1) }, state.Revision, state.Floor);
+        var sorted = state.Open(new RangeOperation(KeyRange.All, Sort: SortTarget.ModRevision)).Cursor;
+        using (var view = store.Tables.Pin())
+        {
+            // The scan is not measured: one slice of it exceeds the spare memory of so small a cache.
+            var found = new KeyCollector(long.MaxValue);
+            for (var budget = 100L; found.HeldBytes == 0; budget = 100)
+                sorted.Read(view, found, ref budget, long.MaxValue);
+        }
+
+        Assert.Equal(0, CostOf(store, () => ReadInSlices(store, history)).Refusals);
+        Assert.Equal(0, CostOf(store, () => ReadInSlices(store, sorted)).Refusals);
+    }
+
     private static (Cost Probe, Cost Replay) CostOfDeleting(int keys, bool areBound)
     {
         using var store = Filled(keys, OwnLease, areBound);

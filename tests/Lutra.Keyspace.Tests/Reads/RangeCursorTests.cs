@@ -41,6 +41,69 @@ public sealed class RangeCursorTests
     }
 
     [Fact]
+    public void A_descending_range_is_the_ascending_one_reversed_at_every_revision()
+    {
+        var random = new Random(Seeded.Seed(3));
+        using var fixture = new KeyspaceFixture(KeyspaceFixture.Small);
+        var search = new Search(Tier.Pick(300, 3000));
+        for (var round = 0; search.ContinuesAfter(round); round++)
+        {
+            for (var change = 0; change < 5; change++)
+                _ = random.Next(3) == 0 ? (OperationResult)fixture.Delete(AnyKey()) : fixture.Put(AnyKey(), $"{round}");
+            var revision = Math.Max(1, fixture.Store.Revision.Value - (random.Next(2) * random.Next(100)));
+            var all = new RangeOperation(
+                random.Next(4) == 0 ? KeyRange.All : Text.Range(AnyKey(), random.Next(3) == 0 ? "" : AnyKey()),
+                Revision: new Revision(revision), MinModRevision: new Revision(random.Next(3) == 0 ? Math.Max(0, revision - 200) : 0));
+            var left = fixture.Range(all).KeyValues.Reverse().ToArray();
+            var request = all with { Descending = true, Limit = random.Next(2) * random.Next(30) };
+            for (var hasMore = true; hasMore;)
+            {
+                var page = fixture.Range(request);
+                var taken = request.Limit == 0 ? left.Length : Math.Min((int)request.Limit, left.Length);
+                Assert.Equal(Text.Of([.. left[..taken]]), Text.Of(page.KeyValues));
+                Assert.Equal(fixture.Range(all with { Range = request.Range }).Count, page.Count);
+                Assert.Equal(taken < left.Length, page.More);
+                hasMore = page.More;
+                if (hasMore)
+                    request = request with { Range = request.Range with { End = page.KeyValues[^1].Key } };
+                left = left[taken..];
+            }
+        }
+
+        string AnyKey() => $"k{random.Next(200):d3}";
+    }
+
+    [Theory]
+    [InlineData("k", false)]
+    [InlineData("k", true)]
+    [InlineData("", false)]
+    public void Paging_backwards_through_ten_times_the_keys_takes_about_ten_times_the_work(string from, bool isStoreChanging)
+    {
+        Assert.InRange(WorkOfPaging(2000), 1, 12 * WorkOfPaging(200));
+
+        long WorkOfPaging(int keys)
+        {
+            using var fixture = new KeyspaceFixture();
+            for (var number = 0; number < keys; number++)
+                fixture.Put($"k{number:d4}");
+            var request = new RangeOperation(Text.Range(from, ""), Limit: 10, Revision: fixture.Store.Revision, Descending: true);
+            for (var budget = long.MaxValue; ;)
+            {
+                var read = Open(fixture, request);
+                var found = new KeyCollector(long.MaxValue);
+                using var view = fixture.Tables.Pin();
+                while (!read.Cursor.IsDone)
+                    read.Cursor.Read(view, found, ref budget, long.MaxValue);
+                if (read.With(found.Take()) is not RangeResult { More: true } page)
+                    return long.MaxValue - budget;
+                request = request with { Range = request.Range with { End = page.KeyValues[^1].Key } };
+                if (isStoreChanging)
+                    fixture.Put("other");
+            }
+        }
+    }
+
+    [Fact]
     public void A_slice_ends_within_deleted_keys()
     {
         using var fixture = new KeyspaceFixture();
