@@ -13,11 +13,8 @@ internal sealed class LeaseHandler(
 {
     private const int DrawsMax = 16;
 
-    // JSON readers in JavaScript lose precision beyond 53 bits.
-    private const long DrawnBelow = 1L << 52;
-
     private readonly Completions completions = new(loop.Boundary);
-    private readonly SystemRandom random = new();
+    private readonly LeaseIds ids = new(new SystemRandom());
 
     /// <summary>The shortest time to live: a holder must be able to renew the lease after an election, as in etcd.</summary>
     private long TtlSecondsMin => ((3L * options.ElectionTimeoutMillis / 2) + 999) / 1000;
@@ -30,7 +27,7 @@ internal sealed class LeaseHandler(
         var ttl = ttlSeconds < 1 ? ttlSeconds : Math.Max(ttlSeconds, TtlSecondsMin);
         for (var draw = 1; ; draw++)
         {
-            var number = lease != 0 ? lease : random.NextInt64(1, DrawnBelow);
+            var number = lease != 0 ? lease : ids.Next();
             try
             {
                 var grant = new GrantLeaseCommand(number, ttl) { IsBound = isBound };
@@ -38,14 +35,14 @@ internal sealed class LeaseHandler(
             }
             catch (LutraException taken) when (taken.Error == LutraError.LeaseExists && lease == 0 && draw < DrawsMax)
             {
-                // The random id is in use: draws another one.
+                // The id is in use: draws another one.
             }
         }
     }
 
     /// <summary>
     /// Writes a key with a lease of its own. The grant and the put enter the log together, in this order. Returns null if they must be
-    /// repeated one after the other: only the put got there, or the random id belongs to another lease.
+    /// repeated one after the other: only the put got there, or the drawn id belongs to another lease.
     /// </summary>
     public async ValueTask<PutResult?> TryPutAsync(PutOperation put, long ttlSeconds, WriteOptions options, Caller caller, CancellationToken cancellationToken)
     {
@@ -53,7 +50,7 @@ internal sealed class LeaseHandler(
         if (put.ReturnPrevious)
             return null;
         await WaitForFirstFeatureLevelAsync(cancellationToken).ConfigureAwait(false);
-        var lease = options.IdempotencyKey is not null ? LeaseOf(options, caller) : random.NextInt64(1, DrawnBelow);
+        var lease = options.IdempotencyKey is not null ? LeaseOf(options, caller) : ids.Next();
         var (grant, write) = writes.WritePair(
             new GrantLeaseCommand(lease, Math.Max(ttlSeconds, TtlSecondsMin)) { IsBound = true }, new WriteCommand(put with { Lease = lease }), options, caller);
         try
