@@ -178,19 +178,19 @@ public sealed class TableStore : IDisposable
     public void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value) => Put(key, version, value, []);
 
     /// <summary>The same for a value in two parts, which the caller need not join. A deletion has no second part.</summary>
-    internal void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value, ReadOnlySpan<byte> rest)
+    internal void Put(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> start, ReadOnlySpan<byte> rest)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, KeyBytesMax);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length + rest.Length, ValueBytesMax, nameof(value));
-        var sizeBytes = EntryOverheadBytes + key.Length + value.Length + rest.Length;
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(start.Length + rest.Length, ValueBytesMax, "value");
+        var sizeBytes = EntryOverheadBytes + key.Length + start.Length + rest.Length;
         batchBytes += sizeBytes;
         sliceBytes += sizeBytes;
         if (rule.MayBeSkipped(key))
-            current.Gaps.OnPut(key, version, rest.IsEmpty && rule.IsDeletion(key, value));
+            current.Gaps.OnPut(key, version, rest.IsEmpty && rule.IsDeletion(key, start));
         if (current.Spilled is { } spilled)
-            spilled.Put(key, version, value, rest);
+            spilled.Put(key, version, start, rest);
         else
-            (batch ??= current.BeginBatch()).Put(key, version, value, rest);
+            (batch ??= current.BeginBatch()).Put(key, version, start, rest);
     }
 
     /// <summary>
@@ -247,7 +247,7 @@ public sealed class TableStore : IDisposable
         try
         {
             var exists = held.Active.TryGetAsWriter(key, versionMax, out version, out var found)
-                || held.TryGetOlder(key, versionMax, out version, out found, part);
+                || held.TryGetFrozen(key, versionMax, out version, out found, part);
             value = (part == ValuePart.All ? found : found[..Math.Min(found.Length, BlobReference.HeadBytes)]).ToArray();
             return exists;
         }

@@ -86,10 +86,10 @@ internal sealed class TableVersion
     /// <param name="visible">The number of visible puts in the active memtable.</param>
     public bool TryGet(
         ReadOnlySpan<byte> key, ulong versionMax, uint visible, out ulong version, out ReadOnlyMemory<byte> value, ValuePart part) =>
-        Active.TryGet(key, versionMax, visible, out version, out value) || TryGetOlder(key, versionMax, out version, out value, part);
+        Active.TryGet(key, versionMax, visible, out version, out value) || TryGetFrozen(key, versionMax, out version, out value, part);
 
-    /// <summary>The same without the active memtable.</summary>
-    public bool TryGetOlder(ReadOnlySpan<byte> key, ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value, ValuePart part)
+    /// <summary>The same in the sources that no longer change: all but the active memtable.</summary>
+    public bool TryGetFrozen(ReadOnlySpan<byte> key, ulong versionMax, out ulong version, out ReadOnlyMemory<byte> value, ValuePart part)
     {
         if (TryGetWaiting(key, versionMax, out version, out value))
             return true;
