@@ -238,9 +238,11 @@ internal static class HelpTopics
         ["export"] = new(["lutra export all.jsonl", "lutra export --prefix user/ | gzip > users.jsonl.gz"], Reads, "One line per key, all at the same revision."),
         ["import"] = new(
             ["lutra import all.jsonl", "zcat users.jsonl.gz | lutra import", "lutra import all.jsonl --from-line 5001", "lutra import --from-etcd localhost:2379 --endpoints localhost:8001", "lutra import --from-etcd old:2379 --prefix app/ --into-prefix copy/", "lutra import --from-etcd old:2379 --overwrite"],
-            "0 done; 2 a line is invalid; 5 not done; 7 unknown. The message names the line; all lines before it are imported.",
+            "0 done; 1 --from-etcd would overwrite keys; 2 a line is invalid; 5 not done; 7 unknown. "
+            + "The message names the line; all lines before it are imported.",
             "Reads lines of JSON objects, JSON arrays, and the output of etcdctl get -w json, also compressed with gzip. "
-            + "Existing keys are overwritten. For a settings file, use lutra apply."),
+            + "Existing keys are overwritten. For a settings file, use lutra apply. "
+            + "--from-line, --only-missing and --dry-run apply only to files."),
         ["follow"] = new(["lutra follow status", "lutra follow takeover"]),
         ["follow status"] = new(
             ["lutra follow status", "lutra follow status -o json"],

@@ -55,7 +55,9 @@ internal sealed class EtcdCopy(
         {
             throw new LutraException(
                 LutraError.ChangeRefused,
-                $"{plan.Shown} already contains {Plural.Of(there.Count, "key")}. Choose another --into-prefix, or use --overwrite to make them equal to etcd's, which deletes keys that etcd does not have. Nothing was changed.");
+                $"{plan.Shown} already contains {Plural.Of(there.Count, "key")}. Copy a part with --prefix, choose another "
+                + "--into-prefix, or use --overwrite to make the keys equal to etcd's, which deletes keys that etcd does not have. "
+                + "Nothing was changed.");
         }
     }
 
