@@ -6,6 +6,10 @@ namespace Lutra.Bench;
 /// <summary>What the processes of a cluster use.</summary>
 internal static class ClusterUsage
 {
+    // Of a thread's schedstat, in nanoseconds.
+    private const int RunningField = 0;
+    private const int WaitingField = 1;
+
     private static readonly TimeSpan QuietCpuPerSecond = TimeSpan.FromMilliseconds(30);
     private static readonly TimeSpan SettlingTimeMax = TimeSpan.FromMinutes(1);
 
@@ -21,31 +25,10 @@ internal static class ClusterUsage
         public long ResidentBytes => cluster.Processes.Max(node => node.Usage.WorkingSet64);
 
         /// <summary>How long the first node's threads were ready to run but had no core. Linux only; elsewhere zero.</summary>
-        public TimeSpan WaitedForCores
-        {
-            get
-            {
-                if (!OperatingSystem.IsLinux())
-                    return TimeSpan.Zero;
+        public TimeSpan WaitedForCores => SchedulerTime(cluster.Process(0).Id, thread: null, WaitingField);
 
-                // For each thread: nanoseconds running, nanoseconds waiting for a core, time slices.
-                var nanos = 0L;
-                foreach (var thread in Directory.EnumerateDirectories($"/proc/{cluster.Process(0).Id}/task"))
-                {
-                    try
-                    {
-                        var fields = File.ReadAllText(Path.Combine(thread, "schedstat")).Split(' ');
-                        nanos += long.Parse(fields[1], CultureInfo.InvariantCulture);
-                    }
-                    catch (IOException)
-                    {
-                        // The thread has just ended.
-                    }
-                }
-
-                return TimeSpan.FromMicroseconds(nanos / 1000.0);
-            }
-        }
+        /// <summary>CPU time of the thread that flushes, merges and hashes a node's tables. Linux only; elsewhere zero.</summary>
+        public TimeSpan BackgroundCpuOf(int node) => SchedulerTime(cluster.Process(node).Id, "lutra backgroun", RunningField);
 
         /// <summary>Waits for the end of background work, such as merges, and returns the CPU time until then.</summary>
         public async Task<TimeSpan> SettleAsync()
@@ -70,5 +53,27 @@ internal static class ClusterUsage
                 .Select(line => line.Split(' '))
                 .ToDictionary(words => words[0], words => double.Parse(words[1], CultureInfo.InvariantCulture));
         }
+    }
+
+    /// <param name="thread">The name, which Linux cuts to 15 characters; null for all threads.</param>
+    private static TimeSpan SchedulerTime(int process, string? thread, int field)
+    {
+        if (!OperatingSystem.IsLinux())
+            return TimeSpan.Zero;
+        var nanos = 0L;
+        foreach (var task in Directory.EnumerateDirectories($"/proc/{process}/task"))
+        {
+            try
+            {
+                if (thread is null || File.ReadAllText(Path.Combine(task, "comm")).TrimEnd() == thread)
+                    nanos += long.Parse(File.ReadAllText(Path.Combine(task, "schedstat")).Split(' ')[field], CultureInfo.InvariantCulture);
+            }
+            catch (IOException)
+            {
+                // The thread has just ended.
+            }
+        }
+
+        return TimeSpan.FromMicroseconds(nanos / 1000.0);
     }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Lutra.Bench.Compare;
+using Lutra.Client;
 
 namespace Lutra.Bench.Load;
 
@@ -10,6 +11,7 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
     private const string Refusals = "lutra_block_cache_refusals_total";
     private const int Callers = 64;
     private const int BatchKeys = 100;
+    private const int PageKeys = 1000;
 
     private static readonly TimeSpan LongTtl = TimeSpan.FromDays(1);
     private static readonly KeyRange Range = Do.DeletePrefix(Prefix).Range;
@@ -26,17 +28,22 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
         var many = await MeasureAsync(lutra, nodes, memoryMib, keys);
 
         var role = nodes == 1 ? "a single node" : "a follower";
-        Console.WriteLine($"| CPU seconds of {role} | {keys / 10} keys | {keys} keys | ratio | merges after each | refused blocks |");
+        Console.WriteLine($"| CPU seconds of {role} | {keys / 10} keys | {keys} keys | ratio | background work of each | refused blocks |");
         Console.WriteLine("| --- | --- | --- | --- | --- | --- |");
         foreach (var (row, cost) in many)
         {
-            var (small, large) = (few[row].Request.TotalSeconds, cost.Request.TotalSeconds);
-            var merges = $"{few[row].Merges.TotalSeconds:F2}, {cost.Merges.TotalSeconds:F2}";
-            Console.WriteLine($"| {row} | {small:F2} | {large:F2} | {large / small:F1} | {merges} | {cost.Refusals} |");
+            var background = $"{few[row].Background.TotalSeconds:F2}, {cost.Background.TotalSeconds:F2}";
+            Console.WriteLine($"| {row} | {Compared(few[row].Request, cost.Request)} | {background} | {cost.Refusals} |");
         }
 
+        Console.WriteLine($"| all of them, with background work | {Compared(TotalOf(few), TotalOf(many))} | | |");
         return 0;
     }
+
+    private static string Compared(TimeSpan small, TimeSpan large) => $"{small.TotalSeconds:F2} | {large.TotalSeconds:F2} | {large / small:F1}";
+
+    private static TimeSpan TotalOf(OrderedDictionary<string, Cost> costs) =>
+        costs.Values.Aggregate(TimeSpan.Zero, (sum, cost) => sum + cost.Request + cost.Background);
 
     private static async Task<OrderedDictionary<string, Cost>> MeasureAsync(string lutra, int nodes, int memoryMib, int keys)
     {
@@ -52,9 +59,10 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
     private async Task MeasureAllAsync()
     {
         var writing = Stopwatch.StartNew();
-        await PutExpiringAsync(LongTtl);
+        await PutExpiringAsync(client, LongTtl);
         writing.Stop();
         var filled = (await client.StatusAsync()).Revision;
+        await MeasureAsync("page backwards through the keys", keys, PageBackwardsAsync);
         await MeasureAsync("delete keys that each have a lease", keysLeft: 0, async () => await client.DeletePrefixAsync(Prefix));
 
         var undo = new UndoRequest(new Revision(filled.Value + 1)) { DropEndedLeases = true };
@@ -70,13 +78,25 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
         await MeasureAsync("revoke a lease that has all keys", keysLeft: 0, async () => await client.RevokeLeaseAsync(lease));
 
         // The first lease must not expire before the last is granted and the merges have ended.
-        await PutExpiringAsync((1.5 * writing.Elapsed) + TimeSpan.FromSeconds(10));
-        await MeasureAsync("let a lease for each key expire", keysLeft: 0, WaitForExpiryAsync);
+        var ttl = (1.5 * writing.Elapsed) + TimeSpan.FromSeconds(10);
+        await PutExpiringAsync(client, ttl);
+        await MeasureAsync("let a lease for each key expire, with ids from idempotency keys", keysLeft: 0, WaitForExpiryAsync);
+
+        await using var plain = new LutraClient(new LutraClientOptions { Endpoints = [.. cluster.Urls], AddIdempotencyKeys = false });
+        await PutExpiringAsync(plain, ttl);
+        await MeasureAsync("the same with ids that the server draws", keysLeft: 0, WaitForExpiryAsync);
     }
 
-    private Task PutExpiringAsync(TimeSpan ttl) => Parallel.ForAsync(
+    private Task PutExpiringAsync(ILutraClient writer, TimeSpan ttl) => Parallel.ForAsync(
         0, keys, new ParallelOptions { MaxDegreeOfParallelism = Callers },
-        async (key, token) => await client.PutExpiringAsync(Prefix + key, "x", TimeSpan.FromSeconds((long)ttl.TotalSeconds), token));
+        async (key, token) => await writer.PutExpiringAsync(Prefix + key, "x", TimeSpan.FromSeconds((long)ttl.TotalSeconds), token));
+
+    private async Task PageBackwardsAsync()
+    {
+        var request = new RangeOperation(Range, Limit: PageKeys, Descending: true);
+        while (await cluster.ClientOf(measuredNode).RangeAsync(request) is { More: true } page)
+            request = request with { Range = Range with { End = page.KeyValues[^1].Key } };
+    }
 
     private async Task WaitForExpiryAsync()
     {
@@ -86,30 +106,32 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
             await Task.Delay(TimeSpan.FromSeconds(1));
     }
 
-    /// <summary>The merges that follow are counted apart, because they also rewrite what earlier requests have stored.</summary>
+    /// <summary>Background work is counted apart, because merges and hashes also cover what earlier requests have stored.</summary>
     private async Task MeasureAsync(string row, int keysLeft, Func<Task> request)
     {
         await Console.Error.WriteLineAsync($"{keys} keys: {row}");
         await cluster.SettleAsync();
         var refusals = await MetricAsync(Refusals);
         var before = await CpuOnceAppliedAsync();
+        var backgroundBefore = cluster.BackgroundCpuOf(measuredNode);
         await request();
         var applied = await CpuOnceAppliedAsync();
         await cluster.SettleAsync();
-        var settled = await CpuOnceAppliedAsync();
-        costs[row] = new Cost(applied - before, settled - applied, await MetricAsync(Refusals) - refusals);
+        var background = cluster.BackgroundCpuOf(measuredNode) - backgroundBefore;
+        costs[row] = new Cost(applied - before, background, await MetricAsync(Refusals) - refusals);
         if ((await client.RangeAsync(new RangeOperation(Range, CountOnly: true))).Count is var count && count != keysLeft)
             throw new InvalidOperationException($"After the step '{row}' there are {count} keys, not {keysLeft}.");
     }
 
+    /// <summary>Without that of the background work.</summary>
     private async Task<TimeSpan> CpuOnceAppliedAsync()
     {
         // A linearizable read returns once the node has applied all that came before.
         await cluster.ClientOf(measuredNode).GetAsync(Prefix);
-        return cluster.Process(measuredNode).Usage.TotalProcessorTime;
+        return cluster.Process(measuredNode).Usage.TotalProcessorTime - cluster.BackgroundCpuOf(measuredNode);
     }
 
     private async Task<long> MetricAsync(string name) => (long)(await cluster.MetricsAsync(measuredNode))[name];
 
-    private readonly record struct Cost(TimeSpan Request, TimeSpan Merges, long Refusals);
+    private readonly record struct Cost(TimeSpan Request, TimeSpan Background, long Refusals);
 }
