@@ -73,7 +73,7 @@ internal static class MemberCheck
 
         var advice = link is { Refused: true }
             ? $"Nothing listens at {member.Member.PeerAddress}. Start the node; if it has stopped by itself, its log says why. "
-                + $"It catches up automatically. If its data are lost, first run: lutra member replace {member.Name}"
+                + "It catches up automatically."
             : $"{cause}Start the node if it is stopped; otherwise check its machine and the network.";
         return new Finding("unreachable", member.Name, FindingLevel.Problem, $"Node {member.Name} is unreachable.", advice);
     }
