@@ -75,6 +75,31 @@ public sealed class OlderCopyTests
     }
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    public void A_node_whose_identity_alone_is_from_before_it_joined_stops_and_the_others_go_on(int downSeconds)
+    {
+        var cluster = new SimulatedCluster(6, 3);
+        var node = cluster.Nodes[2];
+        node.Start();
+        var identity = node.Disk.ReadAll(IdentityFile.Path);
+        cluster.Nodes[0].Start();
+        cluster.Nodes[1].Start();
+        Assert.True(cluster.ElectLeader(Long));
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(12));
+        node.Kill();
+        cluster.Scheduler.RunFor(TimeSpan.FromSeconds(downSeconds));
+        node.Disk.Plant(IdentityFile.Path, identity);
+        node.Start();
+
+        Assert.True(cluster.Scheduler.RunUntil(() => !node.IsUp, Long));
+        Assert.Contains("older copy", node.Failure!.Message, StringComparison.Ordinal);
+        Assert.All(cluster.Nodes.Take(2), other => Assert.False(IsWaiting(other)));
+        Assert.True(cluster.ElectLeader(Long));
+        cluster.MustPut(cluster.Leader!, "after", "1");
+    }
+
+    [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

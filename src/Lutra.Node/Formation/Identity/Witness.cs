@@ -68,12 +68,13 @@ internal sealed class Witness
     }
 
     /// <summary>Checks this node against the evidence of a member of <paramref name="cluster"/>.</summary>
+    /// <param name="cluster">Null if the sender has kept its evidence, but its identity is from before it joined.</param>
     public void Check(IReadOnlyList<MemberEvidence> evidence, ClusterId? cluster)
     {
         if (!Own.Receive(evidence))
             return;
         // A copy from before the node joined has no log of that cluster.
-        if (cluster != members.Cluster)
+        if (cluster is not null && cluster != members.Cluster)
             Own.CheckLog(default, default);
         else if (raft is not null)
             Own.CheckLog(raft.Term, raft.Last.Index);
