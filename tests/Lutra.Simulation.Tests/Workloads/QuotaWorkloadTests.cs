@@ -88,7 +88,9 @@ public sealed class QuotaWorkloadTests
         string? violation = null;
         var book = new QuotaState(Context("book"), 4, found => violation ??= found);
         var refused = new Response(null, LutraError.NoSpace, "The store takes 2 bytes, and its quota is 1.");
+        var diskFull = new Response(null, LutraError.NoSpace, "The disk is full. Check the user's disk quota.");
         book.Verify(refused, SpaceNeed.Room, TimeSpan.Zero, "a put");
+        book.Verify(diskFull, SpaceNeed.Change, TimeSpan.Zero, "a deletion");
         Assert.Null(violation);
         book.Verify(refused, SpaceNeed.Change, TimeSpan.Zero, "a deletion");
         Assert.StartsWith("P7: a deletion needs no space", violation, StringComparison.Ordinal);

@@ -51,8 +51,9 @@ internal sealed class QuotaState(WorkloadContext context, int clients, Action<st
             violated($"P7: {what} was refused by an alarm that does not concern it, or was cleared: {response.Error}: {response.Message}");
     }
 
-    /// <summary>The leader refused it because of the quota.</summary>
-    public static bool IsOfQuota(Response response) => response.Error == LutraError.NoSpace && response.Message?.Contains("quota", StringComparison.Ordinal) == true;
+    /// <summary>The leader refused it because of the store's quota. The message for a full disk mentions quotas too.</summary>
+    public static bool IsOfQuota(Response response) =>
+        response.Error == LutraError.NoSpace && response.Message?.Contains("its quota is", StringComparison.Ordinal) == true;
 
     private static AlarmKind? AlarmThatRefuses(Response response, SpaceNeed needs) => response.Error switch
     {
