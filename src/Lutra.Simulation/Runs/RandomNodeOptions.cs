@@ -39,7 +39,8 @@ internal static class RandomNodeOptions
                     StepBytes: Or(random, 1024 * 1024, 512, 65_536)),
                 Peers = new PeerOptions
                 {
-                    QueueBytesMax = Or(random, 16 * 1024 * 1024, 1024, 1024 * 1024),
+                    // At least the start of a transfer and the offer that follows it, which would otherwise be dropped every time.
+                    QueueBytesMax = Math.Max(8 * 1024, Or(random, 16 * 1024 * 1024, 1024, 1024 * 1024)),
                     UnreadBytesMax = Or(random, 1024 * 1024, 1, 65_536),
                 },
                 TransferChunkBytes = Or(random, 128 * 1024, 64, 16_384),
