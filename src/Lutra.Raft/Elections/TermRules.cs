@@ -29,7 +29,8 @@ internal static class TermRules
 
     /// <summary>
     /// Handles a lower term. True if the message is outdated; the sender only gets a reply with the current term. Without that, a node with
-    /// a higher term and a shorter log would be stuck for ever (pitfall E08).
+    /// a higher term and a shorter log would be stuck for ever (pitfall E08). The reply confirms no round: the sender may lead
+    /// again in the current term, in which it numbers its rounds anew (pitfall R02).
     /// </summary>
     public static bool RejectsStaleTerm(RaftState state, Message message)
     {
@@ -41,8 +42,8 @@ internal static class TermRules
             PreVoteRequest => new PreVoteReply(state.Id, message.From, state.Term, Granted: false),
             VoteRequest => new VoteReply(state.Id, message.From, state.Term, Granted: false),
             AppendRequest request => new AppendRejected(
-                state.Id, message.From, state.Term, request.Previous.Index, state.Log.Last, request.Round),
-            Heartbeat heartbeat => new HeartbeatReply(state.Id, message.From, state.Term, heartbeat.Round),
+                state.Id, message.From, state.Term, request.Previous.Index, state.Log.Last, Round: 0),
+            Heartbeat => new HeartbeatReply(state.Id, message.From, state.Term, Round: 0),
             SnapshotOffer offer => new AppendRejected(state.Id, message.From, state.Term, offer.Position.Index, state.Log.Last, Round: 0),
             ReadIndexRequest request => new ReadIndexReply(state.Id, message.From, state.Term, request.Read, Index: null),
             _ => null,

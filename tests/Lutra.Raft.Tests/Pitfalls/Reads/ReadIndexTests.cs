@@ -87,6 +87,37 @@ public sealed class ReadIndexTests
         Assert.False(IsServed(cluster, 1, stale));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void R02_the_reply_to_a_message_of_an_earlier_leadership_confirms_no_read(bool isHeartbeat)
+    {
+        var cluster = Led();
+        var (one, two, first) = (TestCluster.IdOf(1), TestCluster.IdOf(2), cluster[1].Status.Term);
+        foreach (var next in (int[])[3, 1])
+        {
+            cluster.ExpireElectionTimeouts(2);
+            cluster.Campaign(next);
+            cluster.Settle();
+        }
+
+        Assert.Equal((RoleName.Leader, true), (cluster[1].Status.Role, cluster[1].Status.CommittedInTerm));
+
+        // n1 leads again, and numbers its rounds anew. n2 rejects a delayed message of the first term, before the read begins.
+        cluster.Network.Hold(MessageFilter.Any);
+        cluster.Deliver(isHeartbeat
+            ? new Heartbeat(one, two, first, LogIndex.Zero, Round: 1)
+            : new AppendRequest(one, two, first, LogPosition.Zero, default, LogIndex.Zero, Round: 1));
+        var reply = Assert.Single(cluster.Network.Pool);
+        var read = cluster.Read(1);
+        cluster.Deliver(reply);
+
+        Assert.False(IsServed(cluster, 1, read));
+        cluster.Network.Release();
+        cluster.Run(2);
+        Assert.True(IsServed(cluster, 1, read));
+    }
+
     [Fact]
     public void R02_two_answers_of_one_follower_are_not_a_quorum()
     {
