@@ -1,5 +1,6 @@
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Workloads.Ranges;
 
 namespace Lutra.Simulation.Workloads.Quota;
 
@@ -14,11 +15,11 @@ internal sealed class QuotaWorkload : IWorkload
 
     private const int ClientsMin = 4;
 
-    // About the most that another workload leaves in the store: some keys for each client, or one for each write.
+    // About the most that another workload leaves in the store: some keys for each client, or a key or an idempotency key for each write.
     private const long OtherTakesBytes = 128 * 1024;
     private const long GrowingTakesBytes = 12 * 1024 * 1024;
 
-    private static readonly string[] growing = [OnceClient.Title, OverloadWorkload.Title];
+    private static readonly string[] growing = [OnceClient.Title, IdempotencyClient.Title, RangeClient.Title, OverloadWorkload.Title];
 
     private static readonly TimeSpan checkInterval = TimeSpan.FromMilliseconds(100);
 
