@@ -53,7 +53,6 @@ internal static class CoveragePoints
     public static readonly Mark LeaderReadsFull = new(MarkClass.Common);
 
     public static readonly Mark TransferAbandoned = new(MarkClass.Rare);
-    public static readonly Mark RoundOfEarlierLeadership = new(MarkClass.Rare);
     public static readonly Mark ConfigurationRolledBack = new(MarkClass.Rare);
     public static readonly Mark VoteGrantedAgain = new(MarkClass.Rare);
     public static readonly Mark LearnerLostItsLeader = new(MarkClass.Rare);
@@ -67,6 +66,7 @@ internal static class CoveragePoints
     public static readonly Mark FetchNotRequested = new(MarkClass.Rare);
     public static readonly Mark SnapshotOfferNotNeeded = new(MarkClass.Rare);
 
+    public static readonly Mark RoundOfEarlierLeadership = new(MarkClass.VeryRare);
     public static readonly Mark SnapshotInstalledOverLongerLog = new(MarkClass.VeryRare);
     public static readonly Mark SnapshotInstalledBelowKeptSuffix = new(MarkClass.VeryRare);
     public static readonly Mark SnapshotAlreadyApplied = new(MarkClass.VeryRare);

@@ -242,6 +242,7 @@ internal sealed class Leader : Role
     {
         if (followers.Find(message.From) is not { } follower)
             return null;
+        // Followers of releases before 0.9.0 return the round of a message from an earlier term (pitfall R02).
         CoveragePoints.RoundOfEarlierLeadership.HitIf(round > reads.Round);
         follower.Heard(RaftState.NowTick, round <= reads.Round ? round : 0);
         reads.AnswerConfirmed();
