@@ -27,7 +27,7 @@ public sealed class DashboardTests
         await using var cluster = await RealCluster.StartAsync(3, "--quota=1GiB");
         await using var other = await RealCluster.StartAsync(1);
         await cluster.Client.PutAsync("name", "otter");
-        using var prometheus = new Prometheus(Prometheus.Rules, ("", cluster.Addresses), ("other", other.Addresses));
+        using var prometheus = Prometheus.Unshortened(("", cluster.Addresses), ("other", other.Addresses));
         await prometheus.QuietAsync("LutraClusterDown");
         await ShowsAsync("Nodes that know a leader: 3 text", "Missing members: 0 green", "Full disks: 0 green", "Keys: 1 text");
         await ShowsAsync("Stalled nodes: 0 green", "Quota used: 0 green");

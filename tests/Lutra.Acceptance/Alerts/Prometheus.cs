@@ -12,12 +12,11 @@ internal sealed partial class Prometheus : IDisposable
 
     /// <summary>Shortens a <c>for</c> of minutes to as many seconds, and one of seconds to a little more than a scrape interval.</summary>
     public Prometheus(params IEnumerable<string> targets)
-        : this(Minutes().Replace(Seconds().Replace(Rules, "5s"), "s"), ("", targets))
+        : this(Minutes().Replace(Seconds().Replace(Rules, "5s"), "s"), [("", targets)])
     {
     }
 
-    /// <param name="clusters">They share the job. An empty namespace is no label.</param>
-    public Prometheus(string rules, params (string Namespace, IEnumerable<string> Targets)[] clusters)
+    private Prometheus(string rules, (string Namespace, IEnumerable<string> Targets)[] clusters)
     {
         var groups = clusters.Select(cluster => new { targets = cluster.Targets, labels = new { @namespace = cluster.Namespace } });
         File.WriteAllText(Path.Combine(folder.Path, "alerts.yaml"), rules);
@@ -33,6 +32,10 @@ internal sealed partial class Prometheus : IDisposable
     }
 
     public static string Rules => File.ReadAllText(Path.Combine(Repository.Root(), "deploy", "prometheus", "alerts.yaml"));
+
+    /// <summary>Uses the rules as they are shipped, with their full waits.</summary>
+    /// <param name="clusters">They share the job. An empty namespace is no label.</param>
+    public static Prometheus Unshortened(params (string Namespace, IEnumerable<string> Targets)[] clusters) => new(Rules, clusters);
 
     /// <summary>Waits until all targets have been scraped a few times and the alerts are neither pending nor firing.</summary>
     public Task QuietAsync(params string[] alerts) =>

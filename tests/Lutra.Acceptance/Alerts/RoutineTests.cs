@@ -12,7 +12,7 @@ public sealed class RoutineTests
         Tools.Require("prometheus");
         using var folder = new ProcessFolder();
         await using var cluster = await RealCluster.StartAsync(3, ClusterOptions.StableLeader, $"--backup-to={folder.Path}/backup");
-        using var prometheus = new Prometheus(Prometheus.Rules, ("", cluster.Addresses));
+        using var prometheus = Prometheus.Unshortened(("", cluster.Addresses));
         await prometheus.QuietAsync("LutraClusterDown");
 
         // Restarting the leader each time is the worst order.
