@@ -37,6 +37,27 @@ public sealed partial class DevTests : IDisposable
     }
 
     [Fact]
+    public async Task Output_that_arrives_while_a_node_is_killed_is_logged_and_the_prompt_continues()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "It needs /proc.");
+        dev = LutraProcess.Start("dev", "--dir", folder, "--nodes", "1");
+        await InsistAsync("put name otter", "OK");
+        var children = Directory.GetDirectories($"/proc/{dev.Id}/task").Select(thread => File.ReadAllText($"{thread}/children"));
+        var node = $"/proc/{string.Concat(children).Trim()}";
+
+        // A second writer keeps the node's pipe open, so that a line arrives after the node has ended.
+        await using (var output = new FileStream($"{node}/fd/1", FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+        {
+            await SayAsync("kill 1");
+            await dev.UntilAsync(() => !Directory.Exists(node));
+            await output.WriteAsync("a late line\n"u8.ToArray());
+        }
+
+        await dev.UntilAsync(() => Lines().Contains("Node 1 was killed. Restart it with: start 1"));
+        Assert.Contains("a late line", File.ReadLines(Path.Combine(folder, "node1.log")));
+    }
+
+    [Fact]
     public async Task A_leader_that_is_cut_off_is_replaced_and_steps_down_when_it_is_healed_and_nodes_come_and_go()
     {
         dev = LutraProcess.Start("dev", "--dir", folder);

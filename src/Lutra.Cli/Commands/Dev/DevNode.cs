@@ -8,6 +8,9 @@ internal sealed class DevNode(DevMember member, string folder, string peers, str
 {
     private readonly Lock gate = new();
     private Process? process;
+
+    // The log has its own lock, because Kill holds the other until the process's last output has been written.
+    private readonly Lock logGate = new();
     private StreamWriter? log;
 
     public DevMember Member => member;
@@ -35,7 +38,7 @@ internal sealed class DevNode(DevMember member, string folder, string peers, str
             if (process is { HasExited: false })
                 return false;
             process?.Dispose();
-            log ??= new StreamWriter(new FileStream(LogPath, FileMode.Append, FileAccess.Write, FileShare.ReadWrite)) { AutoFlush = true };
+            OpenLog();
             var start = new ProcessStartInfo(Environment.ProcessPath!) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
 
             // Under "dotnet lutra.dll" the program is the first argument.
@@ -102,9 +105,14 @@ internal sealed class DevNode(DevMember member, string folder, string peers, str
         Kill();
         lock (gate)
         {
-            // The status of a removed node may still be read, and its last output may still arrive.
+            // The status of a removed node may still be read.
             process?.Dispose();
             process = null;
+        }
+
+        lock (logGate)
+        {
+            // Its last output may still arrive.
             log?.Dispose();
             log = null;
         }
@@ -118,11 +126,17 @@ internal sealed class DevNode(DevMember member, string folder, string peers, str
         .. allowedHosts.Length == 0 ? Array.Empty<string>() : [$"--allowed-hosts={string.Join(',', allowedHosts)}"],
     ];
 
+    private void OpenLog()
+    {
+        lock (logGate)
+            log ??= new StreamWriter(new FileStream(LogPath, FileMode.Append, FileAccess.Write, FileShare.ReadWrite)) { AutoFlush = true };
+    }
+
     private void Write(string? line)
     {
         if (line is null)
             return;
-        lock (gate)
+        lock (logGate)
             log?.WriteLine(line);
     }
 }
