@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Dev;
 
@@ -40,10 +41,11 @@ public sealed partial class DevTests : IDisposable
     public async Task Output_that_arrives_while_a_node_is_killed_is_logged_and_the_prompt_continues()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "It needs /proc.");
+        Tools.Require("pgrep");
         dev = LutraProcess.Start("dev", "--dir", folder, "--nodes", "1");
         await InsistAsync("put name otter", "OK");
-        var children = Directory.GetDirectories($"/proc/{dev.Id}/task").Select(thread => File.ReadAllText($"{thread}/children"));
-        var node = $"/proc/{string.Concat(children).Trim()}";
+        var children = Tool.Run("pgrep", "-P", $"{dev.Id}").Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var node = $"/proc/{Assert.Single(children)}";
 
         // A second writer keeps the node's pipe open, so that a line arrives after the node has ended.
         await using (var output = new FileStream($"{node}/fd/1", FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
