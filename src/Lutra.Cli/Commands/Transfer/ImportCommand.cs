@@ -41,6 +41,8 @@ internal sealed class ImportCommand : ClientCommand
         {
             if (isOnlyMissing || isDryRun)
                 throw new UsageException("--only-missing and --dry-run cannot be combined with --from-etcd.");
+            if (parsed.GetResult(from) is { Implicit: false })
+                ErrorOutput.Warn("--from-line is ignored, because --from-etcd reads no file.");
             return path == "-"
                 ? await etcd.RunAsync(client, TimeoutOf(parsed), parsed, writer, cancellationToken)
                 : throw new UsageException("Specify either a file or --from-etcd.");

@@ -39,6 +39,15 @@ public sealed class ImportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_line_to_start_at_is_ignored_with_a_warning()
+    {
+        await Theirs.PrintAsync("put", "a", "1");
+        Assert.Contains("--from-line is ignored", await ImportAsync(0, "--from-line=5"), StringComparison.Ordinal);
+        Assert.Equal("a\n1", await Ours.PrintAsync("get", "a"));
+        Assert.DoesNotContain("--from-line", await ImportAsync(0, "--overwrite"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_cluster_with_keys_is_left_alone_until_it_is_said_that_they_go()
     {
         await SnapshotFileTests.FurnishAsync(Theirs);
