@@ -60,6 +60,29 @@ public sealed partial class DevTests : IDisposable
     }
 
     [Fact]
+    public async Task A_reader_that_leaves_before_the_first_election_ends_the_wait_for_it()
+    {
+        Tools.Require("bash");
+        dev = LutraProcess.Under(["bash", "-c", "echo exit | \"$@\" | head -1", "bash"], "dev", "--dir", folder, "--nodes", "1");
+
+        // The wait for a leader would time out after a minute.
+        await dev.ExitedAsync(TimeSpan.FromSeconds(55));
+        Assert.StartsWith("Lutra ", dev.StandardOutput, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_stopped_node_that_is_no_longer_a_member_can_be_removed()
+    {
+        dev = LutraProcess.Start("dev", "--dir", folder);
+        await InsistAsync("put name otter", "OK");
+        await SayAsync("kill 3");
+        await InsistAsync("put name seal", "OK");
+        await InsistAsync("cluster remove 3", "Node removed successfully");
+        await InsistAsync("remove 3", "Node 3 was removed from the cluster.");
+        Assert.EndsWith(" removed", File.ReadLines(Path.Combine(folder, "nodes")).Last(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_leader_that_is_cut_off_is_replaced_and_steps_down_when_it_is_healed_and_nodes_come_and_go()
     {
         dev = LutraProcess.Start("dev", "--dir", folder);
@@ -111,10 +134,13 @@ public sealed partial class DevTests : IDisposable
             var before = Lines().Length;
             await SayAsync(line);
             await dev.UntilAsync(() => Lines()[before..] is var said
-                && ((isDone = said.Contains(answer)) || said.Any(each => each.StartsWith("Error: ", StringComparison.Ordinal))));
+                && ((isDone = said.Contains(answer)) || said.Any(Refusal().IsMatch)));
         }
     }
 
     [GeneratedRegex("^node ([0-9]+)  .*  Leader ")]
     private static partial Regex Leader();
+
+    [GeneratedRegex("^(Error:|Failed to) ")]
+    private static partial Regex Refusal();
 }

@@ -86,7 +86,14 @@ internal sealed class DevCluster : IAsyncDisposable
     /// <exception cref="LutraException">The cluster refuses the change.</exception>
     public async Task RemoveAsync(DevNode node, CancellationToken cancellationToken)
     {
-        await Client.ChangeMembersAsync(new RemoveMember($"{node.Number}"), cancellationToken);
+        try
+        {
+            await Client.ChangeMembersAsync(new RemoveMember($"{node.Number}"), cancellationToken);
+        }
+        catch (LutraException fault) when (fault.Error == LutraError.MemberNotFound && !node.IsRunning)
+        {
+            // Another command has removed it. A node that is running may instead be about to join.
+        }
 
         // A removed node stops by itself, unless it is cut off or not running.
         await node.EndAsync(StopPatience);

@@ -44,8 +44,10 @@ internal sealed class DevSession(DevCluster cluster, ProgramCommands commands)
         var watching = WatchAsync(screen, ended.Token);
 
         // A pipe delivers its first command at once, and on a slow machine that would time out before the first election.
+        // Watching ends early if standard output is closed.
+        Task ready = Task.WhenAny(started.Task, watching);
         if (!isTerminal)
-            await started.Task.WaitAsync(StartTimeout, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ready.WaitAsync(StartTimeout, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var code = ExitCode.Ok;
         new Thread(() =>
         {

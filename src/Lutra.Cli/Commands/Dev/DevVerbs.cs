@@ -36,7 +36,8 @@ internal sealed class DevVerbs(DevCluster cluster)
             _ => null,
         })
         {
-            Details = "Chooses its number and ports automatically. With an id and an address it adds\na member whose node you start yourself.\n  add\n  add far far-away:2380",
+            Details = "Chooses its number and ports automatically. With an id and an address it adds\na member whose node you start yourself.\n"
+                + "A watch that is already running does not use the new node.\n  add\n  add far far-away:2380",
         },
         new(["remove"], "remove <n>", "removes a node from the cluster permanently", (shell, words, stop) => OnNode(shell, words, (asked, node) => RemoveAsync(asked, node, stop))) { Details = "Its process ends. Its number is not reused.\n  remove 4" },
     ];
