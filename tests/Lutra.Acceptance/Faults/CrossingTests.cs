@@ -15,7 +15,7 @@ public sealed class CrossingTests : IDisposable
     public void Dispose() => nodes.Dispose();
 
     [Fact]
-    public async Task RP12_N01_a_node_that_is_pointed_at_another_cluster_stays_out_of_it()
+    public async Task N01_a_node_that_is_pointed_at_another_cluster_stays_out_of_it()
     {
         await using var one = await LinkedCluster.StartAsync(3);
         await using var other = await LinkedCluster.StartAsync(3);
@@ -46,7 +46,7 @@ public sealed class CrossingTests : IDisposable
     }
 
     [Fact]
-    public async Task RP12_N02_lists_that_differ_and_labels_that_two_claim_are_said_and_make_no_cluster()
+    public async Task N02_lists_that_differ_and_labels_that_two_claim_are_said_and_make_no_cluster()
     {
         string[] all = [.. Enumerable.Range(0, 3).Select(_ => $"localhost:{LoopbackPorts.Next()}")];
         var first = Start("1", nodes.Path, all[0], all);

@@ -10,7 +10,7 @@ public sealed class DamageTests
     private static readonly string[] small = ["--memtable-size=65536", "--segment-size=4194304"];
 
     [Fact]
-    public async Task RP7_damage_is_found_and_named_or_makes_no_difference_and_hurts_no_other_node()
+    public async Task Damage_is_found_and_named_or_makes_no_difference_and_hurts_no_other_node()
     {
         var perFile = Amount.Of("LUTRA_DAMAGES", Tier.Pick(1, full: 100));
         await using var cluster = await LinkedCluster.StartAsync(3, small);
@@ -51,11 +51,12 @@ public sealed class DamageTests
         }
 
         await cluster.Client.PutAsync("after", "all");
-        new Figures("RP7").Tell($"{refused + harmless} damages in {names.Length} files: {refused} found and named, {harmless} without a difference.");
+        new Figures("damage").Tell(
+            $"{refused + harmless} damages in {names.Length} files: {refused} found and named, {harmless} without a difference.");
     }
 
     [Fact]
-    public async Task RP7_damage_on_a_majority_stops_writes_and_invents_nothing()
+    public async Task Damage_on_a_majority_stops_writes_and_invents_nothing()
     {
         await using var cluster = await LinkedCluster.StartAsync(3, small);
         await FurnishAsync(cluster);
@@ -89,7 +90,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public async Task RP7_folders_that_two_nodes_swapped_are_refused()
+    public async Task Folders_that_two_nodes_swapped_are_refused()
     {
         await using var cluster = await LinkedCluster.StartAsync(3, small);
         await FurnishAsync(cluster);

@@ -12,9 +12,9 @@ public sealed class FullDiskTests
     private static readonly string[] small = ["--memtable-size=262144", "--segment-size=4194304"];
 
     [Fact]
-    public async Task RP6_a_leader_without_room_hands_over_and_a_cluster_without_room_reads_on_and_recovers_by_itself()
+    public async Task A_leader_without_room_hands_over_and_a_cluster_without_room_reads_on_and_recovers_by_itself()
     {
-        var figures = new Figures("RP6");
+        var figures = new Figures("full disks");
         var disks = new List<ImageDisk>();
         try
         {
@@ -58,7 +58,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
-    public async Task RP6_eight_megabytes_are_filled_by_writes_read_on_and_are_enough_to_start_again()
+    public async Task Eight_megabytes_are_filled_by_writes_read_on_and_are_enough_to_start_again()
     {
         using var disk = SmallDisk.Mount(megabytes: 8);
         var port = LoopbackPorts.Next();

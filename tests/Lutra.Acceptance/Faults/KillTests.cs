@@ -9,10 +9,10 @@ public sealed class KillTests
     [Theory]
     [InlineData(3, 0.7)]
     [InlineData(5, 0.3)]
-    public async Task RP1_killed_again_and_again_nothing_acknowledged_is_lost(int nodes, double share)
+    public async Task Killed_again_and_again_nothing_acknowledged_is_lost(int nodes, double share)
     {
         var search = new Search((int)Math.Ceiling(Amount.Of("LUTRA_KILLS", Tier.Pick(5, full: 1000)) * share));
-        var figures = new Figures($"RP1, {nodes} nodes");
+        var figures = new Figures($"kills, {nodes} nodes");
         await using var cluster = await LinkedCluster.StartAsync(nodes);
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var random = new Random(Amount.Seed);

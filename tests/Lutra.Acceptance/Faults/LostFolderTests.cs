@@ -12,7 +12,7 @@ namespace Lutra.Acceptance.Faults;
 public sealed partial class LostFolderTests
 {
     [Fact]
-    public async Task RP10_a_wiped_node_is_refused_until_it_is_replaced_and_then_has_everything()
+    public async Task A_wiped_node_is_refused_until_it_is_replaced_and_then_has_everything()
     {
         await using var cluster = await LinkedCluster.StartAsync(3);
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
@@ -28,11 +28,11 @@ public sealed partial class LostFolderTests
         await cluster.Client.ChangeMembersAsync(new ReplaceMember($"{wiped + 1}"));
         cluster.Start(wiped);
         await cluster.UntilAsync(async () => (await cluster.Clients[wiped].MembersAsync()).Members is { Length: 3 } members && members.All(member => !member.IsLearner && member.HasStarted));
-        new Figures("RP10, wiped").Tell(await work.JudgeAsync());
+        new Figures("lost folder, wiped").Tell(await work.JudgeAsync());
     }
 
     [Fact]
-    public async Task RP10_D11_a_folder_that_went_back_to_an_older_copy_catches_up_and_loses_nothing()
+    public async Task D11_a_folder_that_went_back_to_an_older_copy_catches_up_and_loses_nothing()
     {
         await using var cluster = await LinkedCluster.StartAsync(3);
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
@@ -57,11 +57,11 @@ public sealed partial class LostFolderTests
         Directory.Delete(folder, recursive: true);
         Directory.Move(newest, folder);
         cluster.Start(node);
-        new Figures("RP10, rolled back").Tell(await work.JudgeAsync());
+        new Figures("lost folder, rolled back").Tell(await work.JudgeAsync());
     }
 
     [Fact]
-    public async Task RP10_a_snapshot_that_was_taken_under_writes_makes_a_new_cluster_with_all_of_it()
+    public async Task A_snapshot_that_was_taken_under_writes_makes_a_new_cluster_with_all_of_it()
     {
         await using var old = await LinkedCluster.StartAsync(3);
         await using var work = await Work.BeginAsync(old, Amount.Seed);

@@ -7,11 +7,11 @@ namespace Lutra.Acceptance.Faults;
 public sealed class PartitionTests
 {
     [Fact]
-    public async Task RP3_partitions_of_every_shape_lose_nothing_and_stop_no_majority()
+    public async Task Partitions_of_every_shape_lose_nothing_and_stop_no_majority()
     {
         var search = new Search(Amount.Of("LUTRA_PARTITIONS", Tier.Pick(3, full: 60)));
-        var during = new Figures("RP3, while cut");
-        var after = new Figures("RP3, healed");
+        var during = new Figures("partitions, while cut");
+        var after = new Figures("partitions, healed");
         await using var cluster = await LinkedCluster.StartAsync(5);
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var random = new Random(Amount.Seed);
@@ -32,7 +32,7 @@ public sealed class PartitionTests
     }
 
     [Fact]
-    public async Task RP3_rough_links_cost_time_and_nothing_else()
+    public async Task Rough_links_cost_time_and_nothing_else()
     {
         var search = new Search(Amount.Of("LUTRA_PARTITIONS", Tier.Pick(2, full: 60)));
         await using var cluster = await new LinkedCluster(new(3)) { ClientsThroughProxies = true }.StartedAsync();
@@ -58,15 +58,15 @@ public sealed class PartitionTests
         cluster.Weather.Clear();
         for (var node = 0; node < cluster.Nodes; node++)
             cluster.Weather[cluster.Weather.Clients, node] = LinkState.Clear;
-        new Figures("RP3, rough links").Tell($"{search.Done} times. {await work.JudgeAsync()}");
+        new Figures("partitions, rough links").Tell($"{search.Done} times. {await work.JudgeAsync()}");
     }
 
     [Fact]
-    public async Task RP3_packets_that_the_kernel_drops_both_ways_and_one_way_lose_nothing()
+    public async Task Packets_that_the_kernel_drops_both_ways_and_one_way_lose_nothing()
     {
         var search = new Search(Amount.Of("LUTRA_PARTITIONS", Tier.Pick(2, full: 60)));
         using var network = NamespaceNetwork.Create(3);
-        var during = new Figures("RP3, namespaces, while cut");
+        var during = new Figures("partitions, namespaces, while cut");
         await using var cluster = await new LinkedCluster(new(3)) { Network = network }.StartedAsync();
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var random = new Random(Amount.Seed);

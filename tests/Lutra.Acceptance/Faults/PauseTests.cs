@@ -9,11 +9,11 @@ namespace Lutra.Acceptance.Faults;
 public sealed class PauseTests
 {
     [Fact]
-    public async Task RP2_who_stood_still_serves_nothing_old_and_no_lease_ends_early()
+    public async Task Who_stood_still_serves_nothing_old_and_no_lease_ends_early()
     {
         var search = new Search(Amount.Of("LUTRA_PAUSES", Tier.Pick(3, full: 40)));
         var secondsMax = Amount.Of("LUTRA_PAUSE_SECONDS", Tier.Pick(3, full: 30));
-        var figures = new Figures("RP2");
+        var figures = new Figures("pauses");
         await using var cluster = await LinkedCluster.StartAsync(3);
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var random = new Random(Amount.Seed);

@@ -14,10 +14,10 @@ public sealed class PowerCutTests
     private const int CanaryBytes = 100_000;
 
     [Fact]
-    public async Task RP4_after_power_cuts_everything_acknowledged_is_there()
+    public async Task After_power_cuts_everything_acknowledged_is_there()
     {
         var search = new Search(Amount.Of("LUTRA_POWER_CUTS", Tier.Pick(3, full: 200)));
-        var figures = new Figures("RP4");
+        var figures = new Figures("power cuts");
         var disks = new List<ImageDisk>();
         try
         {

@@ -14,10 +14,10 @@ public sealed class StuckDiskTests
     private static readonly TimeSpan givenUp = TimeSpan.FromSeconds(180);
 
     [Fact]
-    public async Task RP9_D10_a_stuck_disk_costs_the_leader_its_leadership_at_once_and_its_process_soon()
+    public async Task D10_a_stuck_disk_costs_the_leader_its_leadership_at_once_and_its_process_soon()
     {
         Tools.Require("strace");
-        var figures = new Figures("RP9");
+        var figures = new Figures("stuck disk");
         await using var cluster = await LinkedCluster.StartAsync(3);
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         await work.ProgressAsync(50);

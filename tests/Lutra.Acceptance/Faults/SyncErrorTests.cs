@@ -13,15 +13,15 @@ public sealed class SyncErrorTests
 {
     private const int NthMax = 50;
 
-    // A write that fails with ENOSPC means a full disk, which a node survives (RP6).
+    // A write that fails with ENOSPC means a full disk, which a node survives.
     private static readonly (string Calls, string Error)[] kinds = [("fsync,fdatasync", "EIO"), ("fsync,fdatasync", "ENOSPC"), ("fsync,fdatasync", "EIO"), ("pwrite64", "EIO")];
 
     [Fact]
-    public async Task RP5_a_sync_or_write_that_fails_ends_the_node_and_loses_nothing()
+    public async Task A_sync_or_write_that_fails_ends_the_node_and_loses_nothing()
     {
         Tools.Require("strace");
         var search = new Search(Amount.Of("LUTRA_SYNC_ERRORS", Tier.Pick(2, full: 160)));
-        var figures = new Figures("RP5");
+        var figures = new Figures("failed syncs");
         await using var cluster = await LinkedCluster.StartAsync(3, "--memtable-size=262144", "--segment-size=4194304");
         await using var work = await Work.BeginAsync(cluster, Amount.Seed);
         var random = new Random(Amount.Seed);
@@ -73,7 +73,7 @@ public sealed class SyncErrorTests
     }
 
     [Fact]
-    public async Task RP5_a_sync_that_fails_while_a_node_starts_ends_it_and_the_next_start_goes_well()
+    public async Task A_sync_that_fails_while_a_node_starts_ends_it_and_the_next_start_goes_well()
     {
         Tools.Require("strace");
         var search = new Search(Amount.Of("LUTRA_SYNC_ERRORS", Tier.Pick(4, full: 160)) / 4);
@@ -98,6 +98,6 @@ public sealed class SyncErrorTests
             await cluster.ReadyAsync();
         }
 
-        new Figures("RP5, starting").Tell($"{ended} failed syncs. {await work.JudgeAsync()}");
+        new Figures("failed syncs, starting").Tell($"{ended} failed syncs. {await work.JudgeAsync()}");
     }
 }

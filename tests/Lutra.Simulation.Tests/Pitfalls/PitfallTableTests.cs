@@ -81,7 +81,7 @@ public sealed partial class PitfallTableTests
             foreach (Match match in Method().Matches(File.ReadAllText(path)))
             {
                 var name = match.Groups[1].Value;
-                var ids = name.Split('_').TakeWhile(word => Id().IsMatch(word)).Where(word => !Other().IsMatch(word)).ToArray();
+                var ids = name.Split('_').TakeWhile(word => Id().IsMatch(word)).Where(word => !SimulatorId().IsMatch(word)).ToArray();
                 if (ids.Length > 0)
                     found.Add(new NamedTest(Path.GetFileNameWithoutExtension(path), name, ids));
             }
@@ -93,12 +93,12 @@ public sealed partial class PitfallTableTests
     [GeneratedRegex(@"\[(?:Fact|Theory)[^\r\n]*\r?\n(?:\s*\[[^\r\n]*\r?\n)*\s*public (?:async )?(?:void|Task) (\w+)\(")]
     private static partial Regex Method();
 
-    // A letter and two digits mean a pitfall. Other numbers belong to other lists.
-    [GeneratedRegex(@"^(?:[A-Z]\d\d?|RP\d+|Row)$")]
+    [GeneratedRegex(@"^[A-Z]+\d+$")]
     private static partial Regex Id();
 
-    [GeneratedRegex(@"^(?:[IPW]\d\d?|[A-Z]\d|RP\d+|Row)$")]
-    private static partial Regex Other();
+    // The invariants and the kinds of failure in docs/design/simulator.md. Every other id must be that of a pitfall.
+    [GeneratedRegex(@"^(?:I\d\d?|P[1267])$")]
+    private static partial Regex SimulatorId();
 
     private sealed record Pitfall(string Id, string Rule, string? Reason);
 
