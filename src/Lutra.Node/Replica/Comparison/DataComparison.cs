@@ -13,8 +13,8 @@ namespace Lutra.Node.Comparison;
 /// <param name="onLoop">Runs an action on the loop.</param>
 /// <param name="differs">Called when this node's data differs from that of the majority.</param>
 internal sealed class DataComparison(
-    NodeContext context, RaftNode raft, PeerConnections peers, HashStage hashing, NodeTuning tuning, int tickMillis, Action<Action> onLoop,
-    Action<DifferentData> differs)
+    NodeContext context, RaftNode raft, PeerConnections peers, HashStage hashing, RequestNumbers numbers, NodeTuning tuning, int tickMillis,
+    Action<Action> onLoop, Action<DifferentData> differs)
 {
     private const int PausePerRound = 10;
     private const long AnswersWithinMillis = 5_000;
@@ -27,6 +27,7 @@ internal sealed class DataComparison(
     private Term term;
     private HistoryPlace next = HistoryPlace.Start;
     private HistoryPiece? piece;
+    // Identifies the piece that is being compared. An answer with another number is about other keys.
     private ulong number;
     private bool isHashing;
     // Halved while no majority agrees: several members may differ, each in another key.
@@ -78,7 +79,8 @@ internal sealed class DataComparison(
     {
         pieceBytes = pieceBytes == 0 ? bytesPerTick : pieceBytes;
         readBytes += pieceBytes;
-        var mine = ++number;
+        number = numbers.Next();
+        var mine = number;
         isHashing = true;
         hashing.Begin(new HashJob(next, null, pieceBytes, hashed => onLoop(() =>
         {

@@ -1,8 +1,9 @@
 namespace Lutra.Node.Context;
 
 /// <summary>
-/// Numbers for requests to the leader. They start at a random value, because a reply to this node's previous process may still arrive and
-/// must not match a new request. Loop only.
+/// Numbers for requests to other nodes. They start at a random value, because a reply to this node's previous process may still arrive and
+/// must not match a new request. Every number that crosses the network either comes from here, or is valid only together with the term of
+/// its request. Loop only.
 /// </summary>
 /// <param name="origin">A random number of this process.</param>
 internal sealed class RequestNumbers(ulong origin)

@@ -47,7 +47,8 @@ internal sealed class ReplicaMaintenance : IDisposable
         Capacity = new CapacityMonitor(replica, storage, raft, watches, History);
         scrubbing = new Scrubbing(storage.Tables, new LogScrubber(storage.Log, context.Scheduler), context.Clock, tuning, tickMillis);
         hashing = new HashStage(storage.Keyspace, context.Scheduler);
-        comparison = new DataComparison(context, raft, replica.Peers, hashing, tuning, tickMillis, replica.OnLoop, Differs);
+        var numbers = new RequestNumbers(replica.Identity.Origin);
+        comparison = new DataComparison(context, raft, replica.Peers, hashing, numbers, tuning, tickMillis, replica.OnLoop, Differs);
         comparisonAnswers = new ComparisonAnswers(raft, replica.Peers, hashing, replica.OnLoop, Differs);
     }
 
