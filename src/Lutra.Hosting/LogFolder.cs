@@ -1,4 +1,5 @@
 using Lutra.Node;
+using Lutra.Storage.Files;
 
 namespace Lutra.Hosting;
 
@@ -50,16 +51,8 @@ internal static class LogFolder
 
         if (Directory.Exists(target) && Directory.EnumerateFileSystemEntries(target).Any())
             throw new LutraException(LutraError.InvalidArgument, $"{given}, which is not empty. A new or restored node needs an empty directory for its log.");
-        CreatePrivate(target);
-        CreatePrivate(nodeFolder);
+        OsFolders.Create(target, isPrivate: true);
+        OsFolders.Create(nodeFolder, isPrivate: true);
         link.CreateAsSymbolicLink(target);
-    }
-
-    private static void CreatePrivate(string folder)
-    {
-        if (OperatingSystem.IsWindows())
-            Directory.CreateDirectory(folder);
-        else
-            Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 }

@@ -1,3 +1,5 @@
+using Lutra.Storage.Files;
+
 namespace Lutra.Hosting.Etcd;
 
 /// <summary>Empty directories without which k3s, RKE2 and OpenShift take a member for one that has no data.</summary>
@@ -5,7 +7,7 @@ internal static class MemberMarkers
 {
     public static void Create(string dataDirectory)
     {
-        Directory.CreateDirectory(Path.Combine(dataDirectory, "member", "wal"));
-        Directory.CreateDirectory(Path.Combine(dataDirectory, "member", "snap"));
+        OsFolders.Create(Path.Combine(dataDirectory, "member", "wal"));
+        OsFolders.Create(Path.Combine(dataDirectory, "member", "snap"));
     }
 }

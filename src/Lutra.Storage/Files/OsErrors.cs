@@ -9,7 +9,7 @@ internal static class OsErrors
     {
         if (IsNoSpace(error))
             return new DiskFullException(path, operation);
-        if (OperatingSystem.IsWindows() ? WindowsCalls.IsNoPermission(error) : UnixCalls.IsNoPermission(error))
+        if (IsNoPermission(error))
             return NoPermission(path, operation, null);
         return new DiskException(path, operation, $"{Marshal.GetPInvokeErrorMessage(error)} (error {error})")
         {
@@ -38,6 +38,9 @@ internal static class OsErrors
 
     /// <summary>Whether <see cref="Of(string, string, Exception)"/> can convert the exception.</summary>
     public static bool IsKnown(Exception exception) => exception is IOException or UnauthorizedAccessException;
+
+    public static bool IsNoPermission(int error) =>
+        OperatingSystem.IsWindows() ? WindowsCalls.IsNoPermission(error) : UnixCalls.IsNoPermission(error);
 
     private static bool IsNoSpace(int error) => OperatingSystem.IsWindows() ? WindowsCalls.IsNoSpace(error) : UnixCalls.IsNoSpace(error);
 

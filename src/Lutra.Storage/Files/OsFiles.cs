@@ -9,15 +9,11 @@ public sealed class OsFiles : IFiles
 {
     private readonly string root;
 
-    /// <summary>Creates the folder unless it exists.</summary>
+    /// <summary>Creates the folder durably unless it exists.</summary>
     public OsFiles(string folder)
     {
         root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
-        if (Directory.Exists(root))
-            return;
-        MakeFolder(root);
-        if (Path.GetDirectoryName(root) is { } parent)
-            SyncFolder(parent);
+        OsFolders.Create(root, isPrivate: true);
     }
 
     public string Location => root;
@@ -72,7 +68,7 @@ public sealed class OsFiles : IFiles
         }
     }
 
-    public void CreateDirectory(string path) => MakeFolder(FullPath(path));
+    public void CreateDirectory(string path) => OsFolders.CreateUnsynced(FullPath(path), isPrivate: true);
 
     public IFile Create(string path) => new OsFile(FullPath(path), FileMode.CreateNew, writable: true);
 
@@ -104,7 +100,7 @@ public sealed class OsFiles : IFiles
         }
     }
 
-    public void SyncDirectory(string path) => SyncFolder(FullPath(path));
+    public void SyncDirectory(string path) => OsFolders.Sync(FullPath(path));
 
     public IDisposable Lock(string path) => OsFolderLock.Take(FullPath(path), root);
 
@@ -128,28 +124,6 @@ public sealed class OsFiles : IFiles
             failure = exception;
         }
         request.Completed(failure);
-    }
-
-    private static void MakeFolder(string full)
-    {
-        try
-        {
-            if (OperatingSystem.IsWindows())
-                Directory.CreateDirectory(full);
-            else
-                Directory.CreateDirectory(full, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        }
-        catch (Exception exception) when (OsErrors.IsKnown(exception))
-        {
-            throw OsErrors.Of(full, "mkdir", exception);
-        }
-    }
-
-    private static void SyncFolder(string full)
-    {
-        var error = OperatingSystem.IsWindows() ? WindowsCalls.SyncFolder(full) : UnixCalls.SyncFolder(full);
-        if (error != 0)
-            throw OsErrors.Of(full, "fsync", error);
     }
 
     private string FullPath(string path)

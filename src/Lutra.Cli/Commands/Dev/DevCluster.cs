@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Lutra.Cli.Dev.Network;
 using Lutra.Client;
+using Lutra.Storage.Files;
 
 namespace Lutra.Cli.Dev;
 
@@ -38,7 +39,7 @@ internal sealed class DevCluster : IAsyncDisposable
     public static async Task<DevCluster> StartAsync(string folder, int? count, string[] allowedHosts)
     {
         folder = Path.GetFullPath(folder);
-        Directory.CreateDirectory(folder);
+        OsFolders.Create(folder);
         var cluster = new DevCluster(folder, DevPlan.Open(folder, count), allowedHosts);
         try
         {

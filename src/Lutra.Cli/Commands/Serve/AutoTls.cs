@@ -22,7 +22,7 @@ internal sealed record AutoTls(string File, string Address, int ValidityYears)
     {
         if (IsStillValid(now))
             return;
-        Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(File))!);
+        OsFolders.Create(Path.GetDirectoryName(Path.GetFullPath(File))!);
         var validity = TimeSpan.FromDays(365 * ValidityYears);
         using var authority = CertificateAuthority.Create(CertificateInUse.GeneratedCaName, now, validity);
         var (certificate, key) = authority.Issue("lutra", Hosts(), isServer: true, isClient: true, now, validity);

@@ -1,3 +1,5 @@
+using Lutra.Storage.Files;
+
 namespace Lutra.Node.Api;
 
 /// <summary>
@@ -68,7 +70,7 @@ internal sealed class RotatingFile(string path, long bytesMax, int rotatedMax, A
 
     private FileStream Open()
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        OsFolders.Create(Path.GetDirectoryName(Path.GetFullPath(path))!);
         var options = new FileStreamOptions { Mode = FileMode.Append, Access = FileAccess.Write, BufferSize = 0 };
         options.Share = FileShare.ReadWrite;
         if (IsPrivate && !OperatingSystem.IsWindows())
