@@ -4,10 +4,26 @@ using Lutra.Storage.Tables;
 namespace Lutra.Keyspace;
 
 /// <summary>
-/// Maintains key counts from the first time that a reader had to read many keys to count them. Such readers build the counts in slices;
-/// the applier records its changes meanwhile and then keeps the counts current. They are not replicated, and results do not depend on them:
-/// without counts a reader reads the keys.
+/// Lets a read count the keys of a large range without reading them all. The key space is divided into buckets of neighbouring keys, and
+/// the number of live keys in each bucket is kept in memory. A count reads only the buckets at the two ends of its range, and adds the
+/// numbers of those in between. Nothing is stored or replicated: without buckets, a read gets the same result by reading every key.
 /// </summary>
+/// <remarks>
+/// <para>
+/// Most stores never need buckets, so they are built only after a read has had to count many keys one by one. Readers build them in slices,
+/// at one fixed revision, while the applier goes on writing and records each key that it creates or deletes. The applier then takes the
+/// buckets over, replays that record, and keeps them current from there on.
+/// </para>
+/// <para>
+/// Three invariants hold. Counts are published for one log position, and used only with a view of that position. A build begins only on a
+/// view that contains every change which the applier has not recorded. Whatever changes keys without calling <see cref="Changed"/>, such as
+/// a state transfer, drops all counts.
+/// </para>
+/// <para>
+/// For example, a reader begins to build at entry 100 and finds 512 keys in a bucket. Meanwhile entry 101 deletes one of them. The reader
+/// publishes 512 for position 100, and the applier publishes 511 for position 101.
+/// </para>
+/// </remarks>
 /// <param name="bucketKeys">The approximate number of keys in a bucket. A count reads at most a few times as many.</param>
 internal sealed class KeyCounter(int bucketKeys)
 {

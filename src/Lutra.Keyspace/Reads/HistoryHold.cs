@@ -2,7 +2,23 @@ using Lutra.Storage.Tables;
 
 namespace Lutra.Keyspace;
 
-/// <summary>Keeps every revision readable that was readable when the hold was taken, until it is disposed.</summary>
+/// <summary>
+/// Lets a long read finish at its revision although the store is compacted meanwhile. A large response is read in slices, and pins the
+/// tables only during a slice, so that a slow client keeps no memory or files in use. Between two slices, a merge could drop versions that
+/// the read still needs. A hold prevents that: every revision that was readable when it was taken stays readable until it is disposed.
+/// </summary>
+/// <remarks>
+/// <para>
+/// The hold must be taken before the read's first view is pinned. A view from <see cref="Pin"/> then has every held revision, or the call
+/// throws; it never shows a part of one. The call throws in two cases. The hold has expired, for example
+/// <see cref="HeldHistory.HoldMillisMax"/> after the compaction. Or a state transfer has installed tables that are compacted further, or
+/// belong to another history.
+/// </para>
+/// <para>
+/// For example, a read begins at revision 50, when the store is compacted to 40. A client then compacts to 60. New reads at 50 are refused
+/// at once, but merges still act as if the store were compacted to 40, until this read has ended.
+/// </para>
+/// </remarks>
 internal sealed class HistoryHold : IDisposable
 {
     private readonly TableStore tables;

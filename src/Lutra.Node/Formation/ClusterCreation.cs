@@ -6,9 +6,23 @@ using Lutra.Raft;
 namespace Lutra.Node.Formation;
 
 /// <summary>
-/// How nodes that list each other create a cluster. The node with the smallest id proposes one; when all have accepted the proposal, the
-/// cluster exists. docs/design/decisions/creating-a-cluster.md explains why there is never a second one.
+/// Makes exactly one cluster out of empty nodes that list each other. They start in any order and may crash or lose their disks, and there
+/// is no leader yet who could decide. So the node with the smallest label proposes a cluster, with its id and members, once all report the
+/// same list. When every listed node has stored that proposal, the cluster has begun. This class only decides what to store and send next.
+/// Loop only.
 /// </summary>
+/// <remarks>
+/// <para>
+/// A proposal is durable before it is sent or confirmed. Each has a ballot, which is a number and its proposer, and a node replaces its
+/// proposal only by one with a higher ballot. A node that has begun stores no further proposal, and none is made while a listed peer has
+/// begun. docs/design/decisions/creating-a-cluster.md shows why these rules allow no second cluster.
+/// </para>
+/// <para>
+/// For example, nodes 1, 2 and 3 list each other. Node 1 proposes with ballot 1 and node 2 stores that, but node 3 loses its disk first,
+/// and returns with a new node id. The proposal names the old id, so it can never begin. Node 1 proposes again with ballot 2, which all
+/// three store.
+/// </para>
+/// </remarks>
 internal sealed class ClusterCreation(FormationState state, Random random, Action<NodeId, FormationMessage> send)
 {
     /// <summary>How long members of an existing cluster get to reach an empty node. They dial at least twice a second.</summary>

@@ -1,9 +1,23 @@
 namespace Lutra.StateMachines;
 
 /// <summary>
-/// Compares the exceptions that other processes' commands have thrown in this copy with those that their callers got, which each writer
-/// reports in a later batch. It covers the log since the last snapshot. Only the follower's loop calls it.
+/// Notices that this process runs other code than its peers, by comparing exceptions. Every process applies every command to its own copy
+/// of the state, so a command must throw in all copies or in none. The process that submitted it, its writer, learns the outcome only after
+/// the command is in the log. It therefore reports in a later batch which of its commands threw. Only the loop that follows the log calls
+/// this class.
 /// </summary>
+/// <remarks>
+/// <para>
+/// An exception of another writer's command is a suspect until that writer's report confirms or refutes it. Writers report in the order of
+/// the log, so a report that passes over a suspect refutes it, and a repeated report changes nothing. A refuted suspect puts this copy in
+/// doubt only if its writer is an earlier process (see <see cref="Seniority"/>). The ledger covers only the log since the last snapshot,
+/// from which all copies continue.
+/// </para>
+/// <para>
+/// For example, the old process A submits a command and gets a result. In the new process B, which has a bug, the same command throws. A's
+/// next batch reports no exception up to that command. B is then in doubt: it warns, and leaves the next snapshot to A.
+/// </para>
+/// </remarks>
 internal sealed class ExceptionLedger(CopyStatus status, SnapshotHead head)
 {
     private readonly Dictionary<string, Account> accounts = [];

@@ -3,10 +3,26 @@ using System.Collections.Concurrent;
 namespace Lutra.StateMachines;
 
 /// <summary>
-/// This process's age, and the earlier processes that may be running (docs/design/decisions/state-machines.md). A process enters that list
-/// with any batch, and leaves it by saying so or by not answering a call. It outlives a reload of the copy. Only the follower's loop passes
-/// it the log; any thread may use the other members.
+/// Decides whether this process may store the snapshot of a state machine. Every process applies the same log of commands to its own copy
+/// of the state. If their code differs, so can their copies, and the snapshot decides whose results survive. The rule is that the senior
+/// stores it: the running process that submitted its first command earliest. The revision of that command is a process's age, and its place
+/// in the order is its <see cref="Rank"/>.
 /// </summary>
+/// <remarks>
+/// <para>
+/// There is no registry of processes, so this class keeps the list of earlier ones that may be running. A process enters the list with any
+/// batch that it appends to the log. It leaves by stating a later rank, or by not answering a call, which is a batch that asks all earlier
+/// processes for one of theirs. This process is the senior only while the list is empty. Where a snapshot may have replaced batches that it
+/// has not seen, the list gets an entry for unknown processes.
+/// </para>
+/// <para>
+/// For example, A first submits at revision 10 and B at revision 50, so B lists A. A is killed. When a snapshot is overdue, B appends a
+/// call, gets no answer, removes A, and stores the snapshot (docs/design/decisions/state-machines.md).
+/// </para>
+/// <para>
+/// The object outlives a reload of the copy. Only the loop that follows the log passes it batches; any thread may use the other members.
+/// </para>
+/// </remarks>
 internal sealed class Seniority
 {
     // Stands for processes whose batches this one has not seen, and for those beyond NamesMax.

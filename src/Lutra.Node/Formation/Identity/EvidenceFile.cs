@@ -15,9 +15,22 @@ internal sealed record StoredEvidence(
     StartHistory Starts, IReadOnlyList<MemberEvidence> Members, string? Verdict, LogIndex Waived = default);
 
 /// <summary>
-/// The file <c>evidence</c>, which is replaced as a whole in the background. Without it a node detects fewer copies, but is never taken
-/// for one, so its errors do not stop the node. Thread-safe.
+/// The file <c>evidence</c>, which lets a cluster notice that a member was started on an older copy of its data directory. Such a member
+/// has forgotten votes and entries, and cannot tell so by itself. Therefore each node remembers what the other members have stored durably,
+/// which is called evidence, and which starts have happened in its own directory. This file keeps both over a restart. Thread-safe.
 /// </summary>
+/// <remarks>
+/// <para>
+/// The file is replaced as a whole, in the background, and only the newest of several waiting saves is written. A save is reported as
+/// durable only if it is, because a node announces a start to the others only after that. The file names its node, and another node ignores
+/// it. Without the file a node detects fewer copies, but is never taken for one, so an error is a warning and does not stop the node.
+/// </para>
+/// <para>
+/// For example, node 1 has saved that node 2 stored entry 900 during its start number 7. The whole cluster loses power, and node 2 returns
+/// on a disk image from its start number 6. Node 1 reads this file and sends the evidence in its hello. Node 2 finds neither that start nor
+/// that entry in its directory, and does not vote. docs/design/decisions/identity.md has the whole argument.
+/// </para>
+/// </remarks>
 internal sealed class EvidenceFile(IFiles files, NodeId node, IScheduler scheduler, Action<string> warn) : IStage
 {
     public const string Path = "evidence";
