@@ -12,7 +12,8 @@ public static class LutraHealthChecksBuilderExtensions
     /// <summary>
     /// Checks that the store answers a linearizable read. It fails while the cluster has no majority, so use it for readiness, not for
     /// liveness: a restart of this program would not help. It is degraded by <see cref="NodeStatus.Warnings"/>, such as an unreachable
-    /// voter, by a leader service that keeps failing, and by a scheduled job that has given up a run.
+    /// voter, by the lasting faults that this program's own node finds in itself, by a leader service that keeps failing, and by a
+    /// scheduled job that has given up a run.
     /// </summary>
     /// <param name="store">The service key of the <see cref="ILutraClient"/>; null: the one without a key.</param>
     /// <param name="name">The name of the check. Default: "lutra", or <paramref name="store"/>.</param>
@@ -22,7 +23,13 @@ public static class LutraHealthChecksBuilderExtensions
         builder.Add(new HealthCheckRegistration(
             name ?? store ?? "lutra",
             services => new LutraHealthCheck(
-                services.GetStore(store), services.GetService<LeaderServiceFailures>()?.Warnings(store) ?? [],
+                services.GetStore(store), OwnWarnings(services, store),
                 services.GetServices<HostedStateMachine>().Where(machine => machine.Store == store)),
             failureStatus: null, tags, timeout ?? TimeoutDefault));
+
+    private static IEnumerable<string> OwnWarnings(IServiceProvider services, string? store)
+    {
+        var ofNode = services.GetService<NodeWarnings>()?.Of(services.GetStore(store)) ?? [];
+        return ofNode.Concat(services.GetService<LeaderServiceFailures>()?.Warnings(store) ?? []);
+    }
 }
