@@ -48,6 +48,7 @@ public sealed class ClusterCheckTests
         "The source was restored or replaced, and lost revisions that this cluster had. They are saved on node 2 in a.db.")]
     [InlineData("\"leader\":null", "Node 2 has no leader.")]
     [InlineData("\"version\":\"0.1.0\"", "The nodes run different versions: 0.1.0, 0.2.0.")]
+    [InlineData("\"version\":\"0.10.0\"", "The nodes run different versions: 0.2.0, 0.10.0.")]
     [InlineData("\"now\":1000000010000", "The clocks of the nodes are 10 seconds apart.")]
     [InlineData("\"samples\":{\"sync_slowest\":[200,200,200,200,200,200]}", "The disk of node 2 is slow, which can delay writes.")]
     [InlineData("\"disk_stalled\":30000", "The disk of node 2 has not completed a write for 30 s.")]

@@ -39,7 +39,7 @@ internal static class SettingsCheck
         var reports = cluster.Reports;
         if (reports.Count < 2)
             yield break;
-        if (reports.Select(node => node.Version).Distinct().Order(StringComparer.Ordinal).ToArray() is { Length: > 1 } versions)
+        if (reports.Select(node => node.Version).Distinct().OrderBy(ReleaseOf).ToArray() is { Length: > 1 } versions)
         {
             yield return new Finding(
                 "versions_differ", null, FindingLevel.Note, $"The nodes run different versions: {string.Join(", ", versions)}.",
@@ -65,6 +65,9 @@ internal static class SettingsCheck
                 "Synchronize them with NTP. Certificates and logs depend on it.");
         }
     }
+
+    // As text, 0.10.0 would come before 0.9.0.
+    private static Version? ReleaseOf(string version) => Version.TryParse(version.Split('-')[0], out var release) ? release : null;
 
     private static string? Number(long? value, string unit) => value is { } number ? Figures.Count(number) + unit : null;
 
