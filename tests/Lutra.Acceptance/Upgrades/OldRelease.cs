@@ -10,7 +10,7 @@ internal sealed class OldRelease
     private static readonly OldRelease[] All =
     [
         new("0.1.0", "ab1f422"), new("0.2.0", "5ea42119"), new("0.3.0", "5d888044"), new("0.4.0", "0b3fb347"), new("0.5.0", "7b1ed823"),
-        new("0.6.0", "b36470f5"), new("0.7.0", "9982148a"), new("0.8.0", "0c2fc094"),
+        new("0.6.0", "b36470f5"), new("0.7.0", "9982148a"), new("0.8.0", "0c2fc094"), new("0.9.0", "d8dbfb8e"),
     ];
 
     private readonly string version;

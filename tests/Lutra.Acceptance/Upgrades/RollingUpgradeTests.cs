@@ -47,7 +47,8 @@ public sealed class RollingUpgradeTests
     /// <param name="later">Null: this release.</param>
     [Theory]
     [InlineData("0.7.0", "0.8.0")]
-    [InlineData("0.8.0", null)]
+    [InlineData("0.8.0", "0.9.0")]
+    [InlineData("0.9.0", null)]
     public async Task A_finished_upgrade_is_taken_back_under_load_without_losing_a_write(string earlier, string? later)
     {
         var old = await OldRelease.Of(earlier).ProgramAsync();

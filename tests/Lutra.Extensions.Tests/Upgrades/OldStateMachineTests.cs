@@ -12,6 +12,7 @@ public sealed class OldStateMachineTests
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public async Task The_keys_of_a_release_are_read(string release) =>
         await AssertReadAsync(await File.ReadAllTextAsync(FileOf(release)));
 
@@ -37,13 +38,14 @@ public sealed class OldStateMachineTests
         await AssertReadAsync(recorded);
     }
 
-    // Leaves the notes of a refused command, of a copy that differs, and of an invitation that no writer follows.
+    // Leaves the notes of a refused command, of a roll call, of a copy that differs, and of an invitation that no writer follows.
     private static async Task WriteNotesAsync(LutraNode node)
     {
         await using (var writer = await OpenAsync(node, Timeout.InfiniteTimeSpan))
         {
             await writer.SubmitAsync(new Reserve("bob"));
             await Assert.ThrowsAsync<InvalidOperationException>(async () => await writer.SubmitAsync(new Reserve("ann")));
+            await Poll.UntilAsync(async () => await node.ListAsync("seats/log/").AnyAsync(IsRollCall));
         }
 
         await using (var canary = await OpenAsync<OneSeat>(node, Timeout.InfiniteTimeSpan))
@@ -52,6 +54,8 @@ public sealed class OldStateMachineTests
         var written = node.Revision;
         await using var reader = await OpenAsync(node, snapshotAfter: TimeSpan.FromMilliseconds(1));
         await Poll.UntilAsync(() => node.Revision > written);
+
+        static bool IsRollCall(KeyValue batch) => batch.Text().Contains("\"enable\":-6", StringComparison.Ordinal);
     }
 
     private static string FileOf(string release) =>

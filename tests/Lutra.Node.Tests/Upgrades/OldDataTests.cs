@@ -37,6 +37,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public async Task The_directory_of_a_killed_node_opens_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -51,6 +52,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public async Task History_roles_and_idempotency_keys_are_kept(string release)
     {
         await ExtractAsync(release);
@@ -96,6 +98,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public async Task Revisions_keep_their_times(string release)
     {
         await ExtractAsync(release);
@@ -114,6 +117,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public async Task A_snapshot_is_restored_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -131,6 +135,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public async Task A_killed_cluster_is_recovered_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -147,6 +152,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public async Task An_encrypted_backup_is_restored_with_all_its_data_but_only_with_its_key(string release)
     {
         await ExtractAsync(release);
@@ -173,6 +179,8 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.7.0", 1000)]
     [InlineData("0.8.0", 0.01)]
     [InlineData("0.8.0", 1000)]
+    [InlineData("0.9.0", 0.01)]
+    [InlineData("0.9.0", 1000)]
     public async Task A_node_continues_its_encrypted_backup(string release, double daysLater)
     {
         await ExtractAsync(release);
@@ -219,6 +227,8 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.7.0", "restored")]
     [InlineData("0.8.0", "unstarted")]
     [InlineData("0.8.0", "restored")]
+    [InlineData("0.9.0", "unstarted")]
+    [InlineData("0.9.0", "restored")]
     public async Task A_restored_node_has_all_its_data_and_its_revision_jumps_once(string release, string name)
     {
         await ExtractAsync(release);
@@ -242,6 +252,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public async Task A_member_keeps_its_attributes(string release)
     {
         await ExtractAsync(release);
@@ -259,6 +270,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public async Task A_standby_keeps_its_second_copy_and_stays_read_only(string release)
     {
         await ExtractAsync(release);
@@ -289,6 +301,8 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.7.0", "unstarted")]
     [InlineData("0.8.0", "")]
     [InlineData("0.8.0", "unstarted")]
+    [InlineData("0.9.0", "")]
+    [InlineData("0.9.0", "unstarted")]
     public async Task An_issuer_keeps_its_settings_and_bindings(string release, string name)
     {
         await ExtractAsync(release);
@@ -307,6 +321,8 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.7.0", "unstarted")]
     [InlineData("0.8.0", "")]
     [InlineData("0.8.0", "unstarted")]
+    [InlineData("0.9.0", "")]
+    [InlineData("0.9.0", "unstarted")]
     public async Task A_quota_and_a_subject_claim_are_kept(string release, string name)
     {
         await ExtractAsync(release);
@@ -324,6 +340,7 @@ public sealed class OldDataTests : IDisposable
     [InlineData("0.6.0")]
     [InlineData("0.7.0")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public async Task The_evidence_and_the_state_of_the_backup_are_read(string release)
     {
         await ExtractAsync(release);
