@@ -50,11 +50,27 @@ public static class KeyExtensions
     public static async ValueTask<long> IncrementAsync(
         this ILutraClient client, string key, long by, CancellationToken cancellationToken = default)
     {
-        return NumberOf(await client.UpdateAsync(key, Add, cancellationToken).ConfigureAwait(false));
+        long sum = 0;
+        await client.UpdateAsync(key, Add, cancellationToken).ConfigureAwait(false);
+        return sum;
 
-        string Add(string? old) => checked(NumberOf(old) + by).ToString(CultureInfo.InvariantCulture);
-
-        static long NumberOf(string? text) => long.Parse(text ?? "0", CultureInfo.InvariantCulture);
+        // The errors of long.Parse quote the value, which may be a secret.
+        string Add(string? old)
+        {
+            try
+            {
+                sum = checked(long.Parse(old ?? "0", CultureInfo.InvariantCulture) + by);
+                return sum.ToString(CultureInfo.InvariantCulture);
+            }
+            catch (FormatException)
+            {
+                throw new FormatException($"The value of '{key}' is not a whole number.");
+            }
+            catch (OverflowException)
+            {
+                throw new OverflowException($"The value of '{key}', or its sum with {by}, exceeds 64 bits.");
+            }
+        }
     }
 
     /// <summary>Adds 1 to the decimal number in a key, and returns the sum. A missing key counts as 0.</summary>

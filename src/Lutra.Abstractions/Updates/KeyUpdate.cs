@@ -29,7 +29,7 @@ public sealed class KeyUpdate
     /// <summary>The value from JSON, or the type's default, such as null or 0, if the key does not exist.</summary>
     /// <exception cref="JsonException">The value is not valid for the type.</exception>
     public T? GetJson<T>(string key, JsonTypeInfo<T> type) =>
-        ValueOf(key).Bytes is { } bytes ? JsonFallbacks.Deserialize(bytes.Span, type) : default;
+        ValueOf(key).Bytes is { } bytes ? JsonFallbacks.DeserializeValue(Encoding.UTF8.GetBytes(key), bytes.Span, type) : default;
 
     /// <inheritdoc cref="GetJson{T}(string, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(JsonExtensions.NeedsReflection), RequiresDynamicCode(JsonExtensions.NeedsReflection)]

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -17,7 +18,21 @@ internal static class JsonFallbacks
     /// <summary>For a get-only collection that JSON can write but not read, such as a list of interfaces.</summary>
     public static void RegisterSkipping(JsonTypeInfo filling, Lazy<JsonTypeInfo> skipping) => Skipping.AddOrUpdate(filling, skipping);
 
-    public static T? Deserialize<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> type)
+    /// <summary>Reads the value of a key, and names the key in a <see cref="JsonException"/>.</summary>
+    public static T? DeserializeValue<T>(ReadOnlySpan<byte> key, ReadOnlySpan<byte> json, JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return Deserialize(json, type);
+        }
+        catch (JsonException invalid)
+        {
+            var message = $"The value of '{Encoding.UTF8.GetString(key)}' cannot be read. {invalid.Message}";
+            throw new JsonException(message, invalid.Path, invalid.LineNumber, invalid.BytePositionInLine, invalid);
+        }
+    }
+
+    private static T? Deserialize<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> type)
     {
         try
         {

@@ -18,7 +18,8 @@ public static partial class ValueExtensions
     /// <exception cref="JsonException">The value is not valid for the type, or is null.</exception>
     public static T Json<T>(this KeyValue found, JsonTypeInfo<T> type)
         where T : notnull =>
-        JsonFallbacks.Deserialize(found.Value.Span, type) ?? throw new JsonException($"The value of '{found.KeyText()}' is null.");
+        JsonFallbacks.DeserializeValue(found.Key.Span, found.Value.Span, type)
+        ?? throw new JsonException($"The value of '{found.KeyText()}' is null.");
 
     /// <summary>Stores a value as JSON.</summary>
     /// <inheritdoc cref="ILutraClient.PutAsync" path="/exception"/>
