@@ -47,7 +47,12 @@ public static class Endpoints
     internal static string WithoutPassword(string text)
     {
         var start = text.IndexOf("://", StringComparison.Ordinal) is >= 0 and var scheme ? scheme + 3 : 0;
-        if (text.LastIndexOf('@') is >= 0 and var at)
+        var at = text.LastIndexOf('@');
+
+        // Connection strings of other stores have NAME=VALUE. With an '@' after it, the '=' may also be within the password of a URL.
+        if (text.IndexOf('=') is >= 0 and var equals)
+            return at > equals ? $"{text[..(start <= equals ? start : 0)]}***" : $"{WithoutPassword(text[..equals])}=***";
+        if (at >= 0)
             return $"{text[..(start <= at ? start : 0)]}***{text[at..]}";
 
         // A list is split at a comma in a password too, and the part before it looks like a port.

@@ -43,7 +43,7 @@ public sealed class TargetTests
     [Theory]
     [InlineData("")]
     [InlineData("ftp://x:1")]
-    [InlineData("http://x:1/?a=b")]
+    [InlineData("http://x:1/?a")]
     [InlineData("x:port")]
     [InlineData("a b:1")]
     public void What_is_no_endpoint_is_named(string text)
@@ -59,6 +59,11 @@ public sealed class TargetTests
     [InlineData("http://secret@x:1", "http://***@x:1")]
     [InlineData("ftp://root:se@cr://et@x", "ftp://***@x")]
     [InlineData("https://root:sec,ret@x:1", "https://root:***")]
+    [InlineData("https://root:se=cret@x:1", "https://***")]
+    [InlineData("x:1,password=secret", "password=***")]
+    [InlineData("x:1,password=se@cret", "***")]
+    [InlineData("Endpoints=x:1;User=shop;Password=secret", "Endpoints=***")]
+    [InlineData("https://root:secret@x:1?a=b", "https://***@x:1?a=***")]
     public void A_password_in_an_endpoint_is_not_repeated(string text, string shown) => Assert.StartsWith(
         $"'{shown}' is", Assert.Throws<LutraException>(() => Endpoints.ParseList(text)).Message, StringComparison.Ordinal);
 
