@@ -34,7 +34,7 @@ internal static class HttpConnections
                 ? ConnectWithTlsAsync(context, tls.With(credentials.Current), names, stop)
                 : ConnectAsync(context, stop),
             PlaintextStreamFilter = (context, _) =>
-                new(new NewConnection(context.PlaintextStream, ReasonOfEnd(context.InitialRequestMessage.RequestUri!, tls, names))),
+                new(new NewConnection(context.PlaintextStream, ReasonOfEnd(context.InitialRequestMessage.RequestUri!, credentials, names))),
 
             // Idempotency keys may hold any characters.
             RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8,
@@ -43,7 +43,7 @@ internal static class HttpConnections
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             EnableMultipleHttp2Connections = !isSingle,
         };
-        return new EarlyEndHandler(connections, url => ReasonOfEnd(url, tls, names));
+        return new EarlyEndHandler(connections, url => ReasonOfEnd(url, credentials, names));
     }
 
     /// <summary>Whether the request certainly was not sent, or was refused unprocessed (RFC 9113, section 8.7).</summary>
@@ -87,7 +87,10 @@ internal static class HttpConnections
             }
             catch (AuthenticationException refused)
             {
-                throw new UntrustedServerException($"{refused.Message.TrimEnd('.')} (specify the trusted CA with {names.TrustedCa})");
+                var advice = ExpiryOf(certificate as X509Certificate2) is { } expiry
+                    ? $"it expired at {expiry:u}; renew the server's certificate"
+                    : $"specify the trusted CA with {names.TrustedCa}";
+                throw new UntrustedServerException($"{refused.Message.TrimEnd('.')} ({advice})");
             }
         };
 
@@ -102,12 +105,24 @@ internal static class HttpConnections
         throw new AuthenticationException($"The server's certificate is not trusted: {faults}");
     }
 
-    private static string ReasonOfEnd(Uri endpoint, ClientTlsOptions? tls, TlsOptionNames names) =>
-        endpoint.Scheme != Uri.UriSchemeHttps
-            ? "it closed the connection without a response, as it does at its connection limit; if it uses TLS, write https://"
-        : tls?.Files.CertificateFile is null
-            ? $"it closed the connection after the TLS handshake, so it requires a client certificate ({names.Certificate} and {names.Key})"
-        : "it closed the connection after the TLS handshake, so it rejected the client certificate";
+    private static string ReasonOfEnd(Uri endpoint, Credentials credentials, TlsOptionNames names)
+    {
+        const string Closed = "it closed the connection after the TLS handshake";
+        if (endpoint.Scheme != Uri.UriSchemeHttps)
+            return "it closed the connection without a response, as it does at its connection limit; if it uses TLS, write https://";
+        if (credentials.Current.Own is not { } own)
+            return $"{Closed}, so it requires a client certificate ({names.Certificate} and {names.Key})";
+        var reason = $"{Closed}, so it rejected the client certificate";
+        if (ExpiryOf(own.TargetCertificate) is { } expiry)
+            reason += $", which expired at {expiry:u}";
+        if (credentials.ReloadFault is { } fault)
+            reason += $". Its changed files cannot be used: {fault.TrimEnd('.')}";
+        return reason;
+    }
+
+    /// <returns>Null unless the certificate has expired.</returns>
+    private static DateTime? ExpiryOf(X509Certificate2? certificate) =>
+        certificate?.NotAfter.ToUniversalTime() is { } end && end < DateTime.UtcNow ? end : null;
 
     // The handler's own TLS options are fixed, so it would never use a renewed certificate.
     private static async ValueTask<Stream> ConnectWithTlsAsync(

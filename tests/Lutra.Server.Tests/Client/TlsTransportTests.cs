@@ -2,6 +2,7 @@ using Lutra.Client;
 using Lutra.Server.Tests.Support;
 using Lutra.Server.Tls;
 using Lutra.Tls;
+using Lutra.Tls.Tests;
 
 namespace Lutra.Server.Tests.Client;
 
@@ -81,6 +82,39 @@ public sealed class TlsTransportTests : IAsyncLifetime
         var failure = await Assert.ThrowsAsync<LutraException>(() => stranger.GetAsync("a", cancellationToken: Stop).AsTask());
         Assert.Equal(LutraError.Unavailable, failure.Error);
         Assert.Contains("rejected the client certificate", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_rejection_says_that_the_certificate_has_expired_and_that_its_renewal_cannot_be_loaded()
+    {
+        using var issuer = new TestIssuer("unknown");
+        using var expired = issuer.Issue("client", until: DateTimeOffset.UtcNow.AddHours(-1));
+        var shown = TestIssuer.Save(expired, Path.Combine(folder, "client"));
+        await using var client = Client(LutraTransport.Grpc, shown, connectTimeout: TimeSpan.Zero);
+        File.Copy(Issue("renewed", ours).CertificateFile!, shown.CertificateFile!, overwrite: true);
+
+        var message = await Poll.ValueAsync(
+            async () => (await Assert.ThrowsAsync<LutraException>(() => client.GetAsync("a", cancellationToken: Stop).AsTask())).Message,
+            message => message.Contains("Its changed files cannot be used", StringComparison.Ordinal));
+        Assert.Contains("rejected the client certificate, which expired at", message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_expired_server_certificate_is_to_be_renewed_and_not_to_be_trusted()
+    {
+        using var issuer = new TestIssuer("expired");
+        using var expired = issuer.Issue("server", alias: "server", until: DateTimeOffset.UtcNow.AddHours(-1));
+        await File.WriteAllTextAsync(Path.Combine(folder, "server.ca"), issuer.Pem + ours.CertificatePem, Stop);
+        TestIssuer.Save(expired, Path.Combine(folder, "server"));
+
+        var message = await Poll.ValueAsync(FailureOfNewClientAsync, message => message.Contains("not trusted", StringComparison.Ordinal));
+        Assert.EndsWith("renew the server's certificate).", message, StringComparison.Ordinal);
+
+        async Task<string> FailureOfNewClientAsync()
+        {
+            await using var client = Client(LutraTransport.Rest, Issue("client", ours), connectTimeout: TimeSpan.Zero);
+            return (await Record.ExceptionAsync(() => client.GetAsync("a", cancellationToken: Stop).AsTask()))?.Message ?? "";
+        }
     }
 
     private LutraClient Client(LutraTransport transport, TlsFiles? shown, TimeSpan? connectTimeout = null) => new(new LutraClientOptions
