@@ -14,7 +14,7 @@ namespace Lutra.Client;
 /// retried at the others until <see cref="LutraClientOptions.Timeout"/>. A write that was sent but not answered is retried only with an
 /// idempotency key; else it fails with <see cref="LutraError.OutcomeUnknown"/>. A cancelled write may or may not be done.
 /// </summary>
-public sealed class LutraClient : ILutraClient, ITokenClient, IDisposable
+public sealed class LutraClient : ILutraClient, IRemoteClient, IDisposable
 {
     private const int GeneratedKeyBytes = 16;
 
@@ -62,6 +62,7 @@ public sealed class LutraClient : ILutraClient, ITokenClient, IDisposable
         this.session = session;
         Users = new ClientUsers(calls);
         History = new ClientHistory(calls, this);
+        new ClientFailures(options.Time, options.OnFailureReport).AttachTo(this);
     }
 
     /// <summary>Creates a client of the servers in a comma-separated list such as <c>localhost:2379,localhost:2381</c>.</summary>
@@ -74,13 +75,13 @@ public sealed class LutraClient : ILutraClient, ITokenClient, IDisposable
     /// <inheritdoc/>
     public ILutraHistory History { get; }
 
-    string? ITokenClient.TokenFault => options.Credentials?.Tokens?.Fault;
+    string? IRemoteClient.Fault => options.Credentials?.Tokens?.Fault ?? health.Cause?.Message;
 
     /// <inheritdoc/>
     public ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default)
     {
         var (known, safety) = Prepare(options);
-        return calls.RunAsync(safety, (endpoint, stop) => endpoint.PutAsync(put, known, stop), cancellationToken);
+        return calls.RunAsync(safety, put, (endpoint, stop) => endpoint.PutAsync(put, known, stop), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -88,26 +89,26 @@ public sealed class LutraClient : ILutraClient, ITokenClient, IDisposable
         PutOperation put, TimeSpan timeToLive, WriteOptions options = default, CancellationToken cancellationToken = default)
     {
         var (known, safety) = Prepare(options);
-        return calls.RunAsync(safety, (endpoint, stop) => endpoint.PutExpiringAsync(put, timeToLive, known, stop), cancellationToken);
+        return calls.RunAsync(safety, put, (endpoint, stop) => endpoint.PutExpiringAsync(put, timeToLive, known, stop), cancellationToken);
     }
 
     /// <inheritdoc/>
     public ValueTask<DeleteResult> DeleteAsync(DeleteOperation delete, WriteOptions options = default, CancellationToken cancellationToken = default)
     {
         var (known, safety) = Prepare(options);
-        return calls.RunAsync(safety, (endpoint, stop) => endpoint.DeleteAsync(delete, known, stop), cancellationToken);
+        return calls.RunAsync(safety, delete, (endpoint, stop) => endpoint.DeleteAsync(delete, known, stop), cancellationToken);
     }
 
     /// <inheritdoc/>
     public ValueTask<RangeResult> RangeAsync(RangeOperation range, ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        calls.RunAsync(CallSafety.Read, (endpoint, stop) => endpoint.RangeAsync(range, options, stop), cancellationToken);
+        calls.RunAsync(CallSafety.Read, range, (endpoint, stop) => endpoint.RangeAsync(range, options, stop), cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<TransactionResult> TransactAsync(
         TransactionOperation transaction, WriteOptions options = default, CancellationToken cancellationToken = default)
     {
         var (known, safety) = transaction.IsRead(options) ? (options, CallSafety.Read) : Prepare(options);
-        return calls.RunAsync(safety, (endpoint, stop) => endpoint.TransactAsync(transaction, known, stop), cancellationToken);
+        return calls.RunAsync(safety, transaction, (endpoint, stop) => endpoint.TransactAsync(transaction, known, stop), cancellationToken);
     }
 
     // A repeated compaction fails because its revision is already compacted.
@@ -141,7 +142,7 @@ public sealed class LutraClient : ILutraClient, ITokenClient, IDisposable
 
     /// <inheritdoc/>
     public IAsyncEnumerable<WatchBatch> WatchAsync(WatchOperation watch, CancellationToken cancellationToken = default) =>
-        new ResumingWatch(endpoints, options, health, life, session).FollowAsync(watch, cancellationToken);
+        new ResumingWatch(endpoints, options, health, life, session, ClientFailures.Of(this).Watches).FollowAsync(watch, cancellationToken);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<ReadOnlyMemory<byte>> SnapshotAsync(ReadOptions options = default, CancellationToken cancellationToken = default) =>

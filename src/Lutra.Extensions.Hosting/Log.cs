@@ -5,6 +5,14 @@ namespace Lutra.Extensions.Hosting;
 /// <summary>The log lines of the integrations.</summary>
 internal static partial class Log
 {
+    public static void Report(this ILogger logger, LutraFailureReport report)
+    {
+        if (report.Cause is null)
+            logger.WorksAgain(report.Message);
+        else
+            logger.KeepsFailing(report.Message);
+    }
+
     [LoggerMessage(1, LogLevel.Information, "This process is the leader of '{Name}', with the fencing token {Token}.")]
     public static partial void Leads(this ILogger logger, string name, long token);
 
@@ -13,6 +21,12 @@ internal static partial class Log
 
     [LoggerMessage(3, LogLevel.Warning, "Cannot campaign in the election '{Name}': {Reason}")]
     public static partial void CannotLead(this ILogger logger, string name, string reason);
+
+    [LoggerMessage(14, LogLevel.Warning, "{Report}")]
+    public static partial void KeepsFailing(this ILogger logger, string report);
+
+    [LoggerMessage(15, LogLevel.Information, "{Report}")]
+    public static partial void WorksAgain(this ILogger logger, string report);
 
     [LoggerMessage(4, LogLevel.Error, "The leader service '{Name}' failed and will start again.")]
     public static partial void WorkFailed(this ILogger logger, Exception failure, string name);

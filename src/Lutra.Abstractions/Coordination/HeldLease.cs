@@ -52,7 +52,7 @@ public sealed class HeldLease : IAsyncDisposable
     internal TimeSpan Remaining => life - (life / MarginsPerLife) - time.GetElapsedTime(Volatile.Read(ref aliveSince));
 
     /// <summary>Why renewals fail, as a sentence. Null if none has failed since the last success.</summary>
-    internal string? RenewalFault => (client as ITokenClient)?.TokenFault ?? lastFailure;
+    internal string? RenewalFault => (client as IRemoteClient)?.Fault ?? lastFailure;
 
     /// <summary>The retries that <see cref="DisposeAsync"/> has left in the background, for a process that is about to exit.</summary>
     internal Task Revoking { get; private set; } = Task.CompletedTask;

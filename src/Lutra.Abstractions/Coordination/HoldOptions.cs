@@ -18,6 +18,9 @@ public sealed record HoldOptions
     /// <summary>The holder is a hosted service, which a test cannot reach to renew its lease when it advances a fake clock.</summary>
     internal bool IsOfService { get; init; }
 
+    /// <summary>Those of a caller that joins the queue again after a failure. Waiting and holding both count as success.</summary>
+    internal Attempts? Attempts { get; init; }
+
     internal long TtlSeconds => TimeToLive >= TimeSpan.FromSeconds(2) && TimeToLive <= TimeSpan.FromDays(365)
         ? (long)Math.Ceiling(TimeToLive.TotalSeconds)
         : throw new LutraException(LutraError.InvalidArgument, $"The time to live is {TimeToLive}, but must be from two seconds to a year.");

@@ -22,6 +22,9 @@ public sealed class Leadership : IAsyncDisposable
     /// <inheritdoc cref="HeldLease.RenewalFault"/>
     internal string? RenewalFault => entry.Lease.RenewalFault;
 
+    /// <inheritdoc cref="HoldOptions.Attempts"/>
+    internal Attempts? Attempts => entry.Attempts;
+
     /// <summary>Changes the value that observers see.</summary>
     /// <exception cref="LutraException">The leadership was lost (<see cref="LutraError.LeaseNotFound"/>), or the write failed.</exception>
     public async ValueTask ProclaimAsync(string value, CancellationToken cancellationToken = default)

@@ -30,6 +30,9 @@ internal sealed class QueueEntry : IAsyncDisposable
     /// <summary>The revision that created the entry. Lower revisions come first.</summary>
     public Revision Revision { get; private set; }
 
+    /// <inheritdoc cref="HoldOptions.Attempts"/>
+    public Attempts? Attempts { get; private init; }
+
     /// <summary>A transaction condition that is true while the entry exists.</summary>
     public Compare IsHeld => CreatedAt(KeyRange.Single(Key), Revision);
 
@@ -39,7 +42,7 @@ internal sealed class QueueEntry : IAsyncDisposable
     {
         var queue = new LockQueue(client, name);
         var lease = await HeldLease.GrantAsync(client, options, cancellationToken).ConfigureAwait(false);
-        var entry = new QueueEntry(client, lease, queue);
+        var entry = new QueueEntry(client, lease, queue) { Attempts = options?.Attempts };
         try
         {
             await entry.EnterAsync(value, cancellationToken).ConfigureAwait(false);
@@ -66,9 +69,11 @@ internal sealed class QueueEntry : IAsyncDisposable
         {
             var isFirst = await WaitAsync(timedOut, reading.Token).ConfigureAwait(false)
                 || !await WithdrawAsync(reading.Token).ConfigureAwait(false);
-            if (isFirst)
-                _ = WatchOwnKeyAsync();
-            return isFirst;
+            if (!isFirst)
+                return false;
+            Attempts?.Succeeded();
+            _ = WatchOwnKeyAsync();
+            return true;
         }
         catch (OperationCanceledException) when (reading.IsCancellationRequested)
         {
@@ -79,11 +84,12 @@ internal sealed class QueueEntry : IAsyncDisposable
 
     public ValueTask DisposeAsync() => Lease.DisposeAsync();
 
-    private static LutraException Lost() =>
-        new(LutraError.LeaseNotFound, "The lease expired or was revoked while waiting for the lock or election.");
-
     private static Compare CreatedAt(KeyRange keys, Revision revision) =>
         new(keys, CompareTarget.CreateRevision, CompareResult.Equal, revision.Value);
+
+    private LutraException Lost() => new(
+        LutraError.LeaseNotFound,
+        $"The lease expired or was revoked while waiting for the lock or election. {Lease.RenewalFault}".TrimEnd());
 
     // Returns false if the time ran out behind another entry.
     private async ValueTask<bool> WaitAsync(CancellationToken timedOut, CancellationToken cancellationToken)
@@ -156,7 +162,10 @@ internal sealed class QueueEntry : IAsyncDisposable
     {
         var own = KeyRange.Single(Key);
         var put = new PutOperation(Key, value, Lease.Id);
-        var enter = new TransactionOperation([CreatedAt(own, Revision.None)], [put], [new RangeOperation(own, KeysOnly: true)]);
+        var enter = new TransactionOperation([CreatedAt(own, Revision.None)], [put], [new RangeOperation(own, KeysOnly: true)])
+        {
+            Subject = queue.Range,
+        };
         while (true)
         {
             try
@@ -192,9 +201,10 @@ internal sealed class QueueEntry : IAsyncDisposable
     {
         try
         {
-            var watch = new WatchOperation(KeyRange.Single(key), seenAt.Next, NoPuts: true);
+            var watch = new WatchOperation(KeyRange.Single(key), seenAt.Next, NoPuts: true) { Attempts = Attempts };
             await foreach (var batch in client.WatchAsync(watch, cancellationToken).ConfigureAwait(false))
             {
+                Attempts?.Succeeded();
                 if (!batch.Events.IsEmpty)
                     return;
             }

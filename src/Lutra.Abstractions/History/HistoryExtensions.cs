@@ -39,9 +39,10 @@ public static class HistoryExtensions
     public static async IAsyncEnumerable<HistoryPage<KeyChange>> FollowAsync(
         this ILutraHistory history, KeyRange range, Revision from = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        using var attempts = ClientFailures.Of(history).Watches.Track();
         for (var query = new HistoryQuery(range) { From = from }; ;)
         {
-            var page = await TryReadAsync(history, query, cancellationToken).ConfigureAwait(false);
+            var page = await TryReadAsync(history, query, attempts, cancellationToken).ConfigureAwait(false);
             if (page is { Items.IsEmpty: false })
                 yield return page;
             if (page is not null)
@@ -51,14 +52,18 @@ public static class HistoryExtensions
         }
     }
 
-    private static async ValueTask<HistoryPage<KeyChange>?> TryReadAsync(ILutraHistory history, HistoryQuery query, CancellationToken cancellationToken)
+    private static async ValueTask<HistoryPage<KeyChange>?> TryReadAsync(
+        ILutraHistory history, HistoryQuery query, Attempts attempts, CancellationToken cancellationToken)
     {
         try
         {
-            return await history.ReadPageAsync(query, default, cancellationToken).ConfigureAwait(false);
+            var page = await history.ReadPageAsync(query, default, cancellationToken).ConfigureAwait(false);
+            attempts.Succeeded();
+            return page;
         }
         catch (LutraException failure) when (failure.Error is LutraError.Unavailable or LutraError.Overloaded)
         {
+            attempts.Failed(failure);
             return null;
         }
     }

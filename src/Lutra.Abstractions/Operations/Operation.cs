@@ -103,6 +103,9 @@ public sealed record RangeOperation(
 public sealed record TransactionOperation(
     ImmutableArray<Compare> Compares, ImmutableArray<Operation> Then, ImmutableArray<Operation> Else) : Operation
 {
+    /// <summary>The keys to name if access is denied, where its own would not say which permission is missing.</summary>
+    internal KeyRange? Subject { get; init; }
+
     /// <summary>Compares by content.</summary>
     public bool Equals(TransactionOperation? other) =>
         other is not null && Compares.SequenceEqual(other.Compares) && Then.SequenceEqual(other.Then) && Else.SequenceEqual(other.Else);

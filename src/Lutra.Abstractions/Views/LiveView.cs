@@ -23,7 +23,8 @@ public sealed class LiveView<T> : IReadOnlyDictionary<string, T>, IAsyncDisposab
     {
         var bytes = Encoding.UTF8.GetBytes(prefix);
         (prefixBytes, this.parse) = (bytes.Length, parse);
-        follower = new RangeFollower(client, KeyRange.Prefix(bytes), (batch, _) => Apply(batch));
+        follower = new RangeFollower(
+            client, KeyRange.Prefix(bytes), $"The view of '{prefix}'", isAwaited: true, (batch, _) => Apply(batch));
     }
 
     /// <summary>

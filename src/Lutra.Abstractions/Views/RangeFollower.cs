@@ -22,6 +22,7 @@ internal sealed class RangeFollower : IAsyncDisposable
     private readonly ILutraClient client;
     private readonly KeyRange range;
     private readonly Action<WatchBatch, bool> apply;
+    private readonly FailureReporter reporter;
     private readonly CancellationTokenSource ending = new();
     private readonly Lock gate = new();
     private readonly ProgressRequests progress = new();
@@ -31,16 +32,20 @@ internal sealed class RangeFollower : IAsyncDisposable
     private Task advancing = Task.CompletedTask;
     private long advancingSince;
 
+    /// <param name="name">What the copy is called in reports, at the beginning of a sentence.</param>
+    /// <param name="isAwaited">Whether the owner waits for the first batch, and so learns of a refusal.</param>
     /// <param name="apply">
     /// Gets one batch at a time, and whether it comes from a list. The first list has all keys; later ones, the net effect of a gap.
     /// </param>
-    public RangeFollower(ILutraClient client, KeyRange range, Action<WatchBatch, bool> apply)
+    public RangeFollower(ILutraClient client, KeyRange range, string name, bool isAwaited, Action<WatchBatch, bool> apply)
     {
         (this.client, this.range, this.apply) = (client, range, apply);
+        reporter = new FailureReporter(
+            ClientFailures.Of(client), $"{name} receives no changes for now.", $"{name} receives changes again.");
         FollowerSet.Of(client).Add(this);
         using (ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow())
         {
-            _ = Task.Run(FollowAsync);
+            _ = Task.Run(() => FollowAsync(isAwaited));
             probing = Task.Run(ProbeAsync);
         }
     }
@@ -104,13 +109,15 @@ internal sealed class RangeFollower : IAsyncDisposable
         await probing.ConfigureAwait(false);
     }
 
-    private async Task FollowAsync()
+    private async Task FollowAsync(bool isAwaited)
     {
         var watch = new ListAndWatch(client, range)
         {
             ProgressEvery = ProgressInterval,
             ProgressRequests = progress,
             MayBeginLocally = true,
+            Reporter = reporter,
+            IsFirstBatchAwaited = isAwaited,
         };
         var askedAt = (long?)Environment.TickCount64;
         await watch.FollowAsync(Apply, FailWaiters, ending.Token).ConfigureAwait(false);
@@ -137,27 +144,37 @@ internal sealed class RangeFollower : IAsyncDisposable
     {
         using var untraced = StoreDiagnostics.Suppress();
         using var timer = new PeriodicTimer(ProbeInterval);
+        using var attempts = reporter.Track();
         while (!ending.IsCancellationRequested)
         {
             try
             {
-                await ProveAsync().ConfigureAwait(false);
+                if (await TryProveAsync().ConfigureAwait(false))
+                    attempts.Succeeded();
+                else
+                    attempts.Failed(new LutraException(LutraError.Unavailable, "The store responds, but the watch lags behind it."));
+            }
+            catch (LutraException outage) when (outage.IsOutage)
+            {
+                attempts.Failed(outage);
             }
             catch (Exception failure) when (failure is LutraException or OperationCanceledException or ObjectDisposedException)
             {
-                // The copy grows stale.
+                // The copy grows stale. A refusal also ends the watch, which reports it.
             }
 
             await ((Task)timer.WaitForNextTickAsync(ending.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task ProveAsync()
+    private async Task<bool> TryProveAsync()
     {
         var askedAt = Environment.TickCount64;
         var current = (await client.RangeAsync(RangeOperation.ProbeOf(range), default, ending.Token).ConfigureAwait(false)).Revision;
-        if (await ReachesAsync(current).ConfigureAwait(false) || await IsUnchangedAsync().ConfigureAwait(false))
+        var isFresh = await ReachesAsync(current).ConfigureAwait(false) || await IsUnchangedAsync().ConfigureAwait(false);
+        if (isFresh)
             Volatile.Write(ref freshAt, askedAt);
+        return isFresh;
     }
 
     private async Task<bool> ReachesAsync(Revision revision)

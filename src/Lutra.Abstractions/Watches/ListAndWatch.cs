@@ -23,6 +23,12 @@ internal sealed class ListAndWatch(ILutraClient client, KeyRange range)
     /// <summary>Whether the first list may come from an embedded node that is cut off.</summary>
     public bool MayBeginLocally { get; init; }
 
+    /// <summary>Reports lasting failures. Null: they are reported with those of the client's other watches.</summary>
+    public FailureReporter? Reporter { get; init; }
+
+    /// <summary>Whether somebody waits for the first batch and learns of a refusal that way, so that it need not be reported.</summary>
+    public bool IsFirstBatchAwaited { get; init; }
+
     /// <summary>How the latest list was read.</summary>
     public ReadOptions ListOptions { get; private set; }
 
@@ -33,40 +39,53 @@ internal sealed class ListAndWatch(ILutraClient client, KeyRange range)
     public bool HasListedLast { get; private set; }
 
     /// <summary>
-    /// Applies batches until it is cancelled or the store has stopped. Unlike <see cref="RunAsync"/>, it outlives refusals, such as a
-    /// denied permission.
+    /// Applies batches until it is cancelled or the store has stopped. It also outlives refusals, such as a denied permission.
     /// </summary>
     /// <param name="interrupted">Gets the reason before each new attempt; null after a cancellation or a disposal.</param>
-    public async Task FollowAsync(Action<WatchBatch> apply, Action<LutraException?> interrupted, CancellationToken cancellationToken)
+    public async Task FollowAsync(Action<WatchBatch> apply, Action<LutraException?>? interrupted, CancellationToken cancellationToken)
     {
+        using var attempts = Track();
         while (!cancellationToken.IsCancellationRequested)
         {
             try
             {
-                await foreach (var batch in RunAsync(cancellationToken).ConfigureAwait(false))
+                await foreach (var batch in RunAsync(attempts, cancellationToken).ConfigureAwait(false))
                     apply(batch);
             }
             catch (Exception failure) when (failure is LutraException or OperationCanceledException or ObjectDisposedException)
             {
-                interrupted(failure as LutraException);
+                interrupted?.Invoke(failure as LutraException);
                 if (failure is LutraException { IsClientDisposed: true }
                     || client is IEmbeddedStore { Ending.IsCancellationRequested: true })
                     return;
+                var isAwaited = IsFirstBatchAwaited && deliveredAt == default;
+                if (failure is LutraException && !isAwaited && !cancellationToken.IsCancellationRequested)
+                    attempts.Failed(failure);
                 await Task.Delay(RefusalDelay, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
-    /// <summary>A further run reports the difference from the end of the previous one.</summary>
+    /// <summary>Outlives outages and compactions, but throws a refusal.</summary>
     public async IAsyncEnumerable<WatchBatch> RunAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var attempts = Track();
+        await foreach (var batch in RunAsync(attempts, cancellationToken).ConfigureAwait(false))
+            yield return batch;
+    }
+
+    private Attempts Track() => (Reporter ?? ClientFailures.Of(client).Watches).Track();
+
+    // A further run yields the difference from the end of the previous one.
+    private async IAsyncEnumerable<WatchBatch> RunAsync(Attempts attempts, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var hasBegun = false;
         while (true)
         {
-            var batches = AttemptAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
+            var batches = AttemptAsync(attempts, cancellationToken).GetAsyncEnumerator(cancellationToken);
             await using (batches.ConfigureAwait(false))
             {
-                while (await TryMoveNextAsync(batches).ConfigureAwait(false))
+                while (await TryMoveNextAsync(batches, attempts).ConfigureAwait(false))
                 {
                     deliveredAt = batches.Current.Revision;
                     if (!hasBegun || !batches.Current.Events.IsEmpty || ProgressEvery is not null)
@@ -79,7 +98,7 @@ internal sealed class ListAndWatch(ILutraClient client, KeyRange range)
         }
     }
 
-    private async ValueTask<bool> TryMoveNextAsync(IAsyncEnumerator<WatchBatch> batches)
+    private async ValueTask<bool> TryMoveNextAsync(IAsyncEnumerator<WatchBatch> batches, Attempts attempts)
     {
         try
         {
@@ -87,28 +106,33 @@ internal sealed class ListAndWatch(ILutraClient client, KeyRange range)
         }
         catch (LutraException failure) when (failure.Error is LutraError.Compacted or LutraError.Unavailable or LutraError.Overloaded or LutraError.OutcomeUnknown)
         {
+            attempts.Failed(failure);
             return false;
         }
         catch (LutraException failure) when (failure.Error == LutraError.FutureRevision)
         {
+            attempts.Failed(failure);
             ForgetRevisions();
             return false;
         }
     }
 
-    private async IAsyncEnumerable<WatchBatch> AttemptAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<WatchBatch> AttemptAsync(Attempts attempts, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var listed = await ListChangesAsync(cancellationToken).ConfigureAwait(false);
         var watch = new WatchOperation(range, listed.Revision.Next, ProgressEvery: ProgressEvery)
         {
             ContinuesRead = true,
             ProgressRequests = ProgressRequests,
+            Attempts = attempts,
         };
         HasListedLast = true;
         yield return listed;
         HasListedLast = false;
         await foreach (var batch in client.WatchAsync(watch, cancellationToken).ConfigureAwait(false))
         {
+            // A list alone is no success: if only the watch fails, the failure would end and begin again at every attempt.
+            attempts.Succeeded();
             foreach (var change in batch.Events)
             {
                 if (change.IsDelete)

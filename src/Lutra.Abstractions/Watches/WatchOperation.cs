@@ -24,4 +24,7 @@ public sealed record WatchOperation(
     internal bool ContinuesRead { get; init; }
 
     internal ProgressRequests? ProgressRequests { get; init; }
+
+    /// <summary>Takes the outcomes of the attempts to resume the watch. Null: it is reported with the client's other watches.</summary>
+    internal Attempts? Attempts { get; init; }
 }

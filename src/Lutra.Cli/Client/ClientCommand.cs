@@ -104,6 +104,7 @@ internal abstract class ClientCommand : Command
             TlsNames = ClientTlsFlags.Names,
             Credentials = UserOf(parsed),
             Transport = TransportOf(parsed),
+            OnFailureReport = ErrorOutput.Show,
         });
     }
 

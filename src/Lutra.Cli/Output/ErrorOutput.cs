@@ -24,6 +24,15 @@ internal static class ErrorOutput
 
     public static void Hint(string message) => WriteGrey(LogLevel.Information, message);
 
+    /// <summary>Writes that work which is being retried keeps failing, or works again.</summary>
+    public static void Show(LutraFailureReport report)
+    {
+        if (report.Cause is null)
+            Hint(report.Message);
+        else
+            Note(report.Message);
+    }
+
     /// <summary>Writes the error and returns its exit code.</summary>
     public static ExitCode Report(LutraException refusal)
     {

@@ -55,6 +55,12 @@ public sealed record LutraClientOptions
     /// <summary>When a failed attempt is repeated, and after which pause.</summary>
     public RetryPolicy Retry { get; init; } = new();
 
+    /// <summary>
+    /// Called when watches or views keep failing, and when they work again. The client retries meanwhile. By default, the message is
+    /// written to standard error.
+    /// </summary>
+    public Action<LutraFailureReport>? OnFailureReport { get; init; }
+
     /// <summary>The clock for timeouts and pauses. Tests may replace it.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 

@@ -14,15 +14,23 @@ internal sealed class CallLoop(
 {
     private static readonly StoreDiagnostics Diagnostics = StoreDiagnostics.Client;
 
+    /// <summary>Runs a call that concerns no keys.</summary>
+    public ValueTask<T> RunAsync<T>(
+        CallSafety safety, Func<ILutraClient, CancellationToken, ValueTask<T>> call, CancellationToken cancellationToken,
+        [CallerMemberName] string method = "") => RunAsync(safety, request: null, call, cancellationToken, method);
+
+    /// <param name="request">Has the keys to name if access is denied.</param>
     /// <param name="method">The client's method, for traces and metrics.</param>
     public ValueTask<T> RunAsync<T>(
-        CallSafety safety, Func<ILutraClient, CancellationToken, ValueTask<T>> call, CancellationToken cancellationToken, [CallerMemberName] string method = "") =>
+        CallSafety safety, Operation? request, Func<ILutraClient, CancellationToken, ValueTask<T>> call,
+        CancellationToken cancellationToken, [CallerMemberName] string method = "") =>
         Diagnostics.IsEnabled
-            ? Diagnostics.RunAsync(method, target => TryServersAsync(safety, call, target, cancellationToken))
-            : TryServersAsync(safety, call, null, cancellationToken);
+            ? Diagnostics.RunAsync(method, target => TryServersAsync(safety, request, call, target, cancellationToken))
+            : TryServersAsync(safety, request, call, null, cancellationToken);
 
     private async ValueTask<T> TryServersAsync<T>(
-        CallSafety safety, Func<ILutraClient, CancellationToken, ValueTask<T>> call, CallTarget? target, CancellationToken cancellationToken)
+        CallSafety safety, Operation? request, Func<ILutraClient, CancellationToken, ValueTask<T>> call, CallTarget? target,
+        CancellationToken cancellationToken)
     {
         if (life.HasEnded)
             throw ClientLifetime.Stopped();
@@ -56,7 +64,7 @@ internal sealed class CallLoop(
             {
                 // The caller may have given up because this server hangs.
                 turns.Next(null);
-                health.Failed(index, turns.Current);
+                health.Failed(index, turns.Current, cause: null);
                 throw;
             }
 
@@ -71,26 +79,27 @@ internal sealed class CallLoop(
             failures++;
             turns.Next(Endpoints.Find(options.Endpoints, failure.Leader?.Address));
             hasLoggedInAgain = false;
+
+            // The deadline may cut the last attempt short, which then says nothing about why the call failed.
+            var isCutShort = failure.InnerException is OperationCanceledException && deadline.IsCancellationRequested;
             if (failure.Error is LutraError.Unavailable or LutraError.Stopped or LutraError.OutcomeUnknown)
-                health.Failed(index, turns.Current);
+                health.Failed(index, turns.Current, isCutShort ? null : failure);
             else
                 health.Answered(index);
             if (failure.Error == LutraError.OutcomeUnknown)
                 unknown = failure;
             if (HttpConnections.IsTlsRefusal(failure))
                 tlsRefusal = failure;
-
-            // The deadline may cut the last attempt short, which then says nothing about why the call failed.
             if (failure.InnerException is not OperationCanceledException)
                 reason = failure.Message;
-            else if (reason is not null && deadline.IsCancellationRequested)
+            else if (reason is not null && isCutShort)
                 failure = new LutraException(failure.Error, $"{failure.Message} An earlier attempt failed: {reason}", failure);
             absent = EndpointHealth.IsAbsent(failure) ? absent + 1 : 0;
             var wait = options.Retry.Decide(safety, failure.Error, failures, endpoints.Count, options.Random.NextDouble());
             if (wait is null || health.IsHopeless(absent, started) || life.HasEnded || !await WaitAsync(wait.Value, either.Token).ConfigureAwait(false))
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                throw Final(safety, WithRefusal(failure, tlsRefusal), unknown);
+                throw Final(safety, Refusals.Explain(WithRefusal(failure, tlsRefusal), options, request), unknown);
             }
         }
     }

@@ -9,10 +9,14 @@ internal sealed class ClientHistory(CallLoop calls, ILutraClient store) : ILutra
         calls.RunAsync(CallSafety.Read, (endpoint, stop) => endpoint.History.RevisionAtAsync(time, options, stop), cancellationToken);
 
     public ValueTask<HistoryPage<KeyChange>> ReadPageAsync(HistoryQuery query, ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        calls.RunAsync(CallSafety.Read, (endpoint, stop) => endpoint.History.ReadPageAsync(query, options, stop), cancellationToken);
+        calls.RunAsync(
+            CallSafety.Read, new RangeOperation(query.Range), (endpoint, stop) => endpoint.History.ReadPageAsync(query, options, stop),
+            cancellationToken);
 
     public ValueTask<HistoryPage<KeyDifference>> DiffPageAsync(DiffQuery query, ReadOptions options = default, CancellationToken cancellationToken = default) =>
-        calls.RunAsync(CallSafety.Read, (endpoint, stop) => endpoint.History.DiffPageAsync(query, options, stop), cancellationToken);
+        calls.RunAsync(
+            CallSafety.Read, new RangeOperation(query.Range), (endpoint, stop) => endpoint.History.DiffPageAsync(query, options, stop),
+            cancellationToken);
 
     public ValueTask<HistoryPage<KeyUndo>> UndoPageAsync(UndoRequest request, CancellationToken cancellationToken = default) => WriteAsync(
         request.DryRun, (endpoint, stop) => endpoint.History.UndoPageAsync(request, stop),

@@ -18,15 +18,29 @@ internal sealed class EndpointHealth(IReadOnlyList<ILutraClient> endpoints, Lutr
     private static readonly TimeSpan Recently = TimeSpan.FromSeconds(10);
 
     private readonly long[] answeredAt = new long[endpoints.Count];
+    private readonly LutraException?[] causes = new LutraException?[endpoints.Count];
     private readonly Detour detour = new(endpoints, options.Time, options.AttemptTimeout / PingsPerAttempt);
     private int preferred;
     private volatile bool hasAnswered;
+    private volatile LutraException? lastCause;
 
     /// <summary>The index of the server that answered last, or of a healthy one while that is degraded.</summary>
     public int Preferred => detour.Around(Volatile.Read(ref preferred));
 
+    /// <summary>
+    /// Why attempts have failed since the last success; null if none has. A server that is down does not hide that a certificate was
+    /// refused at another.
+    /// </summary>
+    public LutraException? Cause => Array.Find(causes, HttpConnections.IsTlsRefusal) ?? lastCause;
+
     public void Succeeded(int index, bool wasFirstChoice)
     {
+        if (lastCause is not null)
+        {
+            lastCause = null;
+            Array.Clear(causes);
+        }
+
         // Calls return from a detour, because the server that they have left may be the nearest.
         // A first choice was the preferred server or a detour, which may have changed since.
         if (!wasFirstChoice && !detour.LeadsTo(index))
@@ -42,8 +56,15 @@ internal sealed class EndpointHealth(IReadOnlyList<ILutraClient> endpoints, Lutr
     }
 
     /// <summary>The next call starts at another server, unless a concurrent call has already chosen one.</summary>
-    public void Failed(int index, int next)
+    /// <param name="cause">Null if the attempt ended without a reason, as when it was cancelled.</param>
+    public void Failed(int index, int next, LutraException? cause)
     {
+        if (cause is not null)
+        {
+            causes[index] = cause;
+            lastCause = cause;
+        }
+
         Volatile.Write(ref answeredAt[index], NoAnswer);
         detour.Failed(index);
         if (detour.Around(index) == index)

@@ -5,14 +5,17 @@ namespace Lutra.Client.Retry;
 
 /// <summary>
 /// A watch that continues at another server when one fails, from the revision after the last delivered one. Before its first batch it gives
-/// up after the timeout of a call; later it retries until it is cancelled.
+/// up after the timeout of a call; later it retries until it is cancelled, and reports a failure that lasts.
 /// </summary>
 internal sealed class ResumingWatch(
-    IReadOnlyList<ILutraClient> endpoints, LutraClientOptions options, EndpointHealth health, ClientLifetime life, LoginSession? session = null)
+    IReadOnlyList<ILutraClient> endpoints, LutraClientOptions options, EndpointHealth health, ClientLifetime life, LoginSession? session,
+    FailureReporter reporter)
 {
     public async IAsyncEnumerable<WatchBatch> FollowAsync(WatchOperation watch, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, life.Ended);
+        using var ownAttempts = reporter.Track();
+        var attempts = watch.Attempts ?? ownAttempts;
         var started = options.Time.GetTimestamp();
         var hasBegun = false;
         var failures = 0;
@@ -57,12 +60,17 @@ internal sealed class ResumingWatch(
                     failure = refused;
                     break;
                 }
+                catch (LutraException refused) when (Refusals.IsOfAccess(refused))
+                {
+                    throw Refusals.Explain(refused, options, new RangeOperation(watch.Range));
+                }
 
                 // Progress always advances the revision to resume from. The caller gets it only on request, and only if it is new.
                 var isHidden = hasBegun && batches.Current.Events.IsEmpty
                     && (watch.ProgressEvery is null || batches.Current.Revision.Value < watch.From.Value);
                 if (failures > 0 || !hasBegun)
-                    health.Answered(turns.Current);
+                    health.Succeeded(turns.Current, wasFirstChoice: true);
+                attempts.Succeeded();
                 hasBegun = true;
                 hasLoggedInAgain = false;
                 failures = 0;
@@ -76,7 +84,8 @@ internal sealed class ResumingWatch(
             {
                 var failed = turns.Current;
                 turns.Next(Endpoints.Find(options.Endpoints, failure?.Leader?.Address));
-                health.Failed(failed, turns.Current);
+                health.Failed(failed, turns.Current, failure);
+                attempts.Failed(health.Cause ?? failure ?? new LutraException(LutraError.Unavailable, "The server closed the watch."));
                 hasLoggedInAgain = false;
             }
 

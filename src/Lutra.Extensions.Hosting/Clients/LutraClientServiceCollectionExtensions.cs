@@ -49,6 +49,9 @@ public static class LutraClientServiceCollectionExtensions
             provider.GetService<ILogger<LutraClient>>()?.DoubtfulSetting(name, days);
     }
 
-    private static LutraClient Create(IServiceProvider provider, string name) =>
-        new(provider.GetRequiredService<IOptionsMonitor<LutraClientSettings>>().Get(name).ToOptions());
+    private static LutraClient Create(IServiceProvider provider, string name)
+    {
+        var options = provider.GetRequiredService<IOptionsMonitor<LutraClientSettings>>().Get(name).ToOptions();
+        return new(provider.GetService<ILogger<LutraClient>>() is { } logger ? options with { OnFailureReport = logger.Report } : options);
+    }
 }

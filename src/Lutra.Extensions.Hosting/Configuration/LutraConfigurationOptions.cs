@@ -15,8 +15,12 @@ public sealed class LutraConfigurationOptions
     public IReadOnlyList<string> SecretKeyFiles { get; init; } = [];
 
     /// <summary>
-    /// Called when a change has a secret that cannot be decrypted. The configuration keeps all its previous values until that is
-    /// corrected. By default, the message is written to standard error.
+    /// Called when the settings cannot be kept current: the store refuses them, it has been unavailable for 30 seconds, or a change has a
+    /// secret that cannot be decrypted. The configuration keeps all its previous values meanwhile. By default, the message is written to
+    /// standard error.
     /// </summary>
     public Action<LutraException>? OnReloadError { get; init; }
+
+    /// <summary>Called when the settings are current again after such an error. By default, a line is written to standard error.</summary>
+    public Action? OnReloadResumed { get; init; }
 }

@@ -21,7 +21,8 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
 
     // Decrypting takes milliseconds, so a change of one key does not repeat it for the others.
     private readonly ConditionalWeakTable<KeyValue, string> texts = [];
-    private string? reported;
+    private readonly FailureReporter reporter;
+    private readonly Attempts loads;
     private Revision readAt;
     private Task? following;
 
@@ -33,6 +34,10 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         store = source.Open();
         var prefix = Encoding.UTF8.GetBytes(source.Prefix);
         (range, prefixSizeBytes) = (KeyRange.Prefix(prefix), prefix.Length);
+        reporter = new FailureReporter(
+            ClientFailures.Of(store), $"The settings of '{source.Prefix}' are not current, and keep their previous values.",
+            $"The settings of '{source.Prefix}' are current again.", Report);
+        loads = reporter.Track();
     }
 
     public override void Load()
@@ -48,6 +53,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
     public void Dispose()
     {
         ending.Cancel();
+        loads.Dispose();
         if (source.OwnsStore)
             Blocking.Run(store.DisposeAsync);
     }
@@ -60,9 +66,10 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
             var mayComeLater = source.Options is { Optional: true, ReloadOnChange: true } && following is null && store is IEmbeddedStore;
             return Blocking.Run<RangeResult?>(mayComeLater ? ReadSoonAsync : ReadBestAsync);
         }
-        catch (LutraException) when (source.Options.Optional)
+        catch (LutraException failure) when (source.Options.Optional)
         {
             // With reloading, the keys come as soon as a server answers.
+            loads.Failed(failure);
             return null;
         }
     }
@@ -92,7 +99,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         // By path, because several keys can spell the same setting, and deleting one must uncover the other.
         var values = new SortedDictionary<string, KeyValue>(StringComparer.Ordinal);
         var previous = readAt;
-        return new ListAndWatch(store, range) { MayBeginLocally = true }.FollowAsync(
+        return new ListAndWatch(store, range) { MayBeginLocally = true, Reporter = reporter }.FollowAsync(
             batch =>
             {
                 Apply(batch, values, previous);
@@ -113,14 +120,12 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
 
         try
         {
-            var hasChanged = Publish(values.Values, batch.Revision, previous);
-            reported = null;
-            if (hasChanged)
+            if (Publish(values.Values, batch.Revision, previous))
                 OnReload();
         }
         catch (LutraException undecryptable)
         {
-            Report(undecryptable);
+            loads.Failed(undecryptable);
         }
         catch (AggregateException)
         {
@@ -128,16 +133,14 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         }
     }
 
-    private void Report(LutraException failure)
+    private void Report(LutraFailureReport report)
     {
-        if (Interlocked.Exchange(ref reported, failure.Message) == failure.Message)
-            return;
-
-        // The handler runs apart from the loop, so that the correction arrives even if the handler blocks or throws.
-        if (source.Options.OnReloadError is { } handler)
-            _ = Task.Run(() => handler(failure));
+        if (report.Cause is LutraException cause && source.Options.OnReloadError is { } onError)
+            onError(new LutraException(cause.Error, report.Message, cause));
+        else if (report.Cause is null && source.Options.OnReloadResumed is { } onResumed)
+            onResumed();
         else
-            Console.Error.WriteLine($"Lutra keeps the previous configuration. {failure.Message}");
+            ClientFailures.WriteToStandardError(report);
     }
 
     // Returns whether a setting has changed. Changes nothing if a secret cannot be decrypted.
@@ -146,6 +149,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         var data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
         foreach (var setting in settings)
             data[SettingOf(PathOf(setting))] = texts.GetValue(setting, each => secrets.Decrypt(each.KeyText(), each.Text()));
+        loads.Succeeded();
         lock (gate)
         {
             // A reload and the watch can overtake each other. A revision below one that was seen before the read means a replaced store.

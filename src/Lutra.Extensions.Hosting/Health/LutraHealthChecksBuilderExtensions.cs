@@ -12,8 +12,8 @@ public static class LutraHealthChecksBuilderExtensions
     /// <summary>
     /// Checks that the store answers a linearizable read. It fails while the cluster has no majority, so use it for readiness, not for
     /// liveness: a restart of this program would not help. It is degraded by <see cref="NodeStatus.Warnings"/>, such as an unreachable
-    /// voter, by the lasting faults that this program's own node finds in itself, by a leader service that keeps failing, and by a
-    /// scheduled job that has given up a run.
+    /// voter, by the lasting faults that this program's own node finds in itself, by settings, views, watches and leader services that keep
+    /// failing, and by a scheduled job that has given up a run.
     /// </summary>
     /// <param name="store">The service key of the <see cref="ILutraClient"/>; null: the one without a key.</param>
     /// <param name="name">The name of the check. Default: "lutra", or <paramref name="store"/>.</param>

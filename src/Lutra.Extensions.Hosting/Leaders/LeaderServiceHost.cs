@@ -10,33 +10,43 @@ internal sealed class LeaderServiceHost(
     IServiceProvider services, string name, LeaderServiceOptions options, Func<IServiceProvider, ILeaderService> resolve, ILogger logger)
     : BackgroundService
 {
-    private readonly HoldOptions hold = new() { TimeToLive = options.TimeToLive, IsOfService = true };
     private readonly LeaderServiceFailures failures = services.GetRequiredService<LeaderServiceFailures>();
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var store = services.GetStore(options.Store);
+        var reporter = new FailureReporter(
+            ClientFailures.Of(store), $"The service or job '{name}' cannot run here for now.",
+            $"The service or job '{name}' can run here again.", logger.Report);
+        using var attempts = reporter.Track();
+        var hold = new HoldOptions { TimeToLive = options.TimeToLive, IsOfService = true, Attempts = attempts };
         while (!stoppingToken.IsCancellationRequested)
         {
             try
             {
-                await LeadAsync(store, stoppingToken).ConfigureAwait(false);
+                await LeadAsync(store, hold, stoppingToken).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
             {
                 return;
             }
+            catch (LutraException standby) when (standby.Error == LutraError.ReadOnly)
+            {
+                // The services of a standby are meant to wait until it takes over.
+                attempts.Succeeded();
+                logger.CannotLead(name, standby.Message);
+            }
             catch (Exception failure)
             {
                 // An exception that left this method would stop the host.
-                logger.CannotLead(name, failure.Message);
+                attempts.Failed(failure);
             }
 
             await Task.Delay(options.RestartDelay, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task LeadAsync(ILutraClient store, CancellationToken stoppingToken)
+    private async Task LeadAsync(ILutraClient store, HoldOptions hold, CancellationToken stoppingToken)
     {
         var leadership = await store.Elections.CampaignAsync(name, Environment.MachineName, hold, stoppingToken).ConfigureAwait(false);
         await using (leadership.ConfigureAwait(false))

@@ -53,6 +53,7 @@ internal sealed class JobRecordKey(ILutraClient store, string name, Leadership l
             try
             {
                 var result = await store.TransactAsync(write, default, cancellationToken).ConfigureAwait(false);
+                leadership.Attempts?.Succeeded();
                 if (result.Succeeded)
                     revision = result.Revision;
                 else if (isRepeated && result.Results is [RangeResult { KeyValues: [var own] }] && own.Value.Span.SequenceEqual(value))
@@ -64,6 +65,7 @@ internal sealed class JobRecordKey(ILutraClient store, string name, Leadership l
             catch (LutraException failure) when (!leadership.Lost.IsCancellationRequested
                 && failure.Error is LutraError.Unavailable or LutraError.OutcomeUnknown or LutraError.Overloaded)
             {
+                leadership.Attempts?.Failed(failure);
                 await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(false);
             }
         }

@@ -36,6 +36,8 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
         inside = CreateCaller(Caller.Inside, reauthenticate: null, waitsForStart: true);
         anonymous = CreateCaller(Caller.Nobody, reauthenticate: null);
         processLeases = new ProcessLeases(Lifecycle, inside);
+        History = inside.History;
+        new ClientFailures(TimeProvider.System, Log).AttachTo(this);
         Stopped = RunUntilStoppedAsync(Lifecycle.Log);
     }
 
@@ -70,7 +72,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     public ILutraUsers Users => inside.Users;
 
     /// <summary>The history of all keys.</summary>
-    public ILutraHistory History => inside.History;
+    public ILutraHistory History { get; }
 
     /// <summary>The newest revision that this node has applied; none before there is a cluster.</summary>
     public Revision Revision => Lifecycle.Revision;
@@ -422,6 +424,9 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
             // The node is not running.
         }
     }
+
+    private void Log(LutraFailureReport report) =>
+        Lifecycle.Log(new NodeEvent(report.Cause is null ? NodeEventLevel.Information : NodeEventLevel.Warning, report.Message));
 
     private async Task RunUntilStoppedAsync(Action<NodeEvent>? log)
     {

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Threading.Channels;
-using Lutra.Cli.Output;
 
 namespace Lutra.Cli.Jobs;
 
@@ -16,19 +15,27 @@ internal sealed class ChangeBursts : IDisposable
 
     private readonly Channel<bool> changed = Channel.CreateBounded<bool>(1);
     private readonly CancellationTokenSource ending = new();
-    private string? reported;
 
     public ChangeBursts(ILutraClient client, IEnumerable<KeyRange> ranges)
     {
+        var reporter = new FailureReporter(
+            ClientFailures.Of(client), "Changes do not reach the command for now.", "Changes reach the command again.");
+        Reads = reporter.Track();
         foreach (var range in ranges)
-            _ = new ListAndWatch(client, range).FollowAsync(_ => changed.Writer.TryWrite(true), Report, ending.Token);
+        {
+            var watch = new ListAndWatch(client, range) { Reporter = reporter };
+            _ = watch.FollowAsync(_ => changed.Writer.TryWrite(true), interrupted: null, ending.Token);
+        }
     }
+
+    /// <summary>Those of <see cref="ReadNextAsync"/>. A read that also waits, as for a lock, must record its success before that.</summary>
+    public Attempts Reads { get; }
 
     /// <summary>Whether the fault lies in the keys that were read, so that reading them again would not help.</summary>
     public static bool NeedsChange(LutraException failure) =>
         failure.Error is LutraError.InvalidArgument or LutraError.TooLarge or LutraError.KeyNotFound;
 
-    /// <summary>Waits for the end of a burst or for the timeout, and reads. Failures are reported, and never end the wait.</summary>
+    /// <summary>Waits for the end of a burst or for the timeout, and reads. A failure never ends the wait.</summary>
     public async Task<T> ReadNextAsync<T>(Func<CancellationToken, Task<T>> read, TimeSpan timeout, CancellationToken cancellationToken)
     {
         while (true)
@@ -40,12 +47,12 @@ internal sealed class ChangeBursts : IDisposable
             try
             {
                 var state = await read(cancellationToken);
-                reported = null;
+                Reads.Succeeded();
                 return state;
             }
             catch (LutraException failure)
             {
-                Report(failure);
+                Reads.Failed(failure);
                 timeout = NeedsChange(failure) ? Timeout.InfiniteTimeSpan : RetryDelay;
             }
         }
@@ -55,6 +62,7 @@ internal sealed class ChangeBursts : IDisposable
     {
         ending.Cancel();
         ending.Dispose();
+        Reads.Dispose();
     }
 
     private async Task<bool> ChangesAsync(TimeSpan within, CancellationToken cancellationToken)
@@ -64,13 +72,5 @@ internal sealed class ChangeBursts : IDisposable
         await ((Task)changed.Reader.WaitToReadAsync(timer.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         return changed.Reader.TryRead(out _);
-    }
-
-    private void Report(LutraException? failure)
-    {
-        if (failure is null || ending.IsCancellationRequested)
-            return;
-        if (Interlocked.Exchange(ref reported, failure.Message) != failure.Message)
-            ErrorOutput.Note($"Changes do not reach the command for now. {failure.Message}");
     }
 }

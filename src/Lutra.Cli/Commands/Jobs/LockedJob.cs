@@ -76,7 +76,10 @@ internal sealed class LockedJob(ILutraClient client, string name)
         if (Wait == TimeSpan.Zero && await ReportHolderAsync("", stopping))
             return null;
         using var timer = new CancellationTokenSource(Wait);
-        var options = new HoldOptions { TimeToLive = TimeToLive, RenewalsPerLife = RenewalsPerLife };
+        var reporter = new FailureReporter(
+            ClientFailures.Of(client), $"{subject} cannot be acquired for now.", $"{subject} can be acquired again.");
+        using var attempts = reporter.Track();
+        var options = new HoldOptions { TimeToLive = TimeToLive, RenewalsPerLife = RenewalsPerLife, Attempts = attempts };
         while (true)
         {
             try
@@ -96,6 +99,7 @@ internal sealed class LockedJob(ILutraClient client, string name)
             catch (LutraException failure) when (entry is not null && IsOutage(failure.Error))
             {
                 // A waiter that has reached the store once outlives outages, at the cost of its place in the queue.
+                attempts.Failed(failure);
             }
 
             if (timer.IsCancellationRequested)

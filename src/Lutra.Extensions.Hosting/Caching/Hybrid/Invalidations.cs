@@ -27,7 +27,7 @@ internal sealed class Invalidations : IAsyncDisposable
     public Invalidations(ILutraClient store, CacheKeys keys, TimeSpan maxStaleness)
     {
         this.maxStaleness = maxStaleness;
-        follower = new RangeFollower(store, keys.Feed, Apply);
+        follower = new RangeFollower(store, keys.Feed, "A cache's list of invalidations", isAwaited: false, Apply);
     }
 
     public bool HasFeed => latest is not null;

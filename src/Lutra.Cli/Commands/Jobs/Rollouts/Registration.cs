@@ -1,5 +1,3 @@
-using Lutra.Cli.Output;
-
 namespace Lutra.Cli.Jobs.Rollouts;
 
 /// <summary>Keeps a replica's report in a leased key. It writes in the background, so that an outage never delays the program.</summary>
@@ -8,6 +6,9 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
     private readonly PeriodicTimer timer = new(RolloutStore.RetryDelay);
     private readonly CancellationTokenSource ending = new();
     private readonly SemaphoreSlim writing = new(1);
+    private readonly Attempts attempts = new FailureReporter(
+        ClientFailures.Of(store.Client), "The replica is not registered for now.", "The replica is registered.").Track();
+
     private Task keeping = Task.CompletedTask;
     private HeldLease? lease;
     private ReplicaReport? written;
@@ -45,7 +46,7 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
         catch (LutraException failure) when (isReadable)
         {
             // A store that is full or read-only can still give a program its settings.
-            ErrorOutput.Note($"The replica is not registered for now. {failure.Message}");
+            attempts.Failed(failure);
         }
     }
 
@@ -67,6 +68,7 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        attempts.Dispose();
         await ending.CancelAsync();
         await keeping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
@@ -82,7 +84,17 @@ internal sealed class Registration(RolloutStore store) : IAsyncDisposable
     private async Task KeepAsync()
     {
         while (await timer.WaitForNextTickAsync(ending.Token))
-            await PublishAsync(ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        {
+            try
+            {
+                await PublishAsync(ending.Token);
+                attempts.Succeeded();
+            }
+            catch (Exception failure)
+            {
+                attempts.Failed(failure);
+            }
+        }
     }
 
     private async Task WriteAsync(CancellationToken cancellationToken)

@@ -83,7 +83,8 @@ internal sealed class Replica : IAsyncDisposable
                 ErrorOutput.Note($"The replica is not ready. {reason}");
 
             // The last good settings can stop working, as when a password has changed. Exiting would only lead to them again.
-            if (program.Exit.IsCompleted && !program.IsReady && await turns.NextAsync(program, supervisor.Stopping) is { } rescue)
+            var hasFailedToStart = program.Exit.IsCompleted && !program.IsReady;
+            if (hasFailedToStart && await turns.NextAsync(program, attempts: null, supervisor.Stopping) is { } rescue)
                 await TakeAsync(rescue);
             while (!program.Exit.IsCompleted)
             {
@@ -113,7 +114,7 @@ internal sealed class Replica : IAsyncDisposable
         {
             for (var timeout = TimeSpan.Zero; ; timeout = IsAtRest() ? Timeout.InfiniteTimeSpan : RolloutStore.RetryDelay)
             {
-                var next = bursts.ReadNextAsync(token => turns.NextAsync(program, token), timeout, waiting.Token);
+                var next = bursts.ReadNextAsync(token => turns.NextAsync(program, bursts.Reads, token), timeout, waiting.Token);
                 if (await Task.WhenAny(next, program.Exit) != next)
                     await waiting.CancelAsync();
                 if (await next is { } turn)
@@ -206,17 +207,25 @@ internal sealed class Replica : IAsyncDisposable
     // The next replica must find the verdict, so the write is repeated through an outage, unless the program has ended for good.
     private async Task RecordAsync(Func<Task> write, Task restart)
     {
-        for (var isFirst = true; isFirst || !(restart.IsCompleted && program.Exit.IsCompleted); isFirst = false)
+        using var attempts = new FailureReporter(
+            ClientFailures.Of(store.Client), "The result of the restart cannot be recorded for now.",
+            "The result of the restart is recorded.").Track();
+        while (true)
         {
             try
             {
                 await write();
+                attempts.Succeeded();
+                return;
+            }
+            catch (LutraException failure) when (restart.IsCompleted && program.Exit.IsCompleted)
+            {
+                ErrorOutput.Note($"The result of the restart cannot be recorded. {failure.Message}");
                 return;
             }
             catch (LutraException failure)
             {
-                if (isFirst)
-                    ErrorOutput.Note($"The result of the restart cannot be recorded for now. {failure.Message}");
+                attempts.Failed(failure);
                 await Task.Delay(RolloutStore.RetryDelay, supervisor.Stopping);
             }
         }

@@ -34,14 +34,16 @@ internal sealed class TurnQueue(
         "Replicas were repeatedly stopped or killed while they tried it. Look for a failed liveness probe or a lack of memory.";
 
     /// <summary>Returns null if there is no change to try. The caller must release the lease of the turn.</summary>
-    public async Task<Turn?> NextAsync(ProgramRun program, CancellationToken cancellationToken)
+    /// <param name="attempts">Those of a caller that tries again after a failure.</param>
+    public async Task<Turn?> NextAsync(ProgramRun program, Attempts? attempts, CancellationToken cancellationToken)
     {
+        var hold = RolloutStore.Hold with { Attempts = attempts };
         var name = TextFormat.ToBytes(registration.Report.Name);
         while (await review.RunAsync(program, cancellationToken) is { } change)
         {
             if (program.Exit.IsCompleted && !program.IsReady)
                 return await PrepareAsync(change, program.Settings, isServing: false, cancellationToken);
-            var entry = await QueueEntry.TakeAsync(store.Client, store.LockName, name, RolloutStore.Hold, cancellationToken);
+            var entry = await QueueEntry.TakeAsync(store.Client, store.LockName, name, hold, cancellationToken);
             Turn? turn = null;
             try
             {
