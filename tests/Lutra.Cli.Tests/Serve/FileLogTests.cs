@@ -1,4 +1,6 @@
 using Lutra.Cli.Serve;
+using Lutra.Node;
+using Lutra.Node.Api;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Cli.Tests.Serve;
@@ -37,6 +39,23 @@ public sealed class FileLogTests : IDisposable
         Write(log, "two");
 
         Assert.Equal(["two"], Messages(Current));
+    }
+
+    [Fact]
+    public async Task Lines_that_cannot_be_written_are_counted_and_reported_when_the_file_works_again()
+    {
+        using var logging = new ServeLog(LogLevel.Information, IsJson: false, [Current]).Open(NodeMode.Embedded, promptLog: null);
+        var logger = logging.CreateLogger("test");
+        var queue = new LogQueue { Warn = logger.Said };
+        File.Delete(Current);
+        Directory.CreateDirectory(Current);
+        queue.Add(() => logger.Said("one"), isAudit: true);
+        await Poll.UntilAsync(() => queue.Dropped == new LogQueue.Loss(Lines: 1, AuditLines: 1));
+
+        Directory.Delete(Current);
+        queue.Add(() => logger.Said("two"));
+        await Poll.UntilAsync(() => File.Exists(Current) && Messages(Current).Length == 2);
+        Assert.Contains("has missed 1 line (1 of the audit log)", File.ReadAllText(Current), StringComparison.Ordinal);
     }
 
     private static void Write(FileLog log, params string[] messages)

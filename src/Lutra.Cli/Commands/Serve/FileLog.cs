@@ -6,7 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Lutra.Cli.Serve;
 
 /// <summary>
-/// Writes the log to a file, and keeps the current and the previous one. Lines that cannot be written are lost, and the node continues.
+/// Writes the log to a file, and keeps the current and the previous one. A line that cannot be written throws, so that the node's
+/// <see cref="LogQueue"/> counts it as dropped. Therefore all lines must pass through that queue.
 /// </summary>
 internal sealed class FileLog : ILoggerProvider
 {
@@ -40,14 +41,7 @@ internal sealed class FileLog : ILoggerProvider
         var line = json?.Line(level, source, message, failure)
             ?? $"{JsonLog.Now()} {level}: {source}: {message}{(failure is null ? "" : $" {failure}")}";
         line = PrintableText.Of(line.ReplaceLineEndings(" ")) + Environment.NewLine;
-        try
-        {
-            append(Encoding.UTF8.GetBytes(Journal?.WithPriority(level, line) ?? line));
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or ObjectDisposedException)
-        {
-            // The failure itself cannot be logged anywhere.
-        }
+        append(Encoding.UTF8.GetBytes(Journal?.WithPriority(level, line) ?? line));
     }
 
     private sealed class Lines(FileLog log, string source) : ILogger

@@ -55,15 +55,15 @@ internal static class NodeProcess
         // Disposed last, so that messages of the shutdown are still written.
         using var logging = options.Log.Open(options.Node.Mode, hasPrompt ? NodePrompt.LogPath(options) : null);
         var sink = logging.CreateLogger("Lutra.Node");
-        foreach (var note in options.Notes)
-            sink.Said(note);
-        foreach (var warning in options.Warnings)
-            sink.Write(new NodeEvent(NodeEventLevel.Warning, warning));
         var audit = logging.CreateLogger(AuditLog.Category);
         await using var host = new LutraHost(
             AccessLogOutput.Attach(options.Node), happened => (happened.IsAudit ? audit : sink).Write(happened));
         var node = host.Node;
         var log = new QueuedLogging(logging, node).CreateLogger("Lutra.Node");
+        foreach (var note in options.Notes)
+            log.Said(note);
+        foreach (var warning in options.Warnings)
+            log.Write(new NodeEvent(NodeEventLevel.Warning, warning));
         using var heap = HeapTrimmer.Start(node.Options.MemoryLimitBytes, () => node.Lifecycle.Running?.Activity ?? 0);
         node.Clients.Allocating = () => heap.CheckIfDue(GC.GetTotalAllocatedBytes());
         using var ended = new CancellationTokenSource();
