@@ -90,6 +90,26 @@ public sealed class TlsTests : IDisposable
         Assert.Contains("its certificate is not trusted", await log.First.Task.WaitAsync(TimeSpan.FromMinutes(2)), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Repeated_refusals_neither_fill_the_log_nor_hide_another_cause()
+    {
+        using var log = new Lines();
+        var clock = System.Diagnostics.Stopwatch.StartNew();
+        await using (var server = await StartAsync(logging: log.Factory))
+        {
+            using var strangers = CertificateAuthority.Create("strangers", DateTimeOffset.UtcNow, TimeSpan.FromDays(1));
+            using var stranger = Http(server, Issue(strangers, "node", "localhost"));
+            for (var attempt = 0; attempt < 10; attempt++)
+                await Assert.ThrowsAsync<HttpRequestException>(() => stranger.GetAsync("/livez"));
+        }
+
+        Assert.InRange(log.Count, 1, 1 + (clock.Elapsed.TotalSeconds / 10));
+
+        var interval = new Lutra.Server.Logging.LogInterval(new ManualTime());
+        string[] causes = ["expired", "expired", "revoked", "expired", "unknown CA", "another"];
+        Assert.Equal(["expired", "revoked", "unknown CA"], causes.Where(interval.TryBegin).ToArray());
+    }
+
     [Theory]
     [InlineData("GET /livez HTTP/1.1\r\nHost: x\r\n\r\n")]
     [InlineData("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")]
@@ -235,6 +255,8 @@ public sealed class TlsTests : IDisposable
 
         public TaskCompletionSource<string> First { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        public int Count { get; private set; }
+
         public ILogger CreateLogger(string categoryName) => this;
 
         public IDisposable? BeginScope<TState>(TState state)
@@ -251,8 +273,10 @@ public sealed class TlsTests : IDisposable
 
         private void Note(string line)
         {
-            if (line.StartsWith("Refused", StringComparison.Ordinal))
-                First.TrySetResult(line);
+            if (!line.StartsWith("Refused", StringComparison.Ordinal))
+                return;
+            Count++;
+            First.TrySetResult(line);
         }
     }
 }

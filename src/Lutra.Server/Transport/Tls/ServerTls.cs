@@ -31,6 +31,7 @@ internal sealed class ServerTls
     private readonly PeerTls? peers;
     private readonly Action<string> warn;
     private readonly LogInterval repeats;
+    private readonly LogInterval refusals;
     private string? lastDisconnected;
 
     /// <exception cref="TlsException">A file is missing or invalid.</exception>
@@ -39,6 +40,7 @@ internal sealed class ServerTls
         (this.options, this.warn) = (options, warn);
         this.names = names;
         repeats = new LogInterval(time);
+        refusals = new LogInterval(time);
         own = Credentials.Open(options.Files, time, warn);
         if (own.Current.Own is null)
             throw new TlsException($"TLS needs a certificate and key: {names[OptionTable.CertFile]} and {names[OptionTable.KeyFile]}.");
@@ -143,7 +145,8 @@ internal sealed class ServerTls
             return true;
 
         // The other side only sees a failed handshake, so the reason goes into the log.
-        warn($"Refused {remote}: its certificate is not trusted: {standing.ClientFault}");
+        if (refusals.TryBegin(standing.ClientFault!))
+            warn($"Refused {remote}: its certificate is not trusted: {standing.ClientFault}");
         return false;
     }
 }
