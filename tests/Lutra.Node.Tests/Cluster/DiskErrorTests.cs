@@ -196,6 +196,36 @@ public sealed class DiskErrorTests
     }
 
     [Fact]
+    [CheckTier]
+    public void A_full_disk_promises_deletes_only_while_it_accepts_them()
+    {
+        var cluster = Started(seed: 6, nodes: 1);
+        var node = cluster.Leader!;
+        node.Disk.Faults.QuotaBytes = node.Disk.UsedBytes + (16 * 1024 * 1024);
+        var key = new byte[16 * 1024];
+        var random = new Random(1);
+
+        Assert.Contains("reads, deletes and compactions still work", RefusalOf(() => new PutOperation(key, key)), StringComparison.Ordinal);
+        node.Disk.Faults.QuotaBytes = node.Disk.UsedBytes;
+        Assert.Contains("; reads still work", RefusalOf(() => new DeleteOperation(KeyRange.Single(key))), StringComparison.Ordinal);
+
+        string? RefusalOf(Func<Operation> operation)
+        {
+            for (var write = 0; write < 5000; write++)
+            {
+                Response? response = null;
+                random.NextBytes(key);
+                node.Requests.Write(new Keyspace.Commands.WriteCommand(operation()), null, ended => response = ended);
+                Assert.True(cluster.Scheduler.RunUntil(() => response is not null, Long));
+                if (response is { Error: LutraError.NoSpace })
+                    return response.Message;
+            }
+
+            return null;
+        }
+    }
+
+    [Fact]
     public void D09_a_full_cluster_is_read_under_a_new_leader()
     {
         var cluster = Started(seed: 7, nodes: 3);

@@ -28,11 +28,6 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
     private long roomBytes = long.MaxValue;
     private long freeBytes = long.MaxValue;
 
-    /// <summary>The message for refused writes.</summary>
-    public string Refusal =>
-        $"The disk of {files.Location} is full. Nothing was changed. Free disk space to resume writes; reads, deletes and compactions "
-        + $"still work. {DiskFullException.OtherCauses}";
-
     /// <summary>As of the last tick; null if it is unknown.</summary>
     public long? FreeBytes => freeBytes == DiskRoom.Unknown.FreeBytes ? null : freeBytes;
 
@@ -50,6 +45,11 @@ internal sealed class DiskSpace(ReplicatedLog log, TableStore tables, IFiles fil
 
     /// <summary>Whether a follower's log has space for entries of this size; its tables do not matter.</summary>
     public bool CanFollowWith(long bytes) => FitsLog(bytes, FollowerReserveBytes);
+
+    /// <summary>The message for a refused write of this size. Without room in the log, a delete is refused too.</summary>
+    public string RefusalOf(long bytes) =>
+        $"The disk of {files.Location} is full. Nothing was changed. Free disk space to resume writes; "
+        + $"{(HasLogRoomFor(bytes) ? "reads, deletes and compactions" : "reads")} still work. {DiskFullException.OtherCauses}";
 
     /// <summary>Checks the file system again. Called at every tick.</summary>
     public void Check()

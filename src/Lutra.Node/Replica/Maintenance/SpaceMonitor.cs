@@ -80,7 +80,7 @@ internal sealed class SpaceMonitor(
             return null;
         }
         if (!isMajorityFull)
-            return Refusal(AwaitsCollection(), room.Refusal);
+            return Refusal(AwaitsCollection(), room.RefusalOf(command.Length));
         CoveragePoints.MajorityWithoutRoom.Hit();
 
         // The full members collect their own garbage.
