@@ -18,6 +18,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
     private readonly LutraHost host;
     private readonly ShutdownOvertime overtime = new();
     private Task watching = Task.CompletedTask;
+    private volatile NodeFindings? findings;
 
     /// <param name="lifetime">Null in a service provider without a host.</param>
     public HostedNode(LutraNodeSettings settings, ILoggerFactory logging, IHostApplicationLifetime? lifetime, TimeProvider time)
@@ -42,6 +43,9 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
     }
 
     public LutraNode Node => host.Node;
+
+    /// <inheritdoc cref="NodeFindings.Warnings"/>
+    public IEnumerable<string> Warnings => findings?.Warnings ?? [];
 
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -97,6 +101,7 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
                 ? ServerSettings.ToOptions(settings, options, logging)
                 : null;
             await host.StartAsync(api, CancellationToken.None).ConfigureAwait(false);
+            findings = new NodeFindings(host, logging);
             watching = StopHostOnFailureAsync();
         }
         catch (Exception failure) when (!Node.Lifecycle.IsEnding)
@@ -126,7 +131,8 @@ internal sealed class HostedNode : IHostedLifecycleService, IAsyncDisposable, ID
     private async Task StopNodeAsync()
     {
         await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await host.StopAsync().ConfigureAwait(false);
+        await using (findings)
+            await host.StopAsync().ConfigureAwait(false);
         await watching.ConfigureAwait(false);
         await Node.Lifecycle.LogQueue.FlushAsync().ConfigureAwait(false);
     }

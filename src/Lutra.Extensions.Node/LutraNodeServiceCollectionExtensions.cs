@@ -34,6 +34,7 @@ public static class LutraNodeServiceCollectionExtensions
             services.AddSingleton(provider => provider.GetRequiredService<HostedNode>().Node);
             services.AddSingleton<ILutraClient>(provider => provider.GetRequiredService<LutraNode>());
             services.AddSingleton<NodeLog>();
+            services.AddSingleton<NodeWarnings>();
             services.AddHostedService(provider => provider.GetRequiredService<HostedNode>());
         }
 
@@ -48,6 +49,7 @@ public static class LutraNodeServiceCollectionExtensions
                 provider.GetRequiredService<IOptions<LutraNodeSettings>>().Value, provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance,
                 provider.GetService<IHostApplicationLifetime>(), provider.GetTime());
             provider.GetRequiredService<NodeLog>().Enqueue = (write, length) => hosted.Node.Lifecycle.LogQueue.Add(write, length);
+            provider.GetRequiredService<NodeWarnings>().Of = store => ReferenceEquals(store, hosted.Node) ? hosted.Warnings : [];
             return hosted;
         }
         catch (Exception invalid)

@@ -3,6 +3,7 @@ using Lutra.Hosting.Following;
 using Lutra.Node;
 using Lutra.Node.Api;
 using Lutra.Server;
+using Lutra.Server.Doctor;
 using Lutra.Server.Port;
 
 namespace Lutra.Hosting;
@@ -43,6 +44,9 @@ internal sealed class LutraHost : IAsyncDisposable
 
     /// <summary>Where the server listens, with the actual port; null without one.</summary>
     public ListenAddress? Address => server?.Address;
+
+    /// <summary>The check that the server runs on its node; null without a server.</summary>
+    public SelfCheck? ServerCheck => server?.Check;
 
     /// <summary>Called once node and server have started, before the background tasks log anything.</summary>
     public Action? Started { get; set; }

@@ -54,10 +54,13 @@ public sealed class LutraServer : IAsyncDisposable
         this.logger = logger;
         logQueue = ((QueuedLogging)application.Services.GetRequiredService<ILoggerFactory>()).Queue;
         Address = address;
+        Check = application.Services.GetRequiredService<ClusterReports>().Check;
     }
 
     /// <summary>The listening address, with the actual port.</summary>
     public ListenAddress Address { get; }
+
+    internal SelfCheck Check { get; }
 
     internal RouteTable Routes { get; private init; } = RestRoutes.Table;
 
@@ -133,7 +136,7 @@ public sealed class LutraServer : IAsyncDisposable
                 GrpcCounters = etcd.Counters,
                 Peers = new PeerStreamHandler(options.Rest.PeerDoor, logger, application.Lifetime.ApplicationStopping) { Upgraded = drain.Connections.Upgraded },
                 ConnectionsMax = connectionsMax,
-                Findings = () => reports.OwnFindings,
+                Findings = () => reports.Check.Findings,
                 Certificates = serverTls?.Credentials,
             };
             var gateway = new EtcdGateway(etcd, logger);

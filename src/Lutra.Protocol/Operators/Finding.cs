@@ -18,9 +18,32 @@ internal sealed record Finding(string Code, string? Subject, FindingLevel Level,
     {
     }
 
-    /// <summary>What the log says when the finding has cleared. Null: it is not logged.</summary>
+    /// <summary>What the log says when the finding has cleared. Without it, the finding is logged only if it lasts.</summary>
     [JsonIgnore]
     public string? Over { get; init; }
+
+    [JsonIgnore]
+    public FindingCause Cause { get; init; }
+
+    /// <summary>Whether the finding degrades the health check of an embedded node, if it lasts.</summary>
+    [JsonIgnore]
+    public bool AffectsHealth => Level != FindingLevel.Note && Cause == FindingCause.Fault;
+}
+
+/// <summary>Where a finding comes from.</summary>
+internal enum FindingCause
+{
+    /// <summary>Something in the cluster has stopped working, or soon will.</summary>
+    Fault,
+
+    /// <summary>The cluster works as it was set up, and the finding advises against that setup.</summary>
+    Choice,
+
+    /// <summary>A client or a stranger, which must not be able to degrade a node at will.</summary>
+    Others,
+
+    /// <summary>Planned work may cause it, such as a first backup, a transfer of leadership or a takeover.</summary>
+    Routine,
 }
 
 /// <summary>From the worst to the least.</summary>

@@ -15,12 +15,10 @@ namespace Lutra.Server.Doctor;
 internal sealed class ClusterReports : IAsyncDisposable
 {
     private readonly Func<LutraNode?> node;
-    private readonly NodeHistory history;
     private readonly OwnReports own;
     private readonly HttpReports overHttp;
     private readonly MemberReports members;
     private readonly LargestPrefixes prefixes;
-    private readonly SelfCheck check;
 
     /// <param name="clientTls">Returns the certificates of the address for clients; null without TLS.</param>
     public ClusterReports(Func<LutraNode?> node, LutraServerOptions options, Func<Credentials?> clientTls, ILogger logger)
@@ -28,10 +26,9 @@ internal sealed class ClusterReports : IAsyncDisposable
         this.node = node;
         overHttp = new HttpReports(node, options.Tls, options.Rest.Time);
         members = new MemberReports(node, overHttp);
-        history = new NodeHistory(node, options.Rest.Time);
-        own = new OwnReports(node, options, history, clientTls);
         prefixes = new LargestPrefixes(node, options.Rest.Time);
-        check = new SelfCheck(node, own, prefixes, logger, options.Rest.Time);
+        Check = new SelfCheck(node, options, clientTls, prefixes, logger);
+        own = Check.Reports;
         if (node() is { } local)
         {
             local.Reporter.AddServerSections = own.AddServerSections;
@@ -56,15 +53,13 @@ internal sealed class ClusterReports : IAsyncDisposable
     /// <summary>These routes serve Lutra's own programs, so openapi.json leaves them out.</summary>
     public IReadOnlyList<RestRoute> Routes { get; }
 
-    /// <inheritdoc cref="SelfCheck.Findings"/>
-    public IReadOnlyList<Finding> OwnFindings => check.Findings;
+    public SelfCheck Check { get; }
 
     public async ValueTask DisposeAsync()
     {
         node()?.Reporter.AddServerSections = null;
         node()?.Reporter.OverHttp.Source = null;
-        await check.DisposeAsync();
-        await history.DisposeAsync();
+        await Check.DisposeAsync();
         overHttp.Dispose();
     }
 

@@ -8,24 +8,37 @@ namespace Lutra.Server.Doctor;
 /// Writes to the log when something begins to be wrong and when it is over, and nothing in between. What comes and goes must stay away
 /// longer each time before it counts as over, so that it cannot fill the log.
 /// </summary>
-internal sealed class FindingLog(ILogger logger, TimeProvider time)
+/// <param name="isPrompt">Findings are logged before they have lasted, as suits the log of a server but not that of an application.</param>
+internal sealed class FindingLog(ILogger logger, TimeProvider time, bool isPrompt)
 {
+    // An election is over before the second check.
+    private const int PromptChecks = 2;
+
+    // 20 seconds, which is longer than a node takes to restart or to load a renewed certificate.
+    private const int LastingChecks = 10;
+
     private static readonly TimeSpan AwayMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AwayMax = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Forgotten = TimeSpan.FromHours(1);
 
     private readonly Dictionary<(string Code, string? Subject), Condition> conditions = [];
 
-    /// <summary>Takes what is wrong now. A finding counts from the second time in a row, because an election or a restart is over at once.</summary>
+    /// <summary>Whether a finding of the last update has been there for too long to be part of a routine.</summary>
+    public bool HasLasted(Finding finding) => conditions.GetValueOrDefault((finding.Code, finding.Subject))?.SeenInRow >= LastingChecks;
+
+    /// <summary>Takes what is wrong now.</summary>
     public void Update(IReadOnlyList<Finding> findings, ClusterView cluster)
     {
         var now = time.GetUtcNow();
-        foreach (var finding in findings.Where(finding => finding.Over is not null).DistinctBy(finding => (finding.Code, finding.Subject)))
+        var logged = findings.Where(finding => finding.Level != FindingLevel.Note || finding.Over is not null);
+        foreach (var finding in logged.DistinctBy(finding => (finding.Code, finding.Subject)))
         {
             if (!conditions.TryGetValue((finding.Code, finding.Subject), out var condition))
                 conditions.Add((finding.Code, finding.Subject), condition = new Condition());
             (condition.LastSeen, condition.Last) = (now, (finding, cluster));
-            if (++condition.SeenInRow < 2 || condition.Logged <= finding.Level)
+            condition.SeenInRow++;
+            var checksNeeded = isPrompt && finding.Over is not null ? PromptChecks : LastingChecks;
+            if (condition.SeenInRow < checksNeeded || condition.Logged <= finding.Level)
                 continue;
             condition.Logged = finding.Level;
             logger.Begins($"{finding.Text} {finding.Advice} {finding.Command}".TrimEnd());
@@ -39,7 +52,8 @@ internal sealed class FindingLog(ILogger logger, TimeProvider time)
             if (condition.Logged is not null && wasAway && now - condition.LastSeen >= condition.Away)
             {
                 var (finding, seenIn) = condition.Last;
-                logger.Ends(CanJudge(finding, seenIn, cluster) ? finding.Over! : $"This node can no longer check this: {finding.Text}");
+                var over = finding.Over ?? $"This node no longer finds this: {finding.Text}";
+                logger.Ends(CanJudge(finding, seenIn, cluster) ? over : $"This node can no longer check this: {finding.Text}");
                 condition.Logged = null;
                 condition.Away = TimeSpan.FromTicks(Math.Min(AwayMax.Ticks, condition.Away.Ticks * 2));
             }

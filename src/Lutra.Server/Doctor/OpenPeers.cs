@@ -10,7 +10,7 @@ internal static class OpenPeers
     public const string Unverified = "unverified", ClientCa = "client_ca";
 
     /// <returns>Null if there is none, or authentication is disabled.</returns>
-    public static string? Of(LutraNode node, LutraServerOptions server, Credentials? clientTls)
+    public static string? Of(LutraNode node, LutraServerOptions? server, Credentials? clientTls)
     {
         var options = node.Options;
         var sharesAddress = server is { Rest.PeerDoor: not null, Tls: null or { Peers: not null } };
@@ -18,7 +18,7 @@ internal static class OpenPeers
             return null;
         var isCleartext = options.ListenForPeers
             ? PeerSecurity.ListenersOf(options).Any(url => !url.IsTls && !PeerSecurity.IsLoopback(url.Address))
-            : server.Tls is null && ServerAddresses.Of(server, options.Names).Clients.Any(listener => !listener.Address.IsLoopback);
+            : server is { Tls: null } && ServerAddresses.Of(server, options.Names).Clients.Any(listener => !listener.Address.IsLoopback);
         if (isCleartext || options.PeerTls is { SkipVerification: true } or { AcceptsAnybody: true })
             return Unverified;
         var clientCas = clientTls?.Current.Trusted ?? [];

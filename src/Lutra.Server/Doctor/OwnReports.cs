@@ -8,17 +8,19 @@ using Lutra.Tls;
 namespace Lutra.Server.Doctor;
 
 /// <summary>The report of this node, with the sections that only its server knows.</summary>
+/// <param name="server">Null: the node has none.</param>
 /// <param name="clientTls">Returns the certificates of the address for clients; null without TLS.</param>
-internal sealed class OwnReports(Func<LutraNode?> node, LutraServerOptions options, NodeHistory history, Func<Credentials?> clientTls)
+internal sealed class OwnReports(
+    Func<LutraNode?> node, LutraServerOptions? server, NodeHistory history, Func<Credentials?> clientTls, TimeProvider time)
 {
     private static readonly TimeSpan TimeoutMin = TimeSpan.FromSeconds(1.5);
 
     // Shorter than the silence after which a peer's connection is closed, and than the difference between clocks that is reported.
     public static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(4);
 
-    private readonly long startedAt = options.Rest.Time.GetTimestamp();
-    private readonly int connectionsMax = options.EffectiveConnectionsMax;
-    private readonly Lazy<string> tokens = new(() => DescribeTokens(options));
+    private readonly long startedAt = time.GetTimestamp();
+    private readonly int connectionsMax = server?.EffectiveConnectionsMax ?? 0;
+    private readonly Lazy<string> tokens = new(() => DescribeTokens(server!));
 
     /// <summary>How long a node may take to report. The election timeout says which pauses the operator expects.</summary>
     public TimeSpan Timeout => TimeSpan.FromMilliseconds(
@@ -28,7 +30,7 @@ internal sealed class OwnReports(Func<LutraNode?> node, LutraServerOptions optio
     {
         var report = node() is { } local
             ? local.Reporter.Create(local.Host, status, await local.ReportAsync(Timeout, stop), isForRoot)
-            : MemberReportSections.Create(status, options.Rest.Time.GetUtcNow(), options.Rest.Time.GetElapsedTime(startedAt));
+            : MemberReportSections.Create(status, time.GetUtcNow(), time.GetElapsedTime(startedAt));
         AddServerSections(report, isForRoot);
         return report;
     }
@@ -36,6 +38,11 @@ internal sealed class OwnReports(Func<LutraNode?> node, LutraServerOptions optio
     public void AddServerSections(MemberReport report, bool isForRoot)
     {
         report.Samples = history.Read();
+        report.OpenPeers = node() is { } local ? OpenPeers.Of(local, server, clientTls()) : null;
+        if (node()?.Lifecycle.Audit.Access?.Dropped is { } lost && report.Now - lost.Last < TimeSpan.FromHours(1))
+            report.AccessLogLoss = Figures.Count(lost.Count, "line") + (isForRoot ? $" ({lost.Reason})" : "");
+        if (server is not { } options)
+            return;
         report.Settings.RequestBytesMax = Math.Min(options.Rest.RequestSizeBytesMax, options.Etcd.RequestSizeBytesMax);
         report.Settings.TransactionOperationsMax = options.Etcd.TransactionOperationsMax;
         report.Settings.Tokens = tokens.Value;
@@ -47,9 +54,6 @@ internal sealed class OwnReports(Func<LutraNode?> node, LutraServerOptions optio
             report.CertificateEnd = credentials.Current.Own?.TargetCertificate.NotAfter;
         }
 
-        report.OpenPeers = node() is { } local ? OpenPeers.Of(local, options, clientTls()) : null;
-        if (node()?.Lifecycle.Audit.Access?.Dropped is { } lost && report.Now - lost.Last < TimeSpan.FromHours(1))
-            report.AccessLogLoss = Figures.Count(lost.Count, "line") + (isForRoot ? $" ({lost.Reason})" : "");
         report.FailingIssuers = node() is { } own ? [.. WorkloadVerifier.Of(own, options.Auth.Time).Check(isForRoot)] : [];
         if (node()?.Clients is not { } clients)
             return;

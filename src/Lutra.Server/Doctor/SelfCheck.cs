@@ -1,13 +1,14 @@
 using Lutra.Protocol;
 using Lutra.Server.Doctor.Checks;
 using Lutra.Server.Logging;
+using Lutra.Tls;
 using Microsoft.Extensions.Logging;
 
 namespace Lutra.Server.Doctor;
 
 /// <summary>
-/// Checks the cluster every few seconds as this node sees it, for its log and metrics. The other members are not asked: their connections
-/// show whether they answer.
+/// Checks the cluster every few seconds as this node sees it, for its log, metrics and health check. The other members are not asked: their
+/// connections show whether they answer. A node without a server runs it too, so it must not need ASP.NET Core.
 /// </summary>
 internal sealed class SelfCheck : IAsyncDisposable
 {
@@ -15,11 +16,12 @@ internal sealed class SelfCheck : IAsyncDisposable
     private static readonly TimeSpan SummaryInterval = TimeSpan.FromDays(1);
 
     private readonly Func<LutraNode?> node;
-    private readonly OwnReports reports;
-    private readonly LargestPrefixes prefixes;
+    private readonly NodeHistory history;
+    private readonly LargestPrefixes? prefixes;
     private readonly ILogger logger;
     private readonly TimeProvider time;
     private readonly FindingLog findings;
+    private readonly LogInterval failures;
     private readonly EndedLeases endedLeases = new();
     private readonly CancellationTokenSource stopping = new();
     private readonly Task checking;
@@ -28,22 +30,45 @@ internal sealed class SelfCheck : IAsyncDisposable
     private IReadOnlyList<ClusterMember> members = [];
     private long? summarized;
     private volatile IReadOnlyList<Finding> latest = [];
+    private volatile IReadOnlyList<Finding> faults = [];
 
-    public SelfCheck(Func<LutraNode?> node, OwnReports reports, LargestPrefixes prefixes, ILogger logger, TimeProvider time)
+    /// <summary>For a node without a server.</summary>
+    public SelfCheck(LutraNode node, ILogger logger)
+        : this(() => node, server: null, clientTls: () => null, prefixes: null, logger)
     {
-        (this.node, this.reports, this.prefixes, this.logger, this.time) = (node, reports, prefixes, logger, time);
-        findings = new FindingLog(logger, time);
+    }
+
+    /// <param name="server">Null: the node has none.</param>
+    /// <param name="clientTls">Returns the certificates of the address for clients; null without TLS.</param>
+    /// <param name="prefixes">For a daily summary in the log; null: none is written.</param>
+    public SelfCheck(
+        Func<LutraNode?> node, LutraServerOptions? server, Func<Credentials?> clientTls, LargestPrefixes? prefixes, ILogger logger)
+    {
+        this.node = node;
+        this.prefixes = prefixes;
+        this.logger = logger;
+        time = server?.Rest.Time ?? TimeProvider.System;
+        history = new NodeHistory(node, time);
+        Reports = new OwnReports(node, server, history, clientTls, time);
+        findings = new FindingLog(logger, time, isPrompt: server is not null);
+        failures = new LogInterval(time);
         checking = CheckAsync();
     }
 
+    public OwnReports Reports { get; }
+
     /// <summary>The findings of the last check. Thread-safe.</summary>
     public IReadOnlyList<Finding> Findings => latest;
+
+    /// <summary>The findings of the last check that affect health and have lasted. Thread-safe.</summary>
+    public IReadOnlyList<Finding> Faults => faults;
 
     public async ValueTask DisposeAsync()
     {
         await stopping.CancelAsync();
         await checking;
         stopping.Dispose();
+        await history.DisposeAsync();
     }
 
     private async Task CheckAsync()
@@ -59,7 +84,7 @@ internal sealed class SelfCheck : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The server stops.
+            // The server or the host stops.
         }
     }
 
@@ -71,13 +96,15 @@ internal sealed class SelfCheck : IAsyncDisposable
             if (status?.Cluster is null)
                 return;
             endedLeases.Forget(local);
-            var report = await reports.CreateAsync(status, isForRoot: true, stopping.Token);
+            var report = await Reports.CreateAsync(status, isForRoot: true, stopping.Token);
             var own = ReportedMember.Own(local.Standing, members, report);
             ReportedMember[] all = [.. members.Select(member => member.Id == own.Member.Id ? own : ReportedMember.SeenBy(report, member))];
             var cluster = new ClusterView(report, all, local.Options.Names) { Quotas = local.Host.QuotaUses };
             latest = ClusterCheck.Run(cluster);
             findings.Update(latest, cluster);
-            if (status.LeaderLabel is null || (summarized is { } last && time.GetElapsedTime(last) < SummaryInterval))
+            faults = [.. latest.Where(finding => finding.AffectsHealth && findings.HasLasted(finding))];
+            var isSummarized = summarized is { } last && time.GetElapsedTime(last) < SummaryInterval;
+            if (prefixes is null || status.LeaderLabel is null || isSummarized)
                 return;
             summarized = time.GetTimestamp();
             var summary = ClusterSummary.Of(cluster, await prefixes.ForLogAsync());
@@ -86,6 +113,12 @@ internal sealed class SelfCheck : IAsyncDisposable
         catch (LutraException)
         {
             // The node has not started, or has stopped.
+        }
+        catch (Exception failure) when (failure is not OperationCanceledException)
+        {
+            // Otherwise the last findings would stand for good, and stopping the application would throw.
+            if (failures.TryBegin())
+                logger.RequestFailed("The node's check of itself", failure);
         }
     }
 

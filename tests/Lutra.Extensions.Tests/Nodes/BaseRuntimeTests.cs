@@ -3,6 +3,7 @@ using System.Runtime.Loader;
 using Lutra.Extensions.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Lutra.Extensions.Tests.Nodes;
 
@@ -31,10 +32,15 @@ public sealed class BaseRuntimeTests(RunningStore source) : IClassFixture<Runnin
         public static async Task RunAsync(string directory, string setting, string value)
         {
             var builder = Hosts.Create(("Lutra:Directory", directory), ("Lutra:KeepMajority", "true"), (setting, value));
-            builder.AddLutraNode();
+            var log = new ListLoggerProvider();
+            builder.Logging.AddProvider(log);
+            builder.AddLutraNode(settings => settings.Backup.Destination = Path.Combine(typeof(Worker).Assembly.Location, "no-directory"));
             using var host = builder.Build();
             await host.StartAsync();
             await Poll.UntilAsync(() => host.Services.GetRequiredService<LutraNode>().Revision.Value > 1);
+            await Poll.UntilAsync(
+                () => log.Lines.Any(line => line.Contains("The backup is failing on node", StringComparison.Ordinal)),
+                () => string.Join('\n', log.Lines));
             await host.StopAsync();
         }
     }

@@ -13,8 +13,10 @@ namespace Lutra.Node.Tests.Backup;
 internal sealed class BackedUpCluster
 {
     /// <param name="from">Restores the nodes from the newest point of this destination, and goes on to use it.</param>
+    /// <param name="isRestored">False: the nodes start empty over the destination of <paramref name="from"/>.</param>
     public BackedUpCluster(
-        int nodes = 1, Func<LutraNodeOptions, LutraNodeOptions>? adjust = null, TimeSpan? retention = null, BackupKey? key = null, BackedUpCluster? from = null, ulong seed = 1)
+        int nodes = 1, Func<LutraNodeOptions, LutraNodeOptions>? adjust = null, TimeSpan? retention = null, BackupKey? key = null,
+        BackedUpCluster? from = null, ulong seed = 1, bool isRestored = true)
     {
         Destination = from?.Destination ?? new SimulatedDestination { Key = key };
         var backup = new BackupOptions(Destination) { Retention = retention ?? BackupOptions.RetentionDefault };
@@ -23,7 +25,7 @@ internal sealed class BackedUpCluster
         {
             Destination.AppliedMax = 0;
             Cluster.Scheduler.RunFor(from.Cluster.Scheduler.Now + TimeSpan.FromSeconds(1));
-            foreach (var node in Cluster.Nodes)
+            foreach (var node in Cluster.Nodes.Where(_ => isRestored))
                 RestoreInto(node);
         }
 

@@ -38,8 +38,23 @@ public sealed class BackupCheckTests
         Assert.Empty(ClusterCheck.Run(new ClusterView(Member(1, null).Report!, [], OptionNames.Serve)));
 
     [Fact]
+    public void A_failure_affects_health_but_neither_a_first_base_copy_nor_having_no_backup_does()
+    {
+        Assert.True(Assert.Single(ClusterCheck.Run(View(Members(Leader with { Failure = "a" })))).AffectsHealth);
+        Assert.False(Assert.Single(ClusterCheck.Run(View(Members(Nothing with { IsWritingBase = true })))).AffectsHealth);
+
+        var withOldSnapshot = Members([null]);
+        withOldSnapshot[0].Report!.LastSnapshot = Now.AddDays(-8);
+        var advice = Assert.Single(ClusterCheck.Run(View(withOldSnapshot)));
+        Assert.Equal((Protocol.FindingLevel.Warning, false), (advice.Level, advice.AffectsHealth));
+    }
+
+    [Fact]
     public void Faults_of_the_leader_are_found()
     {
+        Finds(
+            ["Problem: This cluster has started empty, but its backup destination has data: the timeline a-1."],
+            Leader with { StartedEmptyOver = "a-1" }, Follower);
         Finds(["Problem: The newest restorable point of the backup is 5 min old."], Leader with { Age = Nothing.Age }, Follower with { Age = Nothing.Age });
         Finds(["Problem: The backup has no restorable point.", "Warning: The backup is failing on nodes 1, 2."], Nothing with { Failure = "a" }, Nothing with { Failure = "b" });
         Finds(["Warning: The backup has no restorable point."], Nothing with { IsWritingBase = true }, Follower);

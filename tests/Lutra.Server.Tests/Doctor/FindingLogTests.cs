@@ -15,10 +15,10 @@ public sealed class FindingLogTests
 
     private readonly ManualTime time = new();
     private readonly ListLogger lines = new();
-    private readonly FindingLog log;
+    private FindingLog log;
     private ClusterView cluster = ClusterCheckTests.View("\"leader\":\"1\"", "", "");
 
-    public FindingLogTests() => log = new FindingLog(lines, time);
+    public FindingLogTests() => log = new FindingLog(lines, time, isPrompt: true);
 
     [Fact]
     public void A_finding_that_lasts_is_logged_once_and_so_is_its_end()
@@ -76,10 +76,29 @@ public sealed class FindingLogTests
     }
 
     [Fact]
-    public void Findings_that_the_log_leaves_out_are_not_logged()
+    public void Any_warning_that_lasts_is_logged_but_no_note()
     {
-        Check(5, Full with { Over = null });
+        Finding[] found = [Full with { Over = null }, Full with { Code = "two_voters", Level = FindingLevel.Note, Over = null }];
+        Check(9, found);
         Assert.Empty(lines.Taken());
+        Check(9, found);
+        Check(5);
+        Assert.Equal(["The disk is nearly full. Make room: rm FILE", $"This node no longer finds this: {Full.Text}"], lines.Taken());
+    }
+
+    [Fact]
+    public void An_application_hears_of_a_finding_only_after_20_seconds_without_a_break()
+    {
+        log = new FindingLog(lines, time, isPrompt: false);
+        Check(9, Full);
+        Check(1);
+        Check(9, Full);
+        Assert.False(log.HasLasted(Full));
+        Assert.Empty(lines.Taken());
+
+        Check(1, Full);
+        Assert.True(log.HasLasted(Full));
+        Assert.Single(lines.Taken());
     }
 
     [Theory]

@@ -242,6 +242,9 @@ internal sealed record MemberReport
     /// <summary>Their names, separated by commas.</summary>
     public string? BackupOtherTimelines { get; set; }
 
+    /// <inheritdoc cref="BackupStatus.StartedEmptyOver"/>
+    public string? BackupStartedEmptyOver { get; set; }
+
     /// <summary>Null unless the cluster follows another store or has taken over from one.</summary>
     public FollowReport? Following { get; set; }
 

@@ -24,7 +24,7 @@ internal static class BackupCheck
         MemberReport[] backups = [.. cluster.Reports.Where(HasBackup)];
         Finding?[] found =
         [
-            OfAge(cluster, best), OfFailures(best, backups), OfNewGaps(best), OfGaps(best), OfOtherTimelines(best),
+            OfEmptyStart(cluster, best), OfAge(cluster, best), OfFailures(best, backups), OfNewGaps(best), OfGaps(best), OfOtherTimelines(best),
             OfVerification(cluster, best), OfInterruption(best), .. OfSettings(cluster, backups), OfFollowers(best, backups),
         ];
         return found.OfType<Finding>();
@@ -53,6 +53,19 @@ internal static class BackupCheck
         return string.Join(' ', sentences.OfType<string>());
     }
 
+    private static Finding? OfEmptyStart(ClusterView cluster, MemberReport best)
+    {
+        if (best.BackupStartedEmptyOver is not { } timeline)
+            return null;
+        var inCode = cluster.Names == OptionNames.Embedded ? $" with {nameof(LutraNode.AcknowledgeBackupDamageAsync)} or this command" : "";
+        return new Finding(
+            "started_empty", null, FindingLevel.Problem,
+            $"This cluster has started empty, but its backup destination has data: the timeline {timeline}.",
+            "If the data directories were lost, stop all nodes and restore that timeline by its name; see docs/operating/backup.md. "
+            + $"If the fresh start was intended, acknowledge it{inCode}:",
+            Acknowledge);
+    }
+
     private static Finding? OfAge(ClusterView cluster, MemberReport best)
     {
         // A node without a leader is reported as such, and may not know what the cluster has written.
@@ -76,10 +89,10 @@ internal static class BackupCheck
             advice)
         {
             Over = "The backup is up to date.",
+            Cause = isBeginning ? FindingCause.Routine : FindingCause.Fault,
         };
     }
 
-    // The node logs these failures itself.
     private static Finding? OfFailures(MemberReport best, MemberReport[] backups) =>
         backups.Where(node => node.BackupFailure is not null).ToArray() is [var first, ..] failing
             ? new Finding(

@@ -23,5 +23,6 @@ internal static class CertificateNameCheck
             + $"the name, which needs no restart, or advertise one of its names with {option}.")
         {
             Over = $"{name} covers the node's address.",
+            Cause = certificate.ForPeers ? FindingCause.Fault : FindingCause.Choice,
         };
 }

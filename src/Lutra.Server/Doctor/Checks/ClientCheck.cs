@@ -31,6 +31,7 @@ internal static class ClientCheck
         "Look for clients with an old password. Checking passwords takes up to half of the node's processors.")
     {
         Over = $"Node {node.Name} no longer gets many wrong passwords.",
+        Cause = FindingCause.Others,
     };
 
     private static Finding AccessLogLoss(ClusterView cluster, MemberReport node) => new(
@@ -50,6 +51,7 @@ internal static class ClientCheck
             + $"or raise {cluster.Names[OptionTable.MemoryLimit]}.")
         {
             Over = $"Node {node.Name} no longer throttles requests.",
+            Cause = FindingCause.Others,
         };
     }
 

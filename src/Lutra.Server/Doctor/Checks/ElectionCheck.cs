@@ -26,6 +26,7 @@ internal static class ElectionCheck
             + $"If such pauses are normal here, raise {cluster.Names[OptionTable.ElectionTimeout]} on all nodes.")
         {
             Over = "Elections are no longer frequent.",
+            Cause = FindingCause.Routine,
         };
     }
 }

@@ -49,12 +49,14 @@ internal static class FollowCheck
             }
             : null;
 
-    // The nodes log this themselves when they start.
     private static IEnumerable<Finding> OfExposure(ClusterView cluster) =>
         from node in cluster.Reports
         where node.Following?.Exposure is not null
         select new Finding(
-            "standby_open", node.Name, FindingLevel.Problem, $"Node {node.Name} is more open than its source.", node.Following!.Exposure!);
+            "standby_open", node.Name, FindingLevel.Problem, $"Node {node.Name} is more open than its source.", node.Following!.Exposure!)
+        {
+            Cause = FindingCause.Choice,
+        };
 
     private static IEnumerable<Finding> OfNodes(ClusterView cluster, FollowReport state)
     {
@@ -131,7 +133,13 @@ internal static class FollowCheck
     private static IEnumerable<Finding> OfCopy(FollowReport state)
     {
         foreach (var obstacle in state.Obstacles)
-            yield return new Finding("takeover_obstacle", null, FindingLevel.Warning, obstacle, "Resolve this before a takeover.");
+        {
+            yield return new Finding("takeover_obstacle", null, FindingLevel.Warning, obstacle, "Resolve this before a takeover.")
+            {
+                Cause = FindingCause.Choice,
+            };
+        }
+
         if (state.ComparisonSkipped)
         {
             yield return new Finding(
@@ -144,7 +152,10 @@ internal static class FollowCheck
         {
             yield return new Finding(
                 "freeze_exposes_users", null, FindingLevel.Warning, FollowText.ExposedUsers,
-                "Keep untrusted clients away from it from the takeover until it is stopped, or upgrade it first.");
+                "Keep untrusted clients away from it from the takeover until it is stopped, or upgrade it first.")
+            {
+                Cause = FindingCause.Choice,
+            };
         }
 
         if (state.LastComparison is { Outcome: ComparisonOutcomes.KeysDiffer } differs)
@@ -191,6 +202,7 @@ internal static class FollowCheck
                 + "it. A new standby of this cluster is harmless. In both cases, remove the source from the nodes' options.")
             {
                 Over = "No other cluster answers at the addresses of the former source.",
+                Cause = FindingCause.Others,
             };
         }
 
@@ -217,6 +229,7 @@ internal static class FollowCheck
                 $"{FollowText.FrozenSource} {exposure}{advice}")
             {
                 Over = "The former source no longer answers as a frozen store.",
+                Cause = FindingCause.Routine,
             };
     }
 }

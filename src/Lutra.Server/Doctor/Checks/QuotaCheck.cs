@@ -19,7 +19,10 @@ internal static class QuotaCheck
                 "quota_history", null, FindingLevel.Warning,
                 $"Prefixes have quotas, but the size of the history has no limit on {ClusterView.Nodes(unbounded)}.",
                 "Quotas do not count old versions, so overwriting one key can still fill the store. "
-                + $"Set {cluster.Names[OptionTable.AutoCompactionSize]} on every node.");
+                + $"Set {cluster.Names[OptionTable.AutoCompactionSize]} on every node.")
+            {
+                Cause = FindingCause.Choice,
+            };
         }
 
         var sumBytes = cluster.Quotas.Sum(use => (double)use.Quota.Bytes);
@@ -28,7 +31,10 @@ internal static class QuotaCheck
             yield return new Finding(
                 "quota_sum", null, FindingLevel.Warning,
                 $"The quotas of prefixes add up to {Figures.Size((long)sumBytes)}, but the store's quota is {Figures.Size(leader.Quota)}.",
-                $"The store can be full before any prefix is. Lower them, or raise {cluster.Names[OptionTable.Quota]}.");
+                $"The store can be full before any prefix is. Lower them, or raise {cluster.Names[OptionTable.Quota]}.")
+            {
+                Cause = FindingCause.Choice,
+            };
         }
     }
 

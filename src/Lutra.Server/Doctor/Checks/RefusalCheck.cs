@@ -74,6 +74,7 @@ internal static class RefusalCheck
             "It was refused, and the member is intact. Stop the clone and delete its directory. This finding clears after a minute.")
         {
             Over = $"No second process runs as node {refusal.Name} any more.",
+            Cause = FindingCause.Others,
         },
         RefusalKind.OwnCopy => new Finding(
             "clone", refusal.Address, FindingLevel.Problem,
@@ -93,7 +94,10 @@ internal static class RefusalCheck
         },
         RefusalKind.Other => new Finding(
             "handshake_refused", refusal.Address, FindingLevel.Warning,
-            $"The handshake with node {refusal.Name} at {refusal.Address} is refused.", refusal.Message),
+            $"The handshake with node {refusal.Name} at {refusal.Address} is refused.", refusal.Message)
+        {
+            Cause = FindingCause.Others,
+        },
 
         // The rest is about a member that is back, or is in the status of a waiting node.
         _ => null,

@@ -30,6 +30,7 @@ internal static class SnapshotCheck
             + $"Stop or resume the programs that download them{(receivers.Length > 0 ? $", at {receivers}" : "")}.")
         {
             Over = $"Node {node.Name} has no stalled backup downloads any more.",
+            Cause = FindingCause.Others,
         };
     }
 
@@ -54,6 +55,7 @@ internal static class SnapshotCheck
             : new Finding("no_backup", null, FindingLevel.Warning, "No backup has been taken in the last week.", advice, command)
             {
                 Over = "A backup was taken.",
+                Cause = FindingCause.Choice,
             };
     }
 }

@@ -23,7 +23,10 @@ internal static class TlsCheck
             {
                 yield return new Finding(
                     "cleartext_peers", node.Name, FindingLevel.Problem,
-                    $"Node {node.Name} accepts peers without TLS.", PeerSecurity.AdviceFor(cluster.Names));
+                    $"Node {node.Name} accepts peers without TLS.", PeerSecurity.AdviceFor(cluster.Names))
+                {
+                    Cause = FindingCause.Choice,
+                };
             }
             else if (node.OpenPeers is not null)
             {
@@ -45,7 +48,7 @@ internal static class TlsCheck
                 yield return new Finding(
                     "weak_certificate", SubjectOf(node, weak), FindingLevel.Warning, $"{name} has {weak.Weakness}.",
                     $"Replace it. {CertificateStrength.Advice}")
-                { Over = $"{name} was replaced." };
+                { Over = $"{name} was replaced.", Cause = FindingCause.Choice };
             }
         }
     }
@@ -83,6 +86,7 @@ internal static class TlsCheck
             $"Whoever connects as a peer can join the cluster, and read and change all data without a user. {cure}")
         {
             Over = $"The peers of node {node.Name} no longer bypass authentication.",
+            Cause = FindingCause.Choice,
         };
     }
 
