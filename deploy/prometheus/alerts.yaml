@@ -69,6 +69,21 @@ groups:
           severity: critical
         annotations:
           summary: "The store of {{ $labels.job }} has reached its quota. Delete keys and compact, or raise --quota."
+      # The freeze of a takeover is an alarm too, but has another finding.
+      - alert: LutraAlarmActive
+        expr: max by (namespace, job) (lutra_findings{code="alarm"}) > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "An alarm makes {{ $labels.job }} refuse writes. Run lutra doctor."
+      - alert: LutraStartedEmpty
+        expr: max by (namespace, job) (lutra_findings{code="started_empty"}) > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} has started empty, although its backup has data. Restore it, or run lutra backup acknowledge."
       - alert: LutraHistoryFillsDisk
         expr: lutra_history_bytes > lutra_disk_free_bytes
         for: 5m
@@ -84,7 +99,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reaches its quota if the history grows by half. Set or lower --auto-compaction-size."
       - alert: LutraDataCorrupt
-        expr: lutra_damaged == 1
+        expr: lutra_damaged == 1 or max without (code, level) (lutra_findings{code="data_differs"}) > 0
         for: 10m
         labels:
           severity: critical
@@ -149,6 +164,19 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} will soon refuse connections."
+      # A node that is short of memory refuses connections below its limit. The wait is longer than the range, so one burst does not count.
+      - alert: LutraConnectionsExhausted
+        expr: |
+          group by (namespace, job) (lutra_client_connections_limit)
+          unless on (namespace, job) (
+            lutra_client_connections < lutra_client_connections_limit
+            unless increase(lutra_client_connections_refused_total[1m]) > 0
+          )
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Every node of {{ $labels.job }} refuses new connections. Their logs name the host that has the most."
       - alert: LutraBackupBehind
         expr: min by (namespace, job) (lutra_backup_age_seconds and lutra_has_leader == 1) > 30
         for: 5m
@@ -209,6 +237,14 @@ groups:
           severity: warning
         annotations:
           summary: "A {{ $labels.use }} certificate of {{ $labels.instance }} is due for renewal. Run lutra doctor."
+      # Open connections outlive a certificate, so the nodes keep their leader and stay ready.
+      - alert: LutraCertificatesExpired
+        expr: max by (namespace, job, use) (min without (kind) (lutra_certificate_expiry_timestamp_seconds)) < time()
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "A {{ $labels.use }} certificate has expired on every node of {{ $labels.job }}, so new connections fail. Renew them."
       - alert: LutraPrefixNearlyFull
         expr: max by (namespace, job, prefix) (lutra_prefix_quota_used_bytes / lutra_prefix_quota_bytes) > 0.8
         for: 5m

@@ -73,6 +73,9 @@ internal sealed class ClientAccounts
     /// <summary>Counts the calls that were refused because of overload.</summary>
     public Counter Refused { get; } = new();
 
+    /// <summary>Connections that were closed because of the connection limit or the memory limit.</summary>
+    public Counter RefusedConnections { get; } = new();
+
     /// <summary>Counts how often running calls were aborted to free memory.</summary>
     public Counter Dropped { get; } = new();
 

@@ -130,6 +130,7 @@ internal sealed class ConnectionLimit(int connectionsMax, ConnectionMemory? memo
         public void Drop()
         {
             client.CountDropped();
+            client.Accounts.RefusedConnections.Add();
             close();
         }
 

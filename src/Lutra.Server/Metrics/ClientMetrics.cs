@@ -14,6 +14,9 @@ internal static class ClientMetrics
     {
         text.One("lutra_client_connections", MetricKind.Gauge, "Open client connections.", accounts.Connections);
         text.One("lutra_client_connections_limit", MetricKind.Gauge, "The number of connections beyond which new ones are closed.", connectionsMax);
+        text.One(
+            "lutra_client_connections_refused_total", MetricKind.Counter, "Connections closed at the connection limit or the memory limit.",
+            accounts.RefusedConnections.Value);
         (string Name, ReservationPool Pool)[] pools =
             [("requests", accounts.Requests), ("writes", accounts.Writes.Pool), ("work", accounts.Work), ("responses", accounts.Responses), ("snapshots", accounts.Snapshots)];
         WritePools("lutra_client_memory_bytes", MetricKind.Gauge, "Memory that is reserved for or charged to clients.", pool => pool.UsedBytes);

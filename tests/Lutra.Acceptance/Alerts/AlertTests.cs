@@ -306,6 +306,66 @@ public sealed class AlertTests
 
         TestCertificates.Issue(ca, files, days: 7, ageDays: 6);
         await prometheus.FiresAsync("LutraCertificateExpires");
+        await prometheus.QuietAsync("LutraCertificatesExpired");
+
+        // It is valid when the node loads it.
+        var (certificate, key) = ca.Issue(
+            "node", ["127.0.0.1"], isServer: true, isClient: true, DateTimeOffset.UtcNow, TimeSpan.FromSeconds(30));
+        await File.WriteAllTextAsync($"{files}.crt", certificate);
+        await File.WriteAllTextAsync($"{files}.key", key);
+        await prometheus.FiresAsync("LutraCertificatesExpired");
+
+        TestCertificates.Issue(ca, files, days: 7);
+        await prometheus.QuietAsync("LutraCertificatesExpired", "LutraCertificateExpires");
+    }
+
+    [Fact]
+    public async Task A_node_whose_connections_are_all_taken()
+    {
+        using var folder = new ProcessFolder();
+        var (address, metrics) = ($"127.0.0.1:{LoopbackPorts.Next()}", $"127.0.0.1:{LoopbackPorts.Next()}");
+        folder.Add(LutraProcess.Under(
+            ["prlimit", "--nofile=600"], ["serve", $"--addr={address}", $"--listen-metrics={metrics}", $"--dir={folder.Path}", .. Small]));
+        using var prometheus = new Prometheus(metrics);
+        await prometheus.QuietAsync("LutraConnectionsExhausted");
+
+        // 600 open files allow 100 connections.
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{address}") };
+        var watches = await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => http.GetStreamAsync("/watch?prefix=name")));
+        await prometheus.FiresAsync("LutraConnectionsExhausted");
+        await Assert.ThrowsAsync<HttpRequestException>(() => http.GetAsync("/key/name"));
+        await prometheus.UntilAsync("lutra_client_connections_refused_total > 0");
+
+        Array.ForEach(watches, watch => watch.Dispose());
+        await prometheus.QuietAsync("LutraConnectionsExhausted");
+    }
+
+    [Fact]
+    public async Task A_cluster_that_starts_empty_over_its_backup_and_then_gets_an_alarm()
+    {
+        using var folder = new ProcessFolder();
+        await using var cluster = await RealCluster.StartAsync(3, [.. Small, $"--backup-to={folder.Path}/backup"]);
+        using var prometheus = Scrape(cluster);
+        await cluster.Client.PutAsync("name", "otter");
+        await prometheus.UntilAsync($"time() - lutra_backup_age_seconds > {DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 5}");
+        await prometheus.QuietAsync("LutraStartedEmpty", "LutraAlarmActive");
+
+        cluster.KillAll();
+        foreach (var node in cluster.All)
+            Directory.Delete(cluster.DataDirectory(node), recursive: true);
+        cluster.StartAll();
+        await prometheus.FiresAsync("LutraStartedEmpty");
+
+        // On a busy machine, the writer of the backup may report too late.
+        await Poll.ValueAsync(
+            () => LutraProcess.RunAsync(["doctor", $"--endpoints={cluster.Endpoints}", "--timeout=60"]),
+            doctor => doctor.ExitCode == 1 && doctor.Output.Contains("has started empty", StringComparison.Ordinal));
+
+        await cluster.PostAsync("/backup/acknowledge", "");
+        await prometheus.QuietAsync("LutraStartedEmpty");
+
+        await cluster.PostAsync("/v3/maintenance/alarm", """{"action":"ACTIVATE","memberID":"5","alarm":"NOSPACE"}""");
+        await prometheus.FiresAsync("LutraAlarmActive");
     }
 
     private static Prometheus Scrape(RealCluster cluster) => new(cluster.Urls.Select(url => url.Authority));

@@ -1,3 +1,4 @@
+using Lutra.Acceptance.Etcd.Following;
 using Lutra.Acceptance.Processes;
 
 namespace Lutra.Acceptance.Alerts;
@@ -39,5 +40,29 @@ public sealed class RoutineTests
         // The rules must have seen several scrapes of the final state.
         await prometheus.UntilAsync($"min(timestamp(lutra_info)) > {DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 10}");
         Assert.Empty(await prometheus.QueryAsync("max_over_time(ALERTS{alertstate='firing'}[1h])"));
+    }
+
+    [Fact]
+    public async Task A_standby_that_is_rebuilt_over_its_backup_and_takes_over_pages_nobody()
+    {
+        Tools.Require("prometheus");
+        using var folder = new ProcessFolder();
+        await using var source = new LutraStore(1);
+        await source.FollowAsync();
+        await source.Client.PutAsync("name", "otter");
+        await using var standby = new LutraStore(1, $"--follow={source.Endpoints}", $"--backup-to={folder.Path}/backup");
+        await standby.FollowAsync();
+        using var prometheus = Prometheus.Unshortened(("source", source.Addresses), ("standby", standby.Addresses));
+        await prometheus.UntilAsync($"time() - lutra_backup_age_seconds > {DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 5}");
+
+        standby.KillAll();
+        Directory.Delete(standby.DataDirectory(0), recursive: true);
+        await standby.FollowAsync();
+        await standby.UntilPrintsAsync("^0 .*accepts writes", "follow", "takeover", "--yes");
+
+        // The freeze must last longer than the rules wait.
+        await prometheus.UntilAsync("lutra_findings{code='replaced_by_standby'} offset 45s");
+        Assert.Equal(2, Directory.GetDirectories($"{folder.Path}/backup").Length);
+        Assert.Empty(await prometheus.QueryAsync("max_over_time(ALERTS{alertstate='firing',severity='critical'}[1h])"));
     }
 }

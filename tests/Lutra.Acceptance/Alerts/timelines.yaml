@@ -122,3 +122,47 @@ tests:
       - { series: 'lutra_out_of_space{job="lutra",instance="1"}', values: 1x20 }
     promql_expr_test:
       - { <<: *fired, exp_samples: [{ labels: '{alertname="LutraDiskFull",job="lutra"}', value: 1 }] }
+
+  - name: certificates expire on one node, on all nodes, and on all nodes shortly before their renewal
+    interval: 15s
+    input_series:
+      - { series: 'lutra_certificate_expiry_timestamp_seconds{job="one",instance="1",use="server",kind="own"}', values: 60x20 }
+      - { series: 'lutra_certificate_expiry_timestamp_seconds{job="one",instance="2",use="server",kind="own"}', values: 9999x20 }
+      - { series: 'lutra_certificate_expiry_timestamp_seconds{job="all",instance="1",use="server",kind="own"}', values: 60x20 }
+      - { series: 'lutra_certificate_expiry_timestamp_seconds{job="all",instance="1",use="server",kind="ca"}', values: 9999x20 }
+      - { series: 'lutra_certificate_expiry_timestamp_seconds{job="all",instance="1",use="peer",kind="own"}', values: 9999x20 }
+      - { series: 'lutra_certificate_expiry_timestamp_seconds{job="all",instance="2",use="server",kind="own"}', values: 90x20 }
+      - { series: 'lutra_certificate_expiry_timestamp_seconds{job="renewed",instance="1",use="server",kind="own"}', values: 60x5 9999x15 }
+    promql_expr_test:
+      - { <<: *fired, exp_samples: [{ labels: '{alertname="LutraCertificatesExpired",job="all"}', value: 1 }] }
+
+  - name: connections run out on one node of two, for a moment, for lack of memory, and on a node of 0.9.0
+    interval: 15s
+    input_series:
+      - { series: 'lutra_client_connections{job="one",instance="1"}', values: &full 100x20 }
+      - { series: 'lutra_client_connections_limit{job="one",instance="1"}', values: *full }
+      - { series: 'lutra_client_connections{job="one",instance="2"}', values: &half 50x20 }
+      - { series: 'lutra_client_connections_limit{job="one",instance="2"}', values: *full }
+      - { series: 'lutra_client_connections{job="burst",instance="1"}', values: 50x3 100x1 50x15 }
+      - { series: 'lutra_client_connections_limit{job="burst",instance="1"}', values: *full }
+      - { series: 'lutra_client_connections_refused_total{job="burst",instance="1"}', values: 0x3 40 90x16 }
+      - { series: 'lutra_client_connections{job="memory",instance="1"}', values: *half }
+      - { series: 'lutra_client_connections_limit{job="memory",instance="1"}', values: *full }
+      - { series: 'lutra_client_connections_refused_total{job="memory",instance="1"}', values: 0+5x20 }
+      - { series: 'lutra_client_connections{job="old",instance="1"}', values: *full }
+      - { series: 'lutra_client_connections_limit{job="old",instance="1"}', values: *full }
+    promql_expr_test:
+      - <<: *fired
+        eval_time: 4m
+        exp_samples:
+          - { labels: '{alertname="LutraConnectionsExhausted",job="memory"}', value: 1 }
+          - { labels: '{alertname="LutraConnectionsExhausted",job="old"}', value: 1 }
+
+  - name: the members' data differs, and no majority agrees
+    interval: 15s
+    input_series:
+      - { series: 'lutra_findings{job="lutra",instance="1",code="data_differs",level="problem"}', values: 1x50 }
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing",severity="critical"})
+        eval_time: 11m
+        exp_samples: [{ labels: '{alertname="LutraDataCorrupt"}', value: 1 }]

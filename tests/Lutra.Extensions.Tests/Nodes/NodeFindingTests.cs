@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Lutra.Extensions.Tests.Nodes;
 
-/// <summary>What a hosted node finds in itself reaches its log, its gauge and its health check. A finding must last for 20 seconds.</summary>
+/// <summary>What a hosted node finds in itself reaches its log, its gauge and its health check.</summary>
 [CheckTier]
 public sealed class NodeFindingTests : IDisposable
 {
@@ -149,7 +149,8 @@ public sealed class NodeFindingTests : IDisposable
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument is { Name: "lutra.node.findings", Meter.Name: "Lutra.Node" } && label.Equals(instrument.Meter.Tags!.Single().Value))
+            if (instrument is { Name: "lutra.node.findings", Meter.Name: "Lutra.Node" }
+                && label.Equals(instrument.Meter.Tags!.Single().Value))
                 listener.EnableMeasurementEvents(instrument);
         };
         listener.SetMeasurementEventCallback<int>((_, value, tags, _) => found = code.Equals(tags[0].Value) ? value : found);

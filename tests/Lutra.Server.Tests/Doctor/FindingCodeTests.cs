@@ -9,13 +9,19 @@ public sealed partial class FindingCodeTests
     public void Every_code_has_one_row_with_its_level_and_meaning_and_every_row_a_code()
     {
         var manual = File.ReadAllText(Path.Combine(Repository.Root(), "docs/reference/doctor.md"));
-        var inSource = Directory.EnumerateFiles(Path.Combine(Repository.Root(), "src/Lutra.Server/Doctor/Checks"))
-            .Append(Path.Combine(Repository.Root(), "src/Lutra.Cli/Client/SeparateClusters.cs"))
-            .SelectMany(file => Codes(Creation(), File.ReadAllText(file))).ToHashSet();
+        var inSource = Creations().Select(each => each.Code).ToHashSet();
 
         Assert.NotEmpty(inSource);
         Assert.Equal(inSource.Order(StringComparer.Ordinal), Codes(Row(), manual).Order(StringComparer.Ordinal));
     }
+
+    /// <summary>The code of each finding that the source creates, and the source after it.</summary>
+    internal static IEnumerable<(string Code, string After)> Creations() =>
+        from file in Directory.EnumerateFiles(Path.Combine(Repository.Root(), "src/Lutra.Server/Doctor/Checks"))
+            .Append(Path.Combine(Repository.Root(), "src/Lutra.Cli/Client/SeparateClusters.cs"))
+        let source = File.ReadAllText(file)
+        from found in Creation().Matches(source)
+        select (found.Groups[1].Value, source[(found.Index + found.Length)..]);
 
     private static IEnumerable<string> Codes(Regex pattern, string text) => pattern.Matches(text).Select(found => found.Groups[1].Value);
 

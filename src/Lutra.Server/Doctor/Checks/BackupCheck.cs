@@ -24,8 +24,9 @@ internal static class BackupCheck
         MemberReport[] backups = [.. cluster.Reports.Where(HasBackup)];
         Finding?[] found =
         [
-            OfEmptyStart(cluster, best), OfAge(cluster, best), OfFailures(best, backups), OfNewGaps(best), OfGaps(best), OfOtherTimelines(best),
-            OfVerification(cluster, best), OfInterruption(best), .. OfSettings(cluster, backups), OfFollowers(best, backups),
+            OfEmptyStart(cluster, best), OfAge(cluster, best), OfFailures(best, backups), OfNewGaps(best), OfGaps(best),
+            OfOtherTimelines(best), OfVerification(cluster, best), OfInterruption(best),
+            .. OfSettings(cluster, backups), OfFollowers(best, backups),
         ];
         return found.OfType<Finding>();
     }
