@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Lutra.Bench.Compare;
+using Lutra.Bench.Load.Grpc;
 using Lutra.Client;
 
 namespace Lutra.Bench.Load;
@@ -12,6 +13,7 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
     private const int Callers = 64;
     private const int BatchKeys = 100;
     private const int PageKeys = 1000;
+    private const int KeysPerWatch = 4;
 
     private static readonly TimeSpan LongTtl = TimeSpan.FromDays(1);
     private static readonly KeyRange Range = Do.DeletePrefix(Prefix).Range;
@@ -85,6 +87,30 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
         await using var plain = new LutraClient(new LutraClientOptions { Endpoints = [.. cluster.Urls], AddIdempotencyKeys = false });
         await PutExpiringAsync(plain, ttl);
         await MeasureAsync("the same with ids that the server draws", keysLeft: 0, WaitForExpiryAsync);
+        await MeasureWatchesAsync(keys / KeysPerWatch);
+    }
+
+    private async Task MeasureWatchesAsync(int count)
+    {
+        var revisions = new Revision[count];
+        await Parallel.ForAsync(
+            0, count, new ParallelOptions { MaxDegreeOfParallelism = Callers },
+            async (key, token) => revisions[key] = (await client.PutAsync(Prefix + key, "x", token)).Revision);
+        var order = Enumerable.Range(0, count).ToArray();
+        new Random(1).Shuffle(order);
+
+        using var watches = new KeyWatches(cluster.Url(measuredNode).Port);
+        await MeasureAsync($"resume a watch for every {KeysPerWatch} keys, each at its own revision", count, async () =>
+        {
+            foreach (var key in order)
+                watches.Open(Prefix + key, revisions[key]);
+            await watches.UntilEventsAsync(count);
+        });
+        await MeasureAsync("delete the keys of those watches", keysLeft: 0, async () =>
+        {
+            await client.DeletePrefixAsync(Prefix);
+            await watches.UntilEventsAsync(2 * count);
+        });
     }
 
     private Task PutExpiringAsync(ILutraClient writer, TimeSpan ttl) => Parallel.ForAsync(

@@ -7,8 +7,12 @@ namespace Lutra.Node.Watches;
 /// The groups of watches that are behind. A group that reaches the next one merges with it. The rearmost gets every other step, so watches
 /// that resume at about the same time soon share one scan; the other steps go round, so no group starves. Hub only.
 /// </summary>
+/// <remarks>
+/// After a failover, thousands of watches resume, each at a revision of its own. With a group for each, every turn would scan a whole step
+/// for a single watch. So a watch joins a group that is less than a step behind it, and skips the events before its own start.
+/// </remarks>
 /// <param name="live">The group that has caught up.</param>
-internal sealed class CatchUpScans(KeyspaceStore keyspace, WatchGroup live, Func<ChangePosition, WatchGroup> newGroup)
+internal sealed class CatchUpScans(KeyspaceStore keyspace, WatchTuning tuning, WatchGroup live, Func<ChangePosition, WatchGroup> newGroup)
 {
     private const int WindowStepsMax = 16;
 
@@ -30,7 +34,7 @@ internal sealed class CatchUpScans(KeyspaceStore keyspace, WatchGroup live, Func
     public void Add(Watcher watcher, ChangePosition from)
     {
         var at = groups.FindLastIndex(group => !from.IsBefore(group.Position));
-        if (at < 0 || groups[at].Position != from)
+        if (at < 0 || from.Revision - groups[at].Position.Revision >= tuning.StepChanges)
             groups.Insert(++at, newGroup(from));
         groups[at].Add(watcher);
     }

@@ -44,7 +44,7 @@ internal sealed class WatchHub : IStage
         var ahead = new ReadAhead(keyspace.Tables, scheduler.Ready);
         live = NewGroup(default);
         live.IsLive = true;
-        behind = new CatchUpScans(keyspace, live, NewGroup);
+        behind = new CatchUpScans(keyspace, tuning, live, NewGroup);
         RecentParts = new RecentParts(tuning.RecentPartsBytes);
 
         WatchGroup NewGroup(ChangePosition from) => new(tuning, from, ahead, () => scheduler.Ready(this));
@@ -170,8 +170,8 @@ internal sealed class WatchHub : IStage
         var end = new ChangePosition(view.Revision.Value + 1);
         if (live.Count == 0)
             live.Position = end;
-        for (var left = Math.Max(NotifiedPerStepMin, notified.Count / 2); left > 0 && notified.TryDequeue(out var watcher); left--)
-            Place(watcher);
+        if (!notified.IsEmpty)
+            PlaceNotified();
         if (MayStepLive)
             StepLive(view, end);
         Volatile.Write(ref dispatched, live.Position.Revision - 1);
@@ -240,6 +240,16 @@ internal sealed class WatchHub : IStage
         behind.Dissolve();
         Volatile.Write(ref dispatched, 0);
         Volatile.Write(ref clearedAt, next);
+    }
+
+    // The oldest go first, so that the later ones can join their groups.
+    private void PlaceNotified()
+    {
+        List<Watcher> taken = [];
+        for (var left = Math.Max(NotifiedPerStepMin, notified.Count / 2); left > 0 && notified.TryDequeue(out var next); left--)
+            taken.Add(next);
+        foreach (var watcher in taken.OrderBy(static watcher => watcher.Before))
+            Place(watcher);
     }
 
     private void Place(Watcher watcher)

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Lutra.Keyspace;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Repair;
 using Lutra.Node.Tests.Cluster;
@@ -41,6 +42,49 @@ public sealed class WatchLoadTests
         Assert.All(resumed, watcher => Assert.Single(watcher.TryTake()!.Events));
         Assert.Equal(0, hub.Behind);
     }
+
+    [Theory]
+    [InlineData("oldest first")]
+    [InlineData("newest first")]
+    [InlineData("shuffled")]
+    public void Watches_that_resume_at_revisions_of_their_own_share_a_few_scans(string order)
+    {
+        const int watches = 400;
+        var tuning = new WatchTuning { StepChanges = 50 };
+        hub = new WatchHub(cluster.Nodes[0].Loop!.Replica!.Keyspace, new IdleScheduler(), watchesMax: 1000, tuning);
+        Fill("k", watches);
+        var keys = Enumerable.Range(0, watches).ToArray();
+        if (order == "newest first")
+            Array.Reverse(keys);
+        if (order == "shuffled")
+            new Random(Seeded.Seed()).Shuffle(keys);
+
+        // Every other watch begins just after the change of its key.
+        var resumed = Array.ConvertAll(keys, key => Open(KeyRange.Single(Bytes($"k{key:D2}")), from: 2 + key + (key % 2)));
+
+        Assert.InRange(RunHub(), 1, 2 * watches / tuning.StepChanges);
+        Assert.Equal(keys.Select(key => 1 - (key % 2)), resumed.Select(watcher => watcher.TryTake()?.Events.Length ?? 0));
+        Assert.Equal(0, hub.Behind);
+    }
+
+    [Fact]
+    public void A_watch_reads_a_large_revision_only_from_its_first_match_to_its_last() => Seeded.ForAll(20, random =>
+    {
+        var names = Enumerable.Range(0, 1000).Select(_ => Bytes($"k{random.Next(1000):D3}")).ToArray();
+        var part = new ChangedKeys();
+        for (var sub = 0; sub < names.Length; sub++)
+            part.Add(names[sub], new ChangePosition(2, (uint)sub));
+
+        var name = names[random.Next(names.Length)];
+        foreach (var range in (KeyRange[])[KeyRange.Single(name), KeyRange.Prefix(name.AsMemory(0, 3))])
+        {
+            var watcher = hub.Open(new WatchOperation(range), default, () => { });
+            part.Locate(watcher);
+            var first = Array.FindIndex(names, key => range.Contains(key));
+            var last = Array.FindLastIndex(names, key => range.Contains(key));
+            Assert.Equal((new ChangePosition(2, (uint)first), new ChangePosition(2, (uint)last).Next), watcher.Located);
+        }
+    });
 
     [Theory]
     [InlineData(3, 0)]
