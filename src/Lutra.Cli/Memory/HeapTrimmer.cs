@@ -31,9 +31,6 @@ internal sealed class HeapTrimmer : IDisposable
     private const long IdleBytesMax = 256 * 1024;
     private const long IdleGarbageBytes = 8 * 1024 * 1024;
 
-    // To collect more than this would stop the process for longer than an idle client should wait.
-    private const long IdleHeapBytesMax = 64 * 1024 * 1024;
-
     private readonly long limitBytes;
     private readonly Func<HeapUse> measure;
     private readonly Action collect;
@@ -43,7 +40,7 @@ internal sealed class HeapTrimmer : IDisposable
     private long nextBytes;
     private long dueAtBytes;
     private long allocatedBytes;
-    private long collectedAtBytes;
+    private long? collectedAtBytes;
     private int quietChecks;
     private long lastActivity;
     private long idleMillis;
@@ -64,7 +61,7 @@ internal sealed class HeapTrimmer : IDisposable
             GCSettings.LatencyMode = GCLatencyMode.Batch;
         var trimmer = new HeapTrimmer(
             limitBytes - Math.Max(limitBytes / 16, HeadroomBytesMin),
-            static () => new HeapUse(ResidentMemory.Bytes, GC.GetTotalMemory(forceFullCollection: false), GC.GetTotalAllocatedBytes()),
+            static () => new HeapUse(ResidentMemory.Bytes, GC.GetTotalAllocatedBytes()),
             static () =>
             {
                 NativeHeap.Trim();
@@ -129,7 +126,11 @@ internal sealed class HeapTrimmer : IDisposable
         if (Activity?.Invoke() is { } activity && activity != lastActivity)
             (lastActivity, idleMillis) = (activity, 0);
         var isIdle = idleMillis >= IdleAfterMillis && quietChecks >= IdleChecks;
-        if (isIdle && allocatedBytes - collectedAtBytes >= IdleGarbageBytes && use.HeapBytes <= IdleHeapBytesMax)
+
+        // The first collection also returns what the start has left behind. The size of the heap does not matter: the pause grows with
+        // the number of live objects, which the limits on leases and watches bound.
+        var hasGarbage = collectedAtBytes is null || allocatedBytes - collectedAtBytes >= IdleGarbageBytes;
+        if (isIdle && hasGarbage)
             Collect(use);
     }
 
@@ -170,6 +171,5 @@ internal sealed class HeapTrimmer : IDisposable
 }
 
 /// <param name="ProcessBytes">The memory of the process.</param>
-/// <param name="HeapBytes">The collected heap, with its garbage.</param>
-/// <param name="AllocatedBytes">All that was ever allocated there.</param>
-internal readonly record struct HeapUse(long ProcessBytes, long HeapBytes, long AllocatedBytes);
+/// <param name="AllocatedBytes">All that was ever allocated on the collected heap.</param>
+internal readonly record struct HeapUse(long ProcessBytes, long AllocatedBytes);

@@ -22,6 +22,9 @@ public sealed class KeyspaceMeasures
     /// <summary>By request, by expiry, or with their last key.</summary>
     public Counter LeasesRevoked { get; } = new();
 
+    /// <summary>Leaves out the key <c>health</c>, which the probes of Lutra and of etcd's tools read.</summary>
+    internal Counter ReadsWithoutProbes { get; } = new();
+
     internal void Did(int puts, int deletes, int ranges)
     {
         // Usually only one of them is not 0.

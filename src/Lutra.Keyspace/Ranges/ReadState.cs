@@ -19,6 +19,8 @@ internal readonly struct ReadState(StateRecord state, LogPosition applied, KeyCo
         if (ReadableRevisions.Check(range.Revision.Value, state.Revision, state.Floor) is { } refusal)
             throw new LutraException(refusal.Error, refusal.Message);
         measures.Ranges.Add();
+        if (!range.Range.From.Span.SequenceEqual("health"u8))
+            measures.ReadsWithoutProbes.Add();
         var at = range.Revision.Value == 0 ? state.Revision : range.Revision.Value;
 
         // Without a limit the response has every key, so there is nothing else to count. A descending range needs the buckets.

@@ -10,7 +10,7 @@ public sealed class HeapTrimmerTests
     public void Garbage_is_collected_at_the_limit_and_again_only_when_there_is_more()
     {
         var (memory, collections) = (1000L, 0);
-        using var trimmer = new HeapTrimmer(limitBytes: 1000, () => new HeapUse(memory, 0, 0), () => collections++);
+        using var trimmer = new HeapTrimmer(limitBytes: 1000, () => new HeapUse(memory, 0), () => collections++);
         Collects(0);
         memory = 1001;
         Collects(1);
@@ -49,7 +49,7 @@ public sealed class HeapTrimmerTests
         HeapUse Measure()
         {
             measurements++;
-            return new HeapUse(memory, 0, allocated);
+            return new HeapUse(memory, allocated);
         }
     }
 
@@ -57,7 +57,7 @@ public sealed class HeapTrimmerTests
     public void Garbage_that_arises_right_after_a_collection_does_not_postpone_the_next()
     {
         var (allocated, collections) = (0L, 0);
-        using var trimmer = new HeapTrimmer(limitBytes: 1000, () => new HeapUse(1050, 0, allocated), () => (allocated, collections) = (allocated + 300, collections + 1));
+        using var trimmer = new HeapTrimmer(limitBytes: 1000, () => new HeapUse(1050, allocated), () => (allocated, collections) = (allocated + 300, collections + 1));
         trimmer.Check();
         trimmer.Check();
         Assert.Equal(2, collections);
@@ -67,7 +67,7 @@ public sealed class HeapTrimmerTests
     public void A_node_that_allocates_little_is_idle_only_a_minute_after_its_last_work()
     {
         var (allocated, requests, collections) = (0L, 0L, 0);
-        using var trimmer = new HeapTrimmer(1000 * Mebibyte, () => new HeapUse(100 * Mebibyte, Mebibyte, allocated), () => collections++)
+        using var trimmer = new HeapTrimmer(1000 * Mebibyte, () => new HeapUse(100 * Mebibyte, allocated), () => collections++)
         {
             Activity = () => requests,
         };
@@ -94,13 +94,23 @@ public sealed class HeapTrimmerTests
     public void A_quiet_process_is_checked_less_often_only_if_it_is_far_from_its_limit(long limitMebibytes, int quietMillis)
     {
         var allocated = 0L;
-        using var trimmer = new HeapTrimmer(limitMebibytes * Mebibyte, () => new HeapUse(100 * Mebibyte, 0, allocated), () => { });
+        using var trimmer = new HeapTrimmer(limitMebibytes * Mebibyte, () => new HeapUse(100 * Mebibyte, allocated), () => { });
         for (var check = 1; check < 10; check++)
             Assert.Equal(100, trimmer.Check());
         Assert.Equal(quietMillis, trimmer.Check());
 
         allocated += Mebibyte;
         Assert.Equal(100, trimmer.Check());
+    }
+
+    [Fact]
+    public void The_garbage_of_the_start_is_collected_once_however_little_it_is()
+    {
+        var collections = 0;
+        using var trimmer = new HeapTrimmer(1000 * Mebibyte, () => new HeapUse(100 * Mebibyte, Mebibyte), () => collections++);
+        for (var millis = 0; millis < 600_000;)
+            millis += trimmer.Check();
+        Assert.Equal(1, collections);
     }
 
     // Other tests allocate between the two readings.
@@ -111,8 +121,8 @@ public sealed class HeapTrimmerTests
     [Fact]
     public void Garbage_is_collected_once_the_process_is_idle()
     {
-        var (heap, allocated, collections) = (10 * Mebibyte, 0L, 0);
-        using var trimmer = new HeapTrimmer(limitBytes: 1000 * Mebibyte, () => new HeapUse(100 * Mebibyte, heap, allocated), () => collections++);
+        var (allocated, collections) = (0L, 0);
+        using var trimmer = new HeapTrimmer(limitBytes: 1000 * Mebibyte, () => new HeapUse(100 * Mebibyte, allocated), () => collections++);
 
         // Busy: the runtime decides.
         Check(times: 1000, allocatedEach: Mebibyte);
@@ -125,11 +135,6 @@ public sealed class HeapTrimmerTests
         Check(times: 700, allocatedEach: Mebibyte / 100);
         Assert.Equal(1, collections);
         Check(times: 20, allocatedEach: Mebibyte / 10);
-        Assert.Equal(2, collections);
-
-        // A large heap would stop the process for too long.
-        heap = 100 * Mebibyte;
-        Check(times: 1000, allocatedEach: Mebibyte / 10);
         Assert.Equal(2, collections);
 
         void Check(int times, long allocatedEach)

@@ -40,7 +40,7 @@ public sealed class YoungGenerationTests
         var young = Create(96);
         pauseMillis = 100;
         Assert.Equal(96, SettledMebibytes(young));
-        using var trimmer = new HeapTrimmer(limitBytes: 1000, () => new HeapUse(1001, 0, allocatedBytes), () => { }, young);
+        using var trimmer = new HeapTrimmer(limitBytes: 1000, () => new HeapUse(1001, allocatedBytes), () => { }, young);
         trimmer.Check();
         Assert.Equal(16, MebibytesUntilCollection(young));
     }

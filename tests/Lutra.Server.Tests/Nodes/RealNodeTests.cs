@@ -55,6 +55,29 @@ public sealed class RealNodeTests : IDisposable
     }
 
     [Fact]
+    public async Task Probes_and_scrapes_leave_a_node_idle_but_reads_do_not()
+    {
+        await using var node = await StartedAsync();
+        await using var client = Client(node);
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{node.Address}") };
+        await Poll.UntilAsync(() => node.Node.Lifecycle.Running!.Keyspace.FeatureLevel > 0);
+        await client.PutAsync("name", "otter");
+        var idle = await Poll.ValueAsync(ActivityAroundProbesAsync, activity => activity.Before == activity.After);
+
+        await client.GetAsync("name");
+        Assert.NotEqual(idle.After, node.Node.Lifecycle.Running!.Activity);
+
+        // A new node applies a few entries of its own.
+        async Task<(long Before, long After)> ActivityAroundProbesAsync()
+        {
+            var before = node.Node.Lifecycle.Running!.Activity;
+            foreach (var path in (string[])["/health", "/livez", "/readyz", "/metrics"])
+                await http.GetStringAsync(path);
+            return (before, node.Node.Lifecycle.Running!.Activity);
+        }
+    }
+
+    [Fact]
     public async Task The_largest_request_is_accepted()
     {
         await using var node = await StartedAsync();

@@ -172,9 +172,9 @@ internal sealed class NodeHost
     /// <summary>Whether the node has learned that it is no longer a member. Valid once it has stopped.</summary>
     public bool WasRemoved => loop.Formation.Members.Removed is not null;
 
-    /// <summary>Changes whenever the node applies an entry, reads keys or renews a lease.</summary>
-    public long Activity =>
-        loop.Metrics.AppliedEntries.Value + loop.Metrics.LeasesRenewed.Value + (loop.Replica?.Keyspace.Measures.Ranges.Value ?? 0);
+    /// <summary>Changes whenever the node applies an entry, reads keys or renews a lease. Probes and scrapes do not count.</summary>
+    public long Activity => loop.Metrics.AppliedEntries.Value + loop.Metrics.LeasesRenewed.Value
+        + (loop.Replica?.Keyspace.Measures.ReadsWithoutProbes.Value ?? 0);
 
     public NodeStanding? Standing => loop.Replica?.Standing;
 
