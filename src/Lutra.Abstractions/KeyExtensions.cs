@@ -41,17 +41,40 @@ public static class KeyExtensions
 
     /// <summary>
     /// Adds to the decimal number in a key, and returns the sum. A missing key counts as 0, and an existing one keeps its expiry. Callers
-    /// that compete for a key take turns, one for each commit. For a busy counter, <see cref="KeyUpdateExtensions.UpdateAsync{T}"/> is
+    /// that compete for a key take turns, one for each commit. For a busy counter, an update of <see cref="KeyUpdateExtensions"/> is
     /// several times faster.
     /// </summary>
     /// <exception cref="FormatException">The value is not a whole number.</exception>
     /// <exception cref="OverflowException">The value or the sum exceeds 64 bits.</exception>
     /// <inheritdoc cref="ILutraClient.PutAsync" path="/exception"/>
-    public static async ValueTask<long> IncrementAsync(
-        this ILutraClient client, string key, long by, CancellationToken cancellationToken = default)
+    public static ValueTask<long> IncrementAsync(
+        this ILutraClient client, string key, long by, CancellationToken cancellationToken = default) =>
+        AddAsync(client, key, by, timeToLive: null, cancellationToken);
+
+    /// <param name="timeToLive">
+    /// If this call creates the key, it expires after this time, which is rounded up to whole seconds. Later calls do not extend it.
+    /// </param>
+    /// <inheritdoc cref="IncrementAsync(ILutraClient, string, long, CancellationToken)"/>
+    public static ValueTask<long> IncrementAsync(
+        this ILutraClient client, string key, long by, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
+        AddAsync(client, key, by, timeToLive, cancellationToken);
+
+    /// <summary>Adds 1 to the decimal number in a key, and returns the sum. A missing key counts as 0.</summary>
+    /// <inheritdoc cref="IncrementAsync(ILutraClient, string, long, CancellationToken)" path="/exception"/>
+    public static ValueTask<long> IncrementAsync(this ILutraClient client, string key, CancellationToken cancellationToken = default) =>
+        client.IncrementAsync(key, by: 1, cancellationToken);
+
+    /// <summary>Adds 1 to the decimal number in a key, and returns the sum. A missing key counts as 0, and gets a time to live.</summary>
+    /// <inheritdoc cref="IncrementAsync(ILutraClient, string, long, TimeSpan, CancellationToken)"/>
+    public static ValueTask<long> IncrementAsync(
+        this ILutraClient client, string key, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
+        AddAsync(client, key, by: 1, timeToLive, cancellationToken);
+
+    private static async ValueTask<long> AddAsync(
+        ILutraClient client, string key, long by, TimeSpan? timeToLive, CancellationToken cancellationToken)
     {
         long sum = 0;
-        await client.UpdateAsync(key, Add, cancellationToken).ConfigureAwait(false);
+        await UpdateExtensions.UpdateTextAsync(client, key, Add, timeToLive, cancellationToken).ConfigureAwait(false);
         return sum;
 
         // The errors of long.Parse quote the value, which may be a secret.
@@ -72,11 +95,6 @@ public static class KeyExtensions
             }
         }
     }
-
-    /// <summary>Adds 1 to the decimal number in a key, and returns the sum. A missing key counts as 0.</summary>
-    /// <inheritdoc cref="IncrementAsync(ILutraClient, string, long, CancellationToken)" path="/exception"/>
-    public static ValueTask<long> IncrementAsync(this ILutraClient client, string key, CancellationToken cancellationToken = default) =>
-        client.IncrementAsync(key, by: 1, cancellationToken);
 
     private static async ValueTask<bool> TryAddAsync(ILutraClient client, string key, Operation put, CancellationToken cancellationToken) =>
         (await client.Transaction().If(When.Missing(key)).Then(put).RunAsync(cancellationToken).ConfigureAwait(false)).Succeeded;

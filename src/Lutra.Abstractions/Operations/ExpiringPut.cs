@@ -50,12 +50,16 @@ internal static class ExpiringPut
     /// <summary>The whole seconds of a time to live. Throws if the put cannot have one.</summary>
     public static long SecondsOf(PutOperation put, TimeSpan timeToLive)
     {
-        if (timeToLive <= TimeSpan.Zero)
-            throw new LutraException(LutraError.InvalidArgument, $"The time to live is {timeToLive}, but must be positive.");
+        var seconds = SecondsOf(timeToLive);
         if (put.Lease != 0 || put.IgnoreLease)
             throw new LutraException(LutraError.InvalidArgument, "A put with a time to live creates its own lease and must not specify another.");
-        return (long)Math.Ceiling(timeToLive.TotalSeconds);
+        return seconds;
     }
+
+    /// <summary>The whole seconds of a time to live. Throws unless it is positive.</summary>
+    public static long SecondsOf(TimeSpan timeToLive) => timeToLive > TimeSpan.Zero
+        ? (long)Math.Ceiling(timeToLive.TotalSeconds)
+        : throw new LutraException(LutraError.InvalidArgument, $"The time to live is {timeToLive}, but must be positive.");
 
     /// <summary>A lease id of 52 bits. A repeated request names the same lease, and so counts as the same request.</summary>
     /// <param name="owner">Tells requests apart whose callers have chosen the same idempotency key.</param>

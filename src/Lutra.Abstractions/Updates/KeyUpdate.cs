@@ -12,9 +12,14 @@ namespace Lutra;
 /// </summary>
 public sealed class KeyUpdate
 {
+    private readonly TimeSpan? timeToLive;
     private Dictionary<string, UpdatedValue>? values;
 
-    internal KeyUpdate(Dictionary<string, UpdatedValue> values) => this.values = values;
+    internal KeyUpdate(Dictionary<string, UpdatedValue> values, TimeSpan? timeToLive)
+    {
+        this.values = values;
+        this.timeToLive = timeToLive;
+    }
 
     /// <summary>Whether a key exists.</summary>
     public bool Exists(string key) => ValueOf(key).Bytes is not null;
@@ -60,7 +65,7 @@ public sealed class KeyUpdate
 
     private void Write(string key, byte[] value)
     {
-        var updated = ValueOf(key) with { Bytes = value };
+        var updated = ValueOf(key).Put(value, timeToLive);
         values![key] = updated;
     }
 

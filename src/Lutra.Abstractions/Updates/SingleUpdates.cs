@@ -18,10 +18,15 @@ internal sealed class SingleUpdates(ILutraClient client)
 
     public static SingleUpdates Of(ILutraClient client) => All.GetValue(client, static client => new SingleUpdates(client));
 
+    /// <param name="timeToLive">For the key, if the update creates it.</param>
     public async ValueTask<T?> RunAsync<T>(
-        ReadOnlyMemory<byte> key, Func<KeyValue?, ValueTask<T?>> update, Func<T, byte[]> encode, CancellationToken cancellationToken)
+        ReadOnlyMemory<byte> key, Func<KeyValue?, ValueTask<T?>> update, Func<T, byte[]> encode, TimeSpan? timeToLive,
+        CancellationToken cancellationToken)
         where T : class
     {
+        // Checked even if the key exists, so that a wrong value does not show only once it has expired.
+        if (timeToLive is { } time)
+            ExpiringPut.SecondsOf(time);
         var turn = await turns.TakeAsync(key, cancellationToken).ConfigureAwait(false);
         var pause = TimeSpan.Zero;
         try
@@ -33,7 +38,7 @@ internal sealed class SingleUpdates(ILutraClient client)
                 using (PassAfter(turn, FunctionTimeout * (1 << Math.Min(timeouts, DoublingsMax))))
                     value = await update(found).ConfigureAwait(false);
                 cancellationToken.ThrowIfCancellationRequested();
-                var updated = value is null ? default : new UpdatedValue(encode(value), KeepsLease: true);
+                var updated = value is null ? default : UpdatedValue.Of(found).Put(encode(value), timeToLive);
                 if (updated.WriteOf(key, found) is not { } write)
                     return value;
 

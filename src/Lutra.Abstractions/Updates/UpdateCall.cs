@@ -25,6 +25,9 @@ internal sealed class UpdateCall
 
     public string[] Keys { get; }
 
+    /// <summary>For the keys that it creates.</summary>
+    public TimeSpan? TimeToLive { get; init; }
+
     public Task<object?> Result => result.Task;
 
     public bool IsCancelled => cancellationToken.IsCancellationRequested;
@@ -34,7 +37,7 @@ internal sealed class UpdateCall
     public long Run(Dictionary<string, UpdatedValue> values)
     {
         var own = Keys.ToDictionary(key => key, key => values[key]);
-        var update = new KeyUpdate(own);
+        var update = new KeyUpdate(own, TimeToLive);
         (isInFunction, thrown) = (true, null);
         try
         {

@@ -18,7 +18,15 @@ public static partial class UpdateExtensions
     /// <inheritdoc cref="ILutraClient.PutAsync" path="/exception"/>
     public static ValueTask<string?> UpdateAsync(
         this ILutraClient client, string key, Func<string?, string?> update, CancellationToken cancellationToken = default) =>
-        RunAsync<string>(client, KeyOf(key), found => new(update(TextOf(found))), Encoding.UTF8.GetBytes, cancellationToken);
+        UpdateTextAsync(client, key, update, timeToLive: null, cancellationToken);
+
+    /// <param name="timeToLive">
+    /// If the update creates the key, it expires after this time, which is rounded up to whole seconds. An existing key keeps its expiry.
+    /// </param>
+    /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
+    public static ValueTask<string?> UpdateAsync(
+        this ILutraClient client, string key, Func<string?, string?> update, TimeSpan timeToLive,
+        CancellationToken cancellationToken = default) => UpdateTextAsync(client, key, update, timeToLive, cancellationToken);
 
     /// <inheritdoc cref="UpdateAsync(ILutraClient, string, Func{string, string}, CancellationToken)"/>
     public static ValueTask<byte[]?> UpdateAsync(
@@ -33,6 +41,11 @@ public static partial class UpdateExtensions
             client, KeyOf(key), found => new(update(found?.Json(type))), value => JsonSerializer.SerializeToUtf8Bytes(value, type),
             cancellationToken);
 
+    internal static ValueTask<string?> UpdateTextAsync(
+        ILutraClient client, string key, Func<string?, string?> update, TimeSpan? timeToLive, CancellationToken cancellationToken) =>
+        SingleUpdates.Of(client).RunAsync<string>(
+            KeyOf(key), found => new(update(TextOf(found))), Encoding.UTF8.GetBytes, timeToLive, cancellationToken);
+
     private static byte[] KeyOf(string key) => Encoding.UTF8.GetBytes(key);
 
     private static string? TextOf(KeyValue? found) => UpdatedValue.Of(found).Text;
@@ -40,5 +53,5 @@ public static partial class UpdateExtensions
     private static ValueTask<T?> RunAsync<T>(
         ILutraClient client, ReadOnlyMemory<byte> key, Func<KeyValue?, ValueTask<T?>> update, Func<T, byte[]> encode,
         CancellationToken cancellationToken)
-        where T : class => SingleUpdates.Of(client).RunAsync(key, update, encode, cancellationToken);
+        where T : class => SingleUpdates.Of(client).RunAsync(key, update, encode, timeToLive: null, cancellationToken);
 }

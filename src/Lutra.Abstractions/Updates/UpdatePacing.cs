@@ -44,7 +44,17 @@ internal sealed class UpdatePacing(TimeProvider time)
             await Task.Delay(gap, time, cancellationToken).ConfigureAwait(false);
 
         var sentAt = time.GetTimestamp();
-        var result = await client.TransactAsync(attempt, default, cancellationToken).ConfigureAwait(false);
+        TransactionResult result;
+        try
+        {
+            result = await ExpiringOperation.TransactAsync(client, attempt, default, cancellationToken).ConfigureAwait(false);
+        }
+        catch (LutraException expired) when (expired.Error == LutraError.LeaseNotFound)
+        {
+            // A short time to live ran out between the grant of its lease and the commit. The next attempt has a new lease.
+            return (false, TimeSpan.Zero);
+        }
+
         var now = time.GetTimestamp();
         var commitTime = new TimeSpan(Math.Clamp(time.GetElapsedTime(sentAt, now).Ticks, CommitTimeMin.Ticks, CommitTimeMax.Ticks));
 
