@@ -16,24 +16,45 @@ public static class LutraClientServiceCollectionExtensions
     /// </summary>
     /// <param name="configure">Changes the settings after the configuration was read.</param>
     public static IServiceCollection AddLutraClient(this IServiceCollection services, string name, Action<LutraClientSettings>? configure = null) =>
-        services.AddSettings(name, configure).AddSingleton<ILutraClient>(provider => Create(provider, name));
+        services.AddSettings(name, serviceKey: null, configure).AddSingleton<ILutraClient>(provider => Create(provider, name));
 
     /// <summary>
     /// Adds an <see cref="ILutraClient"/> with the service key <paramref name="name"/>, for programs with several stores. See <see
     /// cref="AddLutraClient(IServiceCollection, string, Action{LutraClientSettings})"/>.
     /// </summary>
     public static IServiceCollection AddKeyedLutraClient(this IServiceCollection services, string name, Action<LutraClientSettings>? configure = null) =>
-        services.AddSettings(name, configure).AddKeyedSingleton<ILutraClient>(name, (provider, _) => Create(provider, name));
+        services.AddSettings(name, serviceKey: name, configure).AddKeyedSingleton<ILutraClient>(name, (provider, _) => Create(provider, name));
 
-    private static IServiceCollection AddSettings(this IServiceCollection services, string name, Action<LutraClientSettings>? configure)
+    private static IServiceCollection AddSettings(
+        this IServiceCollection services, string name, string? serviceKey, Action<LutraClientSettings>? configure)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         services.AddSingleton<IValidateOptions<LutraClientSettings>>(new ClientSettingsValidation(name));
-        var options = services.AddOptions<LutraClientSettings>(name).Configure<IServiceProvider>((settings, provider) => Bind(settings, name, provider)).ValidateOnStart();
+        var options = services.AddOptions<LutraClientSettings>(name)
+            .Configure<IServiceProvider>((settings, provider) => Bind(settings, name, provider));
         if (configure is not null)
             options.Configure(configure);
+        services.AddOptions<StartCheck>(name)
+            .Configure<IServiceProvider>((_, provider) => CheckSettings(provider, name, serviceKey)).ValidateOnStart();
         return services;
     }
+
+    // A test may have replaced the client, as with a node in memory, and then needs no settings for it.
+    private static void CheckSettings(IServiceProvider provider, string name, string? serviceKey)
+    {
+        try
+        {
+            SettingsOf(provider, name);
+        }
+        catch (Exception invalid) when (invalid is OptionsValidationException or InvalidOperationException)
+        {
+            // This throws the same exception again if the client is in use, also behind a decorator.
+            provider.GetStore(serviceKey);
+        }
+    }
+
+    private static LutraClientSettings SettingsOf(IServiceProvider provider, string name) =>
+        provider.GetRequiredService<IOptionsMonitor<LutraClientSettings>>().Get(name);
 
     private static void Bind(LutraClientSettings settings, string name, IServiceProvider provider)
     {
@@ -51,7 +72,10 @@ public static class LutraClientServiceCollectionExtensions
 
     private static LutraClient Create(IServiceProvider provider, string name)
     {
-        var options = provider.GetRequiredService<IOptionsMonitor<LutraClientSettings>>().Get(name).ToOptions();
+        var options = SettingsOf(provider, name).ToOptions();
         return new(provider.GetService<ILogger<LutraClient>>() is { } logger ? options with { OnFailureReport = logger.Report } : options);
     }
+
+    /// <summary>Options without values. The host creates them before it starts any service.</summary>
+    private sealed class StartCheck;
 }

@@ -56,6 +56,35 @@ public sealed class HostedClientTests(RunningStore store)
     }
 
     [Theory]
+    [InlineData("other", null)]
+    [InlineData("lutra:Endpoints", "https://db1.example.org:2379")]
+    [InlineData("ConnectionStrings:lutra", "db1.example.org:2379")]
+    public async Task A_test_can_replace_the_client_by_a_node_in_memory(string setting, string? value)
+    {
+        (string, string?)[] login = value is null ? [] : [("lutra:User", "shop"), ("lutra:CaFile", "missing.crt")];
+        var builder = Hosts.Create([(setting, value), .. login]);
+        builder.AddLutraClient("lutra");
+        builder.Services.AddLutraNode(settings => settings.InMemory = true);
+        using var host = builder.Build();
+        await host.StartAsync();
+
+        var client = Assert.IsType<LutraNode>(host.Services.GetRequiredService<ILutraClient>());
+        Assert.Equal(1, await client.IncrementAsync("visits"));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Invalid_settings_stop_the_host_also_if_the_client_is_decorated()
+    {
+        var builder = Hosts.Create();
+        builder.AddLutraClient("lutra");
+        var create = builder.Services.Last(service => service.ServiceType == typeof(ILutraClient)).ImplementationFactory!;
+        builder.Services.AddSingleton<ILutraClient>(provider => new OlderClient((ILutraClient)create(provider)));
+        using var host = builder.Build();
+        await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
+    }
+
+    [Theory]
     [InlineData("10", true)]
     [InlineData("10s", false)]
     [InlineData("10d", false)]
