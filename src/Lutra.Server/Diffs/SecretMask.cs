@@ -78,6 +78,9 @@ internal static partial class SecretMask
         return new string(shown);
     }
 
+    /// <summary>Whether a text has the name of a secret anywhere, or something that has the form of one.</summary>
+    public static bool IsMentionedIn(string text) => Name().IsMatch(text) || Content().IsMatch(text);
+
     /// <summary>The key without a folder that only mentions a secret, as <c>token-service/</c> does, but not <c>secrets/</c>.</summary>
     public static string NameWithin(string folder, string key) =>
         Name().IsMatch(folder) && !FolderOfSecrets().IsMatch(folder) && key.StartsWith(folder, StringComparison.Ordinal)

@@ -120,6 +120,35 @@ public sealed class LineEditorTests
         Assert.Equal(["name changed", "> put name"], terminal.Screen.Take(2));
     }
 
+    [Theory]
+    [InlineData("user add alice:hunter2")]
+    [InlineData("lutra USER  add --no-prompt 'alice:hunter2'")]
+    [InlineData("user passwd alice:hunter2")]
+    [InlineData("get name --user alice:hunter2")]
+    [InlineData("import --from-etcd db1 --from-user=root:hunter2")]
+    [InlineData("put shop/Db/Password hunter2")]
+    [InlineData("put shop/Db postgres://shop:hunter2@db1/shop")]
+    [InlineData("""put shop/Mail {"host":"mail1","apiKey":"hunter2"}""")]
+    public void A_line_with_a_password_can_be_recalled_but_is_not_saved_and_leaves_an_older_file(string line)
+    {
+        string[] harmless = ["put user/1 http://db1:5432/shop", "user add alice"];
+        var folder = Directory.CreateTempSubdirectory("lutra-history-").FullName;
+        try
+        {
+            var path = Path.Combine(folder, "history");
+            File.WriteAllLines(path, [line, harmless[0]]);
+            var history = new History(path);
+            history.Add(line);
+            history.Add(harmless[1]);
+            Assert.Equal([harmless[0], line, harmless[1]], history.Lines);
+            Assert.Equal(harmless, File.ReadAllLines(path));
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
     [Fact]
     public void The_history_is_bounded_saved_and_skips_repeats_and_long_lines()
     {

@@ -1,8 +1,8 @@
 namespace Lutra.Cli.Shell.Editing;
 
 /// <summary>
-/// The lines entered before. Each is appended to a file that only the user can read. If the file cannot be used, the history ends with the
-/// session.
+/// The lines entered before. Each is appended to a file that only the user can read, unless it may contain a password: a masked line would
+/// be replayed with its asterisks. If the file cannot be used, the history ends with the session.
 /// </summary>
 internal sealed class History
 {
@@ -27,8 +27,11 @@ internal sealed class History
             if (!File.Exists(path) || new FileInfo(path).Length > FileBytesMax)
                 return;
             var kept = File.ReadLines(path).Where(line => line.Length is > 0 and <= LineLengthMax).ToArray();
-            lines.AddRange(kept.TakeLast(LinesMax));
-            if (kept.Length > 2 * LinesMax)
+            var harmless = Array.FindAll(kept, line => !PasswordLines.MayHavePassword(line));
+            lines.AddRange(harmless.TakeLast(LinesMax));
+
+            // Releases before 0.10.0 saved passwords too.
+            if (kept.Length > 2 * LinesMax || harmless.Length < kept.Length)
                 Write(lines, FileMode.Create);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
@@ -58,7 +61,8 @@ internal sealed class History
         lines.Add(line);
         if (lines.Count > LinesMax)
             lines.RemoveAt(0);
-        Write([line], FileMode.Append);
+        if (!PasswordLines.MayHavePassword(line))
+            Write([line], FileMode.Append);
     }
 
     private void Write(IReadOnlyList<string> written, FileMode mode)
