@@ -90,7 +90,7 @@ public sealed partial class ManualExampleTests : IAsyncLifetime
         Assert.True(examples.Length >= 2, $"Only {examples.Length} examples were found.");
         foreach (var example in examples)
         {
-            var line = adapt(PasswordPrompt().Replace(example.Groups["command"].Value.Split("  ")[0], "$0:secret"));
+            var line = adapt(PasswordPrompt().Replace(example.Groups["command"].Value.Split(" #")[0].TrimEnd(), "$0:secret"));
             string[] words = [.. WordSplitter.Split(line)];
             if (words[0] == "curl")
                 await CurlAsync(words, example.Groups["response"].Value);

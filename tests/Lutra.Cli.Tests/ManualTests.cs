@@ -45,14 +45,20 @@ public sealed partial class ManualTests
         Assert.True(lines.Length > 30, $"Only {lines.Length} examples were found.");
         foreach (var line in lines)
         {
+            AssertHasNoBareRemark(line);
+
             // The comment or pipe after the command is not part of it.
-            var words = WordSplitter.Split(line.Split("  ")[0].Split(" |")[0].Split(" < ")[0].Split(" >")[0].TrimEnd(')'));
+            var words = WordSplitter.Split(line.Split(" #")[0].Split(" |")[0].Split(" < ")[0].Split(" >")[0].TrimEnd(')'));
             if (words[0] == "etcd")
                 continue;
             var errors = CommandLine.Root().Parse(EmptyOptionValues.Split([.. words])).Errors;
             Assert.True(errors.Count == 0, $"lutra {line}: {string.Join(", ", errors)}");
         }
     }
+
+    [Fact]
+    public void The_commands_of_the_readme_have_no_comments_because_zsh_takes_them_for_arguments() =>
+        Assert.DoesNotMatch(@"(?m)^    [.a-z].*(  | #)", Page("../README.md"));
 
     [Fact]
     public void Every_code_path_exists()
@@ -62,6 +68,9 @@ public sealed partial class ManualTests
         foreach (var path in pages.SelectMany(page => CodePath().Matches(page.Text)).Select(found => found.Groups[1].Value).Concat(inArchitecture).Select(path => Path.Combine(root, path)))
             Assert.True(Directory.Exists(path) || File.Exists(path) || File.Exists($"{path}.cs"), $"There is no {path}.");
     }
+
+    /// <summary>Without a #, the words of a remark after a command would become its arguments, and might even be valid ones.</summary>
+    internal static void AssertHasNoBareRemark(string line) => Assert.DoesNotMatch(@"^[^#']*[^\s#]  +[^\s#]", line);
 
     private static string Page(string name) => pages.Single(page => page.Path == Path.GetFullPath($"docs/{name}", root)).Text;
 

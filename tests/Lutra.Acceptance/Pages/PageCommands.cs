@@ -7,7 +7,7 @@ internal static partial class PageCommands
 {
     public static IEnumerable<string> Parse(string page) => Block().Matches(Continuation().Replace(page, ""))
         .SelectMany(block => Command().Matches(block.Groups["shell"].Value).Concat(Prompt().Matches(block.Groups["other"].Value)))
-        .Select(found => Remark().Replace(found.Groups["command"].Value, ""));
+        .Select(found => found.Groups["command"].Value);
 
     [GeneratedRegex(@"\\\n +")]
     private static partial Regex Continuation();
@@ -20,7 +20,4 @@ internal static partial class PageCommands
 
     [GeneratedRegex(@"^ *(?:\$ |(?=(?:\./)?lutra ))(?<command>.+)", RegexOptions.Multiline)]
     private static partial Regex Prompt();
-
-    [GeneratedRegex(@"(?<=\S)  .*")]
-    private static partial Regex Remark();
 }

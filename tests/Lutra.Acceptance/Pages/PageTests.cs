@@ -72,7 +72,7 @@ public sealed class PageTests
         Exceptions, each => Assert.Contains(Commands(each.Page), command => command.StartsWith(each.Start, StringComparison.Ordinal)));
 
     [Theory]
-    [InlineData("Text\n\n    a \\\n        b\n    c   a remark\n", "a b|c")]
+    [InlineData("Text\n\n    a \\\n        b\n    c   # a remark\n", "a b|c   # a remark")]
     [InlineData("1. Text\n\n       for n in 1; do\n         a\n       done\n", "for n in 1; do\n         a\n       done")]
     [InlineData("```sh\na\n```\nText\n```text\n$ b\noutput\nlutra c\n```\n", "a|b|lutra c")]
     [InlineData("```csharp\n\n    code\n```\n", "")]

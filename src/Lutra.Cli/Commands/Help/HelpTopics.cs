@@ -22,19 +22,19 @@ internal static class HelpTopics
     {
         ["serve"] = new(
             [
-                "lutra serve                           a single node at localhost:2379",
+                "lutra serve                         # a single node at localhost:2379",
                 "lutra serve --id=1 --addr=localhost:8001 \\",
                 "    --peers=1=localhost:8001,2=localhost:8002,3=localhost:8003",
                 "lutra serve --id=4 --addr=localhost:8004 --join --peers=localhost:8001",
                 "lutra serve --node-id 1 --port 3001 --peers 2,3",
-                "lutra serve --config node1.conf       lines such as: addr = localhost:8001",
+                "lutra serve --config node1.conf     # lines such as: addr = localhost:8001",
             ],
             "0 stopped; 1 fatal error; 2 invalid options.",
             "Runs until Ctrl+C or SIGTERM, then transfers leadership and stops. Every option can also be set in the --config file or in the environment: LUTRA_ADDR "
             + "for --addr, LUTRA_REQUEST_TIMEOUT for --request-timeout. On a terminal the node shows a shell and logs to DIR/ID.log; otherwise it logs to standard error."),
         ["etcd"] = new(
             [
-                "lutra etcd                            a single node at localhost:2379",
+                "lutra etcd                          # a single node at localhost:2379",
                 "lutra etcd --name a --data-dir /var/lib/etcd \\",
                 "    --listen-client-urls http://localhost:2379 \\",
                 "    --advertise-client-urls http://localhost:2379",
@@ -46,7 +46,7 @@ internal static class HelpTopics
             + "All options: docs/etcd/options.md."),
         ["dev"] = new(
             [
-                "lutra dev                       then: put name otter, kill 1, get name, help",
+                "lutra dev                     # then: put name otter, kill 1, get name, help",
                 "lutra dev --nodes 5 --dir /tmp/five",
                 "printf 'put a b\\nget a\\n' | lutra dev",
             ],
@@ -75,14 +75,14 @@ internal static class HelpTopics
             "0; 2 invalid command line, or a key that the format cannot hold; 3 no such key; 5 no server available."),
         ["cp"] = new(
             [
-                "lutra cp app/url app/old-url", "lutra cp staging/ prod/      shows the changes and asks",
+                "lutra cp app/url app/old-url", "lutra cp staging/ prod/    # shows the changes and asks",
                 "lutra cp staging/ prod/ --only-missing", "lutra cp a/ b/ --overwrite --yes",
             ],
             Copies,
             "Writes up to 4,096 keys as one revision or not at all, which lutra undo takes back. Other keys of the target stay. "
             + "The copy of a folder leaves out keys with a lease."),
         ["mv"] = new(
-            ["lutra mv app/url app/address", "lutra mv app/ shop/      shows the changes and asks", "lutra mv app/url archive/ --yes"],
+            ["lutra mv app/url app/address", "lutra mv app/ shop/    # shows the changes and asks", "lutra mv app/url archive/ --yes"],
             Copies,
             "Moves up to 4,096 keys as one revision or not at all, which lutra undo takes back. Keys keep their lease; "
             + "their history stays with the old name. Locks and state machines cannot be moved."),
@@ -93,7 +93,7 @@ internal static class HelpTopics
             + "text stays in a file. The key keeps its lease. A final line break is kept only if the value had one."),
         ["apply"] = new(
             [
-                "lutra apply appsettings.json --prefix shop/      shows the difference and asks",
+                "lutra apply appsettings.json --prefix shop/    # shows the difference and asks",
                 "lutra apply shop.yaml --prefix shop/ --prune --check-secrets --yes",
                 "lutra apply .env --prefix shop/ --dry-run",
                 "lutra get --prefix shop/ --format json | lutra apply - --prefix test/ --yes",
@@ -114,7 +114,7 @@ internal static class HelpTopics
         ["alarm clear"] = new(
             ["lutra alarm clear"], "0 no alarm is left; 1 not confirmed, or one is still active; 5 no server available; 6 denied."),
         ["del"] = new(
-            ["lutra del name", "lutra del --prefix user/            asks for confirmation", "lutra del --from a --to c --dry-run"],
+            ["lutra del name", "lutra del --prefix user/          # asks for confirmation", "lutra del --from a --to c --dry-run"],
             "0 done; 1 not confirmed; 3 no such key; 5 not done; 7 unknown: it may or may not have been applied.",
             "Prints the number of deleted keys."),
         ["keys"] = new(
@@ -134,7 +134,7 @@ internal static class HelpTopics
         ["rollout"] = new(["lutra rollout status rollouts/shop/"]),
         ["rollout status"] = JobTopics.RolloutStatus,
         ["history"] = new(
-            ["lutra history name", "lutra history --prefix user/ --from '1h ago'", "lutra history -o json --follow      an audit trail of writes"],
+            ["lutra history name", "lutra history --prefix user/ --from '1h ago'", "lutra history -o json --follow    # an audit trail of writes"],
             "0; 1 the revision is compacted; 2 invalid command line; 5 no server available; 6 denied.",
             "Prints revision, time, user, change, key and value, oldest first, as far back as revisions are retained."),
         ["diff"] = new(
@@ -145,13 +145,13 @@ internal static class HelpTopics
             "0, even if keys differ; 1 the revision is compacted; 2 invalid command line; 3 nothing to compare; 5 no server available; "
             + "6 denied."),
         ["undo"] = new(
-            ["lutra undo 42                       shows the plan and asks", "lutra undo 42 --prefix user/ --yes", "lutra undo 42 --dry-run -o json"],
+            ["lutra undo 42                     # shows the plan and asks", "lutra undo 42 --prefix user/ --yes", "lutra undo 42 --dry-run -o json"],
             "0 done; 1 not confirmed, or compacted; 3 the revision changed no keys; 4 some keys were refused or skipped; 5 not finished; 6 denied; 7 unknown.",
             "Restores what the revision overwrote or deleted, and deletes what it created. Keys that changed since are refused. "
             + "It writes one revision. More than 8,192 keys or 1.5 MiB take several; run the command again to resume."),
         ["revert"] = new(
             [
-                "lutra revert --to '15m ago' --prefix app/      shows the plan and asks",
+                "lutra revert --to '15m ago' --prefix app/    # shows the plan and asks",
                 "lutra revert --to 42 --prefix app/ --by deploy --yes",
                 "lutra revert --to '2d ago' --prefix app/ --from-backup /mnt/backup",
             ],
@@ -167,7 +167,7 @@ internal static class HelpTopics
             + "--auto-compaction-retention."),
         ["lease"] = new(["lutra lease grant 60", "lutra put session alice --lease 7"]),
         ["lease grant"] = new(["lutra lease grant 60", "lutra lease grant 10m --id 7"], Writes),
-        ["lease keep-alive"] = new(["lutra lease keep-alive 7            until Ctrl+C", "lutra lease keep-alive 7 --once"], "0; 3 no such lease; 5 no server available."),
+        ["lease keep-alive"] = new(["lutra lease keep-alive 7          # until Ctrl+C", "lutra lease keep-alive 7 --once"], "0; 3 no such lease; 5 no server available."),
         ["lease revoke"] = new(["lutra lease revoke 7"], "0 done; 3 no such lease; 5 not done; 7 unknown."),
         ["lease get"] = new(["lutra lease get 7 --keys"], "0; 3 no such lease; 5 no server available."),
         ["lease list"] = new(["lutra lease list -o json"], Reads),
@@ -195,7 +195,7 @@ internal static class HelpTopics
             "A client is a user on a host. Connections, watches and leases are those that it has now; the other figures cover "
             + "the last 30 to 60 seconds. Only the role root sees the clients of other users."),
         ["leader"] = new(["lutra leader", "lutra leader transfer 2"], "0; 5 there is no leader, or no server available."),
-        ["leader transfer"] = new(["lutra leader transfer            to the most up-to-date voter", "lutra leader transfer 2"], "0; 1 refused; 3 no such member; 5 there is no leader."),
+        ["leader transfer"] = new(["lutra leader transfer          # to the most up-to-date voter", "lutra leader transfer 2"], "0; 1 refused; 3 no such member; 5 there is no leader."),
         ["member"] = new(["lutra member list", "lutra member add localhost:8004 --id 4"]),
         ["member list"] = new(["lutra member list", "lutra member list -o json"], Reads),
         ["member add"] = new(
@@ -204,20 +204,20 @@ internal static class HelpTopics
         ["member remove"] = new(["lutra member remove 4"], "0 done; 1 refused, for example for the last voter; 3 no such member; 5 not done; 7 unknown."),
         ["member promote"] = new(["lutra member promote 4"], "0 done; 1 refused: it has not caught up; 3 no such member; 5 not done."),
         ["member replace"] = new(
-            ["lutra member replace 3 localhost:8005 --id 5", "lutra member replace 3                  it lost its data but keeps its address"],
+            ["lutra member replace 3 localhost:8005 --id 5", "lutra member replace 3                # it lost its data but keeps its address"],
             "0 done; 1 refused; 3 no such member; 5 not done; 7 unknown."),
         ["auth"] = new(["lutra user add root", "lutra user grant-role root root", "lutra auth enable --user root"]),
         ["auth enable"] = new(["lutra auth enable --user root"], "0 done; 1 there is no user root with the role root; 5 not done; 6 denied; 7 unknown."),
         ["auth disable"] = new(["lutra auth disable --user root"], Admin),
         ["auth apply"] = new(
-            ["lutra auth apply access.yaml      shows the difference and asks", "lutra auth apply access.yaml --prune --yes"],
+            ["lutra auth apply access.yaml    # shows the difference and asks", "lutra auth apply access.yaml --prune --yes"],
             "0 done; 1 refused or declined; 2 invalid file; 4 changed meanwhile; 5 not done; 6 denied; 7 unknown."),
         ["auth export"] = new(["lutra auth export > access.yaml", "lutra auth export --with-hashes -o json"], Admin),
         ["auth status"] = new(["lutra auth status -o json"], Admin),
         ["user"] = new(["lutra user add alice", "lutra user grant-role alice readers", "lutra user list"]),
-        ["user add"] = new(["lutra user add alice             prompts for a password", "lutra user add alice:secret", "lutra user add robot --no-password"], Admin),
+        ["user add"] = new(["lutra user add alice           # prompts for a password", "lutra user add alice:secret", "lutra user add robot --no-password"], Admin),
         ["user delete"] = new(["lutra user delete alice"], Admin),
-        ["user passwd"] = new(["lutra user passwd alice          prompts for a password", "lutra user passwd alice:secret"], Admin),
+        ["user passwd"] = new(["lutra user passwd alice        # prompts for a password", "lutra user passwd alice:secret"], Admin),
         ["user grant-role"] = new(["lutra user grant-role alice readers"], Admin),
         ["user revoke-role"] = new(["lutra user revoke-role alice readers"], Admin),
         ["user get"] = new(["lutra user get alice"], Admin),
@@ -281,7 +281,7 @@ internal static class HelpTopics
         ["snapshot restore"] = new(["lutra snapshot restore store.lutra --id 1 --dir new-data", "lutra snapshot restore store.lutra --id 2 --dir new-data", "lutra snapshot restore etcd.db --revision-jump 0", "lutra snapshot restore member/snap/db --skip-hash-check"], Files),
         ["snapshot inspect"] = new(["lutra snapshot inspect store.lutra", "lutra snapshot inspect store.lutra -o json", "lutra snapshot status etcd.db"], "0 the snapshot is valid; 1 it is corrupt or cannot be read."),
         ["recover"] = new(
-            ["lutra recover lutra-data                   asks for confirmation", "lutra recover /mnt/node2/2 /mnt/node3/3 --to new-data", "lutra recover lutra-data --snapshot left.lutra --yes"],
+            ["lutra recover lutra-data                 # asks for confirmation", "lutra recover /mnt/node2/2 /mnt/node3/3 --to new-data", "lutra recover lutra-data --snapshot left.lutra --yes"],
             "0 done; 1 not confirmed, or the directories cannot be used; 2 invalid command line."),
         ["data"] = new(["lutra data inspect lutra-data"]),
         ["data inspect"] = new(
@@ -322,9 +322,9 @@ internal static class HelpTopics
             + "shows how to use them. If you name none, it renews all nodes of the directory, or creates one for localhost."),
         ["completion"] = new(
             [
-                "source <(lutra completion bash)             in ~/.bashrc",
-                "source <(lutra completion zsh)              in ~/.zshrc, after compinit",
-                "lutra completion fish | source              in ~/.config/fish/config.fish",
+                "source <(lutra completion bash)           # in ~/.bashrc",
+                "source <(lutra completion zsh)            # in ~/.zshrc, after compinit",
+                "lutra completion fish | source            # in ~/.config/fish/config.fish",
                 "lutra completion powershell | Out-String | Invoke-Expression",
             ]),
         ["sim"] = new(
@@ -337,7 +337,7 @@ internal static class HelpTopics
             [
                 "lutra bench kubernetes --nodes 5000",
                 "lutra bench kubernetes --nodes 1000 --profile busy --round 20 -o json",
-                "lutra bench kubernetes --nodes 100000 --seconds 0      only fill",
+                "lutra bench kubernetes --nodes 100000 --seconds 0    # only fill",
             ],
             "0 the objectives were met; 1 they were not, or the store holds other data; 2 invalid command line; 5 no server available.",
             "Use a store of its own: the run writes gigabytes, and a compaction discards the history of all keys. The objects stay in the store, and the next run with as many or more nodes reuses them."),

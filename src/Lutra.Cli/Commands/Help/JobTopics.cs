@@ -7,10 +7,10 @@ internal static class JobTopics
 
     public static HelpTopic Lock { get; } = new(
         [
-            "lutra lock deploy -- ./deploy.sh                 waits for its turn",
-            "lutra lock deploy --wait 0 -- ./deploy.sh        only if the lock is free",
-            "lutra lock report --cooldown 20m -- ./report     an hourly cron job, once",
-            "lutra lock leader --graceful -- ./server         one runs, the others wait",
+            "lutra lock deploy -- ./deploy.sh               # waits for its turn",
+            "lutra lock deploy --wait 0 -- ./deploy.sh      # only if the lock is free",
+            "lutra lock report --cooldown 20m -- ./report   # an hourly cron job, once",
+            "lutra lock leader --graceful -- ./server       # one runs, the others wait",
             "lutra lock deploy --show",
         ],
         $"that of the command; 75 busy or cooling down, so it was not started; 76 the lock was lost, and it was stopped; {NotStarted}",
@@ -24,7 +24,7 @@ internal static class JobTopics
 
     public static HelpTopic Run { get; } = new(
         [
-            "lutra run --prefix shop/ -- env                  shows the variables",
+            "lutra run --prefix shop/ -- env                # shows the variables",
             "lutra run --prefix common/ --prefix shop/ --restart --graceful -- ./shop",
             "lutra run --prefix shop/ --restart --rollout rollouts/shop/ -- ./shop",
             "lutra run --prefix shop/ --only Mail__Host,PORT -- ./shop",

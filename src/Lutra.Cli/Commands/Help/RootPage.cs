@@ -58,8 +58,8 @@ internal static class RootPage
         yield return "  3  no such key, member or user       7  unknown: it may have been applied";
         yield return "";
         yield return "Examples:";
-        yield return "  lutra dev                  three nodes and a shell: put name otter, kill 1 ...";
-        yield return "  lutra demo election        watch five nodes elect a leader";
-        yield return "  lutra put name otter       write a key to the server at localhost:2379";
+        yield return "  lutra dev                # three nodes and a shell: put name otter, kill 1 ...";
+        yield return "  lutra demo election      # watch five nodes elect a leader";
+        yield return "  lutra put name otter     # write a key to the server at localhost:2379";
     }
 }
