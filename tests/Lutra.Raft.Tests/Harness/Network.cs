@@ -41,7 +41,7 @@ internal sealed class Network
 
     public void Release(MessageFilter filter) => held.RemoveAll(candidate => candidate == filter);
 
-    public void Duplicate(MessageFilter filter) => pool.AddRange([.. pool.Where(filter.Matches).Select(message => message with { })]);
+    public void Duplicate(MessageFilter filter) => pool.AddRange([.. pool.Where(filter.Matches)]);
 
     public void Reverse() => pool.Reverse();
 
