@@ -1,3 +1,5 @@
+using Lutra.Storage.Files;
+
 namespace Lutra.Simulation.Disk;
 
 /// <summary>
@@ -21,10 +23,16 @@ public sealed class DiskFaults
     public bool IsReadOnly { get; set; }
 
     /// <summary>
-    /// This sync of a file or folder fails with EIO. The data are dropped, and the next sync reports success, as on Linux (pitfall D02). 0:
-    /// none.
+    /// This sync of a file or folder fails with EIO. The data never reach the disk, and the next sync reports success, as on Linux
+    /// (pitfall D02). 0: none.
     /// </summary>
     public int FailSyncIn { get; set; }
+
+    /// <summary>
+    /// Whether programs can still read what a failed sync has not written, until the power is cut. Linux keeps such pages in its cache
+    /// until it needs the memory, so both happen.
+    /// </summary>
+    public bool FailedSyncStaysCached { get; set; }
 
     /// <summary>The next sync of a path that contains this text fails like <see cref="FailSyncIn"/>. Null: none.</summary>
     public string? FailSyncOn { get; set; }
@@ -61,6 +69,28 @@ public sealed class DiskFaults
     }
 
     internal void Stall(Action completion) => stalled.Add(completion);
+
+    /// <summary>
+    /// Runs a check that reads the node's data. It uses up none of the errors that are meant for the node, and ends early if it meets
+    /// damage.
+    /// </summary>
+    internal void Inspect(Action check)
+    {
+        var (failIn, misreadIn) = (FailReadIn, MisreadIn);
+        (FailReadIn, MisreadIn) = (0, 0);
+        try
+        {
+            check();
+        }
+        catch (DamagedFileException)
+        {
+            // A fault has caused it, and the node says so to its readers too.
+        }
+        finally
+        {
+            (FailReadIn, MisreadIn) = (failIn, misreadIn);
+        }
+    }
 
     internal bool IsReadFailing() => IsDue(FailReadIn, left => FailReadIn = left);
 

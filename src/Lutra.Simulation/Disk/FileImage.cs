@@ -27,18 +27,10 @@ internal sealed class FileImage
     public bool HasBadSector(long offset, long count) =>
         bad.Count > 0 && count > 0 && bad.GetViewBetween((int)(offset / SectorBytes), (int)((offset + count - 1) / SectorBytes)).Count > 0;
 
-    public int Read(Span<byte> target, long offset)
-    {
-        var count = (int)Math.Clamp(Length - offset, 0, target.Length);
-        for (var done = 0; done < count;)
-        {
-            var (sector, within) = ((int)((offset + done) / SectorBytes), (int)((offset + done) % SectorBytes));
-            var piece = Math.Min(SectorBytes - within, count - done);
-            current[sector].AsSpan(within, piece).CopyTo(target[done..]);
-            done += piece;
-        }
-        return count;
-    }
+    public int Read(Span<byte> target, long offset) => Read(current, Length, target, offset);
+
+    /// <summary>Reads what a power cut is sure to leave, whatever is in the cache.</summary>
+    public int ReadDurable(Span<byte> target, long offset) => Read(durable, durableLength, target, offset);
 
     public void Write(ReadOnlySpan<byte> source, long offset)
     {
@@ -95,7 +87,10 @@ internal sealed class FileImage
         }
     }
 
-    /// <summary>The kernel failed to write the pages and marked them clean, so what was not durable is lost.</summary>
+    /// <summary>The kernel failed to write the pages and marked them clean. They stay readable, but no later sync writes them.</summary>
+    public void MarkClean() => unsynced.Clear();
+
+    /// <summary>The cache is emptied, so what was not durable is lost.</summary>
     public void DropUnsynced()
     {
         unsynced.Clear();
@@ -151,6 +146,19 @@ internal sealed class FileImage
             copy.older.Add(sector, version);
         copy.bad.UnionWith(bad);
         return copy;
+    }
+
+    private static int Read(byte[][] sectors, long length, Span<byte> target, long offset)
+    {
+        var count = (int)Math.Clamp(length - offset, 0, target.Length);
+        for (var done = 0; done < count;)
+        {
+            var (sector, within) = ((int)((offset + done) / SectorBytes), (int)((offset + done) % SectorBytes));
+            var piece = Math.Min(SectorBytes - within, count - done);
+            sectors[sector].AsSpan(within, piece).CopyTo(target[done..]);
+            done += piece;
+        }
+        return count;
     }
 
     // Most of a log is zero-filled, which costs one shared sector here.

@@ -69,7 +69,8 @@ internal sealed class MountedFiles(SimulatedDisk disk, SimulatedProcess process,
         BeginSync(path);
         if (disk.Faults.IsSyncFailing(path))
         {
-            disk.Image.DropUnsyncedNames(path);
+            if (!disk.Faults.FailedSyncStaysCached)
+                disk.Image.DropUnsyncedNames(path);
             throw new DiskException(path, "fsync", "Input/output error (simulated)");
         }
         disk.Image.SyncFolder(path);
@@ -219,7 +220,10 @@ internal sealed class MountedFiles(SimulatedDisk disk, SimulatedProcess process,
     {
         if (disk.Faults.IsSyncFailing(path))
         {
-            file.DropUnsynced();
+            if (disk.Faults.FailedSyncStaysCached)
+                file.MarkClean();
+            else
+                file.DropUnsynced();
             throw new DiskException(path, "fdatasync", "Input/output error (simulated)");
         }
         file.CompleteSync(pending);

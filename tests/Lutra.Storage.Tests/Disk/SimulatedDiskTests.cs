@@ -142,6 +142,24 @@ public sealed class SimulatedDiskTests
     }
 
     [Fact]
+    public void D02_the_data_of_a_failed_sync_may_stay_readable_until_the_power_is_cut()
+    {
+        var file = files.Create("a");
+        files.SyncDirectory("");
+        file.Write([1], 0);
+        file.Sync();
+        file.Write([2], 0);
+        disk.Faults.FailSyncIn = 1;
+        disk.Faults.FailedSyncStaysCached = true;
+        Assert.Throws<DiskException>(file.Sync);
+        file.Sync();
+        disk.Kill();
+        Assert.Equal([2], disk.ReadAll("a"));
+        disk.PowerCut(new Random(1));
+        Assert.Equal([1], disk.ReadAll("a"));
+    }
+
+    [Fact]
     public void A_quota_refuses_what_goes_beyond_it_and_writes_what_fits()
     {
         var file = files.Create("a");

@@ -7,11 +7,44 @@ namespace Lutra.Storage.Tests.Log;
 /// <summary>Disk errors: failed writes and syncs end everything, a full disk does not.</summary>
 public sealed class LogFaultTests
 {
-    [Fact]
-    public void D01_D02_after_a_sync_that_fails_nothing_is_reported_and_nothing_acknowledged_is_lost()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void D01_D02_after_a_sync_that_fails_nothing_is_reported_and_nothing_acknowledged_is_lost(bool staysCached)
     {
         for (var at = 1; at <= 40; at++)
-            FailAndRestart(node => node.Disk.Faults.FailSyncIn = at);
+        {
+            FailAndRestart(node =>
+            {
+                node.Disk.Faults.FailSyncIn = at;
+                node.Disk.Faults.FailedSyncStaysCached = staysCached;
+            });
+        }
+    }
+
+    [Fact]
+    public void D03_a_read_that_fails_at_any_point_of_recovery_is_not_taken_for_the_end_of_the_log()
+    {
+        var node = new LogFixture();
+        node.Open();
+        node.Append(1, 1, 60, hardState: new HardState(new(3), new NodeId(2)));
+        node.Run();
+        node.Cut(1, 10);
+        node.AppendAndRun(2, 50, 20);
+        var expected = Contents(node.Log);
+        var reads = 0;
+        for (var hasFailed = true; hasFailed; reads++)
+        {
+            node.Disk.Faults.FailReadIn = reads + 1;
+            if (Record.Exception(node.Restart) is { } refusal)
+                Assert.IsType<DiskException>(refusal);
+            hasFailed = node.Disk.Faults.FailReadIn == 0;
+            node.Disk.Faults.FailReadIn = 0;
+            Assert.Equal(expected, Contents(node.Restart()));
+            Assert.Equal(new HardState(new(3), new NodeId(2)), node.Log.HardState);
+        }
+
+        Assert.True(reads > 5, $"Recovery made only {reads} reads.");
     }
 
     [Fact]
@@ -261,6 +294,10 @@ public sealed class LogFaultTests
         Assert.Single(node.Events, told => told == "failed");
         node.Model.RequireMatches(node.Restart());
         Assert.True(node.Log.HardState.Term.Value >= node.HardState.Term.Value);
+
+        // The node may acknowledge whatever it has found, so all of that must be on the disk, and not only in the cache.
+        var found = (node.Log.HardState, node.Log.Start, node.Log.Last);
         node.Model.RequireMatches(node.RestartAfterPowerCut(1));
+        Assert.Equal(found, (node.Log.HardState, node.Log.Start, node.Log.Last));
     }
 }
