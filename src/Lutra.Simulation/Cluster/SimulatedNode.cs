@@ -73,6 +73,15 @@ public sealed class SimulatedNode : IDisposable
     /// <summary>Called before a client hears that its write was applied.</summary>
     internal Action<ProposalId>? Acknowledged { get; set; }
 
+    /// <summary>Called when a linearizable read arrives. The result is called with the applied index at which the read is served.</summary>
+    internal Func<Action<LogIndex>>? ReadBegins { get; set; }
+
+    /// <summary>Called with a lease and the time of the request, before a client hears that the lease was renewed.</summary>
+    internal Action<long, TimeSpan>? LeaseRenewed { get; set; }
+
+    /// <summary>Whether the keys of responses are read as a <see cref="SlicedResult"/>, which takes time, or at once.</summary>
+    internal bool ReadsInSlices { get; set; }
+
     /// <summary>Called when the machine got a new disk, or its node a new identity.</summary>
     internal Action? DiskReplaced { get; set; }
 
@@ -121,7 +130,7 @@ public sealed class SimulatedNode : IDisposable
             identity = loop.Formation.Identity.Node;
             if (!process.IsAlive)
                 return;
-            requests = new SimulatedRequests(loop, clock, options, origin, proposal => Acknowledged?.Invoke(proposal), Recording is null ? null : Record);
+            requests = new SimulatedRequests(this, scheduler, loop, clock, origin, Recording is null ? null : Record);
         }
         catch (Exception reason) when (reason is IOException or LutraException or SimulatedCrashException)
         {

@@ -8,7 +8,9 @@ using Lutra.Node.Inputs;
 using Lutra.Node.Leases;
 using Lutra.Node.Loop;
 using Lutra.Node.Peers;
+using Lutra.Raft;
 using Lutra.Simulation.Recording;
+using Lutra.Simulation.Scheduling;
 using Lutra.Storage.Files;
 
 namespace Lutra.Simulation.Cluster;
@@ -25,15 +27,20 @@ public sealed record Response(OperationResult? Result, LutraError? Error, string
 /// Sends requests of simulated clients to one node. Production code admits and checks them. Only the waiting differs, because the simulator
 /// has one thread and uses callbacks. If the node dies first, there is no response.
 /// </summary>
-/// <param name="acknowledged">Called before a client gets the response to a write that was applied.</param>
+/// <param name="node">Its current process runs <paramref name="loop"/>.</param>
 /// <param name="record">Records a request of a client, and returns a callback for its response; null: nothing is recorded.</param>
 internal sealed class SimulatedRequests(
-    NodeLoop loop, NodeClock clock, LutraNodeOptions options, ulong origin, Action<ProposalId> acknowledged, Func<string, string, Action<Response>>? record = null)
+    SimulatedNode node, SimulatedScheduler scheduler, NodeLoop loop, NodeClock clock, ulong origin,
+    Func<string, string, Action<Response>>? record)
 {
-    private readonly WriteAdmission writes = new(loop, clock, options, origin);
-    private readonly ReadAdmission reads = new(loop, options);
+    private readonly SimulatedProcess process = node.Process!;
+    private readonly WriteAdmission writes = new(loop, clock, node.Options, origin);
+    private readonly ReadAdmission reads = new(loop, node.Options);
+    private readonly CorruptionGuard guard = new(loop.TryRepair, failure => throw failure);
+    private readonly Random slices = scheduler.RandomFor($"slices of process {origin}");
+    private readonly int timeoutMillis = node.Options.RequestTimeoutMillis;
 
-    private long DeadlineMillis => clock.NowMillis + options.RequestTimeoutMillis;
+    private long DeadlineMillis => clock.NowMillis + timeoutMillis;
 
     /// <param name="client">The client's name in reports.</param>
     /// <param name="caller">The user; null: the embedding program, which may do everything.</param>
@@ -44,7 +51,12 @@ internal sealed class SimulatedRequests(
         try
         {
             var admitted = writes.Admit(command, idempotencyKey, caller ?? Caller.Inside);
-            loop.Post(new PendingWrite(admitted, DeadlineMillis, writes, response => respond(WithKeys(response)), acknowledged));
+
+            // Held before the write, because the next entry may compact what it returns.
+            var history = node.ReadsInSlices && command is WriteCommand write && OperationRunner.ReturnsKeys(write.Operation)
+                ? loop.Replica?.Keyspace.Hold()
+                : null;
+            loop.Post(new PendingWrite(admitted, DeadlineMillis, writes, response => AddKeys(response, history, respond), node));
         }
         catch (LutraException refused)
         {
@@ -60,7 +72,8 @@ internal sealed class SimulatedRequests(
         {
             Refusal.ThrowIf(OperationRules.Check(range));
             reads.Enter();
-            loop.Post(new PendingRead(loop, range, caller ?? Caller.Inside, DeadlineMillis, reads, respond));
+            var served = node.ReadBegins?.Invoke();
+            loop.Post(new PendingRead(DeadlineMillis, reads, () => Serve(range, caller ?? Caller.Inside, served, respond), respond));
         }
         catch (LutraException refused)
         {
@@ -68,21 +81,77 @@ internal sealed class SimulatedRequests(
         }
     }
 
-    public void AskLease(LeaseQuestion question, Action<LeaseAnswer> respond) => loop.Post(new PendingLeaseQuestion(question, DeadlineMillis, respond));
+    public void AskLease(LeaseQuestion question, Action<LeaseAnswer> respond)
+    {
+        var sentAt = scheduler.Now;
+        loop.Post(new PendingLeaseQuestion(question, DeadlineMillis, answer =>
+        {
+            if (question.Renews && answer.Error is null)
+                node.LeaseRenewed?.Invoke(question.Lease, sentAt);
+            respond(answer);
+        }));
+    }
 
     public void ChangeMembers(MemberChange change, Action<MemberChangeOutcome> respond) =>
         loop.Post(new PendingMemberChange(respond) { Change = change, DeadlineMillis = DeadlineMillis });
 
     private Action<Response> Recorded(string client, string text, Action<Response> respond) => record is null ? respond : record(client, text) + respond;
 
-    // Called right after the write was published, so nothing has been compacted away.
-    private Response WithKeys(Response response)
+    private void Serve(RangeOperation range, Caller caller, Action<LogIndex>? served, Action<Response> respond)
+    {
+        var keyspace = loop.Replica!.Keyspace;
+        served?.Invoke(keyspace.Applied.Index);
+        var history = node.ReadsInSlices ? keyspace.Hold() : null;
+        OperationResult found;
+        try
+        {
+            found = guard.Read(range, asked =>
+            {
+                var keys = ReadAdmission.Begin(keyspace, asked, caller).Open(asked);
+                return history is null ? ResolveAtOnce(keys) : keys;
+            });
+        }
+        catch (LutraException refused)
+        {
+            history?.Dispose();
+            respond(ResponseOf(refused));
+            return;
+        }
+
+        if (history is null)
+            respond(Done(found));
+        else
+            InSlices(history).Read(found, whole => respond(Done(whole)), refused => respond(ResponseOf(refused)));
+    }
+
+    // Called right after the write was published, so even without a hold nothing has been compacted away.
+    private void AddKeys(Response response, HistoryHold? history, Action<Response> respond)
     {
         if (response.Result is not (DeferredKeys or TransactionResult))
-            return response;
-        using var view = loop.Replica!.Keyspace.Pin();
-        return response with { Result = view.Resolve(response.Result) };
+        {
+            history?.Dispose();
+            respond(response);
+        }
+        else if (history is null)
+        {
+            respond(Done(ResolveAtOnce(response.Result)));
+        }
+        else
+        {
+            InSlices(history).Read(
+                response.Result, whole => respond(Done(whole)), lost => respond(new(null, LutraError.OutcomeUnknown, lost.Message)));
+        }
     }
+
+    private SlicedResult InSlices(HistoryHold history) => new(history, guard, process, slices);
+
+    private OperationResult ResolveAtOnce(OperationResult result)
+    {
+        using var view = loop.Replica!.Keyspace.Pin();
+        return view.Resolve(result);
+    }
+
+    private static Response Done(OperationResult result) => new(result, null, null);
 
     // Workloads take Corrupt for the alarm of that name.
     private static Response ResponseOf(LutraException refused) =>
@@ -92,17 +161,18 @@ internal sealed class SimulatedRequests(
     {
         private readonly WriteAdmission admission;
         private readonly Action<Response> respond;
-        private readonly Action<ProposalId> acknowledged;
+        private readonly SimulatedNode node;
 
-        public PendingWrite(AdmittedWrite write, long deadlineMillis, WriteAdmission admission, Action<Response> respond, Action<ProposalId> acknowledged)
+        public PendingWrite(
+            AdmittedWrite write, long deadlineMillis, WriteAdmission admission, Action<Response> respond, SimulatedNode node)
         {
             (Number, Command, DeadlineMillis) = (write.Number, write.Command, deadlineMillis);
-            (this.admission, this.respond, this.acknowledged) = (admission, respond, acknowledged);
+            (this.admission, this.respond, this.node) = (admission, respond, node);
         }
 
         public override void Applied(in AppliedEntry entry)
         {
-            acknowledged(entry.Proposal);
+            node.Acknowledged?.Invoke(entry.Proposal);
             End(new Response(entry.Result, entry.Refusal?.Error, entry.Refusal?.Message));
         }
 
@@ -117,39 +187,20 @@ internal sealed class SimulatedRequests(
 
     private sealed class PendingRead : ClientRead
     {
-        private readonly NodeLoop loop;
-        private readonly RangeOperation range;
-        private readonly Caller caller;
         private readonly ReadAdmission admission;
+        private readonly Action serve;
         private readonly Action<Response> respond;
 
-        public PendingRead(NodeLoop loop, RangeOperation range, Caller caller, long deadlineMillis, ReadAdmission admission, Action<Response> respond)
+        public PendingRead(long deadlineMillis, ReadAdmission admission, Action serve, Action<Response> respond)
         {
-            (this.loop, this.range, this.caller, this.admission, this.respond) = (loop, range, caller, admission, respond);
+            (this.admission, this.serve, this.respond) = (admission, serve, respond);
             DeadlineMillis = deadlineMillis;
         }
 
         public override void Ready()
         {
             admission.Leave();
-            Response response;
-            try
-            {
-                var guard = new CorruptionGuard(loop.TryRepair, failure => throw failure);
-                var found = guard.Read((loop.Replica!.Keyspace, range, caller), static read =>
-                {
-                    var keys = ReadAdmission.Begin(read.Keyspace, read.range, read.caller).Open(read.range);
-                    using var view = read.Keyspace.Pin();
-                    return view.Resolve(keys);
-                });
-                response = new Response(found, null, null);
-            }
-            catch (LutraException refused)
-            {
-                response = ResponseOf(refused);
-            }
-
-            respond(response);
+            serve();
         }
 
         public override void Failed(LutraError error, string message)

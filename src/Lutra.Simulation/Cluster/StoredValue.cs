@@ -7,8 +7,8 @@ namespace Lutra.Simulation.Cluster;
 /// <summary>A client's value that is changed on one node only, with valid checksums.</summary>
 internal sealed class StoredValue
 {
-    // The space of the clients' keys.
-    private const byte Space = 0x10;
+    /// <summary>The first byte of the clients' keys in the tables.</summary>
+    public const byte Space = 0x10;
 
     private readonly byte[] tableKey;
     private readonly ulong revision;

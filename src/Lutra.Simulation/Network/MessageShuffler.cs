@@ -6,7 +6,7 @@ namespace Lutra.Simulation.Network;
 /// Drops, duplicates and delays single Raft messages within connections that otherwise keep their order. This is what a peer sees when
 /// connections break and reconnect at bad moments, but much more often. A delayed message arrives later, maybe in another term or from a
 /// process that has ended. Frames of protocols that rely on the order of a connection (hello, formation, forwarding, transfers) are not
-/// touched, nor are read indexes, whose numbers belong to one process.
+/// touched.
 /// </summary>
 /// <param name="random">A random stream for the shuffler alone.</param>
 /// <param name="loss">The probability that a message is lost.</param>
@@ -85,7 +85,8 @@ internal sealed class MessageShuffler(Random random, double loss, double duplica
 
     private static int LengthOf(ReadOnlySpan<byte> bytes) => (int)Math.Min(int.MaxValue, FrameHeader.SizeBytes + (long)FrameHeader.Read(bytes).BodyLengthBytes);
 
-    private static bool MayShuffle(FrameKind kind) => kind is >= FrameKind.PreVoteRequest and <= FrameKind.HeartbeatReply;
+    private static bool MayShuffle(FrameKind kind) =>
+        kind is (>= FrameKind.PreVoteRequest and <= FrameKind.HeartbeatReply) or FrameKind.ReadIndexRequest or FrameKind.ReadIndexReply;
 
     private static FrameKind BasicKindOf(ReadOnlySpan<byte> frame) => (FrameKind)frame[FrameHeader.SizeBytes] switch
     {

@@ -32,7 +32,7 @@ public static class RandomScenario
     {
         var aim = Area.Of(area);
         var random = new Random(StreamSeed.For(seed, "world"));
-        var calm = random.Chance(NoFaults);
+        var calm = random.Chance(NoFaults) && !aim.HasFrequentFaults;
         var length = TimeSpan.FromSeconds(random.Next(10, 61));
         var drawnVoters = random.OneOf(voters);
         var drawnClients = (int)Math.Round(random.LogUniform(1, 16));
@@ -42,9 +42,9 @@ public static class RandomScenario
         // Each name has its own random stream, so a new fault or workload does not change the others.
         var faults = FaultNames.RemoveAll(name => calm
             || DrawFor(seed, name).Chance(aim.OffProbability(name) ?? (MistakeCatalogue.Names.Contains(name) ? MistakeOff : FaultOff)));
-        var workloads = WorkloadCatalogue.Names.Where(name => DrawFor(seed, name).Chance(WorkloadCatalogue.On(name))).ToImmutableArray();
+        var workloads = aim.Workloads.Where(name => DrawFor(seed, name).Chance(WorkloadCatalogue.On(name))).ToImmutableArray();
         return new Scenario(
-            seed, size, clients, faultsFor ?? length, faults, workloads.IsEmpty ? [random.OneOf(WorkloadCatalogue.Names)] : workloads, bare, beyond)
+            seed, size, clients, faultsFor ?? length, faults, workloads.IsEmpty ? [random.OneOf(aim.Workloads)] : workloads, bare, beyond)
         {
             Area = area,
         };

@@ -161,8 +161,8 @@ internal sealed class Recovery
             var keyspace = node.Loop!.Replica!.Keyspace;
             using var view = keyspace.Pin();
             hashes.Add((view.HashOfState(), view.HashOfRevisions(default)));
-            if (CountCheck.DifferenceOf(keyspace, view) is { } difference)
-                return Fail($"I5: after {after} {difference} on node {node.Label}");
+            if ((DerivedStateCheck.OfMemory(keyspace, view) ?? DerivedStateCheck.OfTotals(view)) is { } difference)
+                return Fail($"I25: after {after} node {node.Label} {difference}");
         }
 
         return hashes.Distinct().Count() == 1 || Fail($"I5: after {after} the core has applied the same log and holds different states");

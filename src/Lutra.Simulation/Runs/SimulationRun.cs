@@ -26,6 +26,8 @@ public sealed class SimulationRun
     private readonly Supervisor supervisor;
     private readonly FaultInjector faultInjector;
     private readonly InvariantChecker watch;
+    private readonly StateSampler samples;
+    private readonly LeaseCountdownCheck countdowns;
     private readonly StallCheck stuck;
     private readonly StalledLeaderCheck stuckLeaders;
     private readonly FaultContext context;
@@ -48,13 +50,24 @@ public sealed class SimulationRun
         }, scenario.Standby);
         supervisor = new Supervisor(cluster, scenario, timeline);
         context = new FaultContext(cluster, scenario, supervisor, timeline);
-        watch = new InvariantChecker(cluster, supervisor, context.Note);
+        watch = new InvariantChecker(cluster, supervisor, context.Note) { Elected = context.Budget.Rush };
+        samples = new StateSampler(cluster, watch);
         stuck = new StallCheck(cluster, supervisor, watch);
         stuckLeaders = new StalledLeaderCheck(cluster, supervisor);
         faultInjector = new FaultInjector(context);
         var clockRateMax = scenario.Faults.Contains(ClockFault.Title) ? ClockFault.RateMax : 1;
-        workloads = [.. scenario.Workloads.Select(name => WorkloadCatalogue.Create(name, new WorkloadContext(cluster, scenario.Clients, cluster.Scheduler.RandomFor(name), clockRateMax)))];
+        countdowns = new LeaseCountdownCheck(cluster, watch, clockRateMax);
+        foreach (var node in cluster.Nodes)
+        {
+            node.LeaseRenewed = countdowns.Renewed;
+            node.ReadsInSlices = true;
+        }
+
+        workloads = [.. scenario.Workloads.Select(name => WorkloadCatalogue.Create(name, ContextOf(name)))];
         recording?.Follow(cluster);
+
+        WorkloadContext ContextOf(string workload) =>
+            new(cluster, scenario.Clients, cluster.Scheduler.RandomFor(workload), clockRateMax) { Budget = context.Budget };
     }
 
     /// <summary>The scenario of a seed, with faults for this long.</summary>
@@ -105,12 +118,14 @@ public sealed class SimulationRun
         cluster.StartAll();
         if (!Until(() => cluster.Leader?.Loop?.Replica?.Raft.CommittedInTerm == true, forming))
             violation ??= $"liveness: no cluster and no leader within {forming}";
+        context.Budget.Limit(context.Area.DrawRequestsPerSecond(cluster.Scheduler.RandomFor("budget")));
         faultInjector.Start();
         foreach (var workload in workloads)
             workload.Start();
         Until(() => false, scenario.FaultsFor);
         foreach (var workload in workloads)
             workload.Stop();
+        context.Budget.Lift();
         faultInjector.Heal();
         if (violation is null && !scenario.BeyondBudget)
             new Recovery(context, workloads, watch, Until, found => violation ??= found).Run();
@@ -132,6 +147,8 @@ public sealed class SimulationRun
                 return false;
             cluster.Scheduler.RunFor(left < checkInterval ? left : checkInterval, EventsPerGlanceMax);
             watch.CheckAll();
+            samples.Check();
+            countdowns.Check();
             supervisor.CheckAll();
             violation ??= watch.Violation ?? supervisor.Violation ?? stuck.Check() ?? stuckLeaders.Check() ?? FirstOf(workloads.Select(workload => workload.Violation));
         }

@@ -44,7 +44,7 @@ internal sealed class Supervisor
         Membership = new Membership(cluster.Founders);
         vacant.UnionWith(cluster.Nodes.Except(cluster.Founders).Select(node => node.Label));
         random = cluster.Scheduler.RandomFor("operator");
-        restartMax = random.LogUniform(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(Area.Of(scenario.Area).HasFrequentFaults ? 3 : 30));
+        restartMax = random.LogUniform(TimeSpan.FromMilliseconds(50), Area.Of(scenario.Area).RestartsWithin);
         foreach (var node in cluster.Nodes)
         {
             node.Stopped = reason => OnStopped(node, reason);

@@ -21,6 +21,7 @@ internal sealed class CountingClient : IWorkloadClient
 
     private readonly SimulatedScheduler scheduler;
     private readonly SimulatedCluster cluster;
+    private readonly RequestBudget budget;
     private readonly Random random;
     private readonly string name;
     private readonly byte[] key;
@@ -36,6 +37,7 @@ internal sealed class CountingClient : IWorkloadClient
     {
         cluster = context.Cluster;
         scheduler = context.Scheduler;
+        budget = context.Budget;
         this.violated = violated;
         random = scheduler.RandomFor($"counting client {number}");
         valueBytesMax = (int)random.LogUniform(16, 20_000);
@@ -89,7 +91,7 @@ internal sealed class CountingClient : IWorkloadClient
             Write(node);
     }
 
-    private void Continue() => scheduler.After(TimeSpan.FromMilliseconds(random.Next(30)), Next);
+    private void Continue() => budget.After(TimeSpan.FromMilliseconds(random.Next(30)), Next);
 
     private static byte[] ValueOf(long number, int length)
     {

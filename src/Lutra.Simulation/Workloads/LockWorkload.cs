@@ -13,18 +13,20 @@ internal sealed class LockWorkload : IWorkload
 {
     public const string Title = "locks";
 
-    // Clocks are read in whole milliseconds.
-    private static readonly TimeSpan error = TimeSpan.FromMilliseconds(2);
+    /// <summary>Clocks are read in whole milliseconds.</summary>
+    public static readonly TimeSpan ClockError = TimeSpan.FromMilliseconds(2);
 
     private readonly WorkloadContext context;
-    private readonly LockClient[] clients;
+    private readonly LockClient[] lockers;
+    private readonly SequentialClient[] clients;
     private readonly LockHistory[] books;
 
     public LockWorkload(WorkloadContext context)
     {
         this.context = context;
         books = [.. Enumerable.Range(0, context.Random.Next(1, 4)).Select(which => new LockHistory(which))];
-        clients = [.. Enumerable.Range(1, context.Clients).Select(number => new LockClient(context, number, this))];
+        lockers = [.. Enumerable.Range(1, context.Clients).Select(number => new LockClient(context, number, this))];
+        clients = [.. lockers, new SessionClient(context, found => Violation ??= found)];
     }
 
     public string Name => Title;
@@ -58,7 +60,7 @@ internal sealed class LockWorkload : IWorkload
     }
 
     /// <summary>Nobody renews any more, so every lock must become free.</summary>
-    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => clients[0].WaitUntilFree(nodes);
+    public void ReadBack(IReadOnlyList<SimulatedNode> nodes) => lockers[0].WaitUntilFree(nodes);
 
     public string? Verify() => Violation ?? books.Select(book => book.Verify()).FirstOrDefault(found => found is not null);
 
@@ -67,7 +69,7 @@ internal sealed class LockWorkload : IWorkload
 
     /// <summary>The lease of a token was granted or renewed by a request made at <paramref name="asked"/>.</summary>
     public void Renewed(int which, long token, TimeSpan asked, long ttlSeconds) =>
-        books[which].LivesUntil(token, asked + (TimeSpan.FromSeconds(ttlSeconds) / context.ClockRateMax) - error);
+        books[which].LivesUntil(token, asked + (TimeSpan.FromSeconds(ttlSeconds) / context.ClockRateMax) - ClockError);
 
     /// <summary>A leader reports the remaining time of a token's lease.</summary>
     public void Left(int which, long token, long leftSeconds, long ttlSeconds) => Violation ??= books[which].Left(token, leftSeconds, ttlSeconds, context.Scheduler.Now);

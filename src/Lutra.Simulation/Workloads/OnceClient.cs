@@ -124,7 +124,7 @@ internal sealed class OnceClient : IWorkloadClient
     private void Finish(Write write, WriteOutcome outcome)
     {
         outcomes[write.Number] = outcome;
-        context.Scheduler.After(TimeSpan.FromMilliseconds(random.Next(50)), Next);
+        context.Budget.After(TimeSpan.FromMilliseconds(random.Next(50)), Next);
     }
 
     private void ReadFrom(IReadOnlyList<SimulatedNode> nodes, int at)

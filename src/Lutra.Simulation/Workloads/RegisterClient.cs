@@ -67,7 +67,7 @@ internal sealed class RegisterClient
 
         var node = context.Cluster.Nodes[random.Next(context.Cluster.Nodes.Count)];
         var operation = Draw();
-        void GoOn() => context.Scheduler.After(TimeSpan.FromMilliseconds(random.Next(40)), Next);
+        void GoOn() => context.Budget.After(TimeSpan.FromMilliseconds(random.Next(40)), Next);
         if (node.Loop is null)
             GoOn();
         else if (random.Next(10) == 0)

@@ -55,7 +55,8 @@ internal abstract class SequentialClient(WorkloadContext context, string name)
     /// <summary>How long the client waits for a response.</summary>
     protected virtual TimeSpan ResponseTimeout => responseTimeout;
 
-    protected void Continue() => ContinueAfter(TimeSpan.FromMilliseconds(Random.Next(40)));
+    /// <summary>Sends the next request soon, as far as the budget of the run allows.</summary>
+    protected void Continue() => context.Budget.After(TimeSpan.FromMilliseconds(Random.Next(40)), Next);
 
     protected void ContinueAfter(TimeSpan pause) => context.Scheduler.After(pause, Next);
 
@@ -81,7 +82,7 @@ internal abstract class SequentialClient(WorkloadContext context, string name)
         {
             if (turn != mine)
                 return;
-            if (found.Error is { } error)
+            if (found.Error is { } error and not LutraError.LeaseNotFound)
             {
                 answer(new Response(null, error, found.Message));
                 return;

@@ -25,7 +25,7 @@ internal static class WorkloadCatalogue
         new(RegisterWorkload.Title, context => new RegisterWorkload(context)),
         new(ListWorkload.Title, context => new ListWorkload(context)),
         new(BankWorkload.Title, context => new BankWorkload(context)),
-        new(LockWorkload.Title, context => new LockWorkload(context)),
+        new(LockWorkload.Title, context => new LockWorkload(context)) { Tune = SessionClient.WithCheckpoints },
         new(ControllerWorkload.Title, context => new ControllerWorkload(context)) { On = LargeOn },
         new(BackupWorkload.Title, context => new BackupWorkload(context)) { On = LargeOn },
         new(PointInTimeWorkload.Title, context => new PointInTimeWorkload(context)) { On = LargeOn, Tune = PointInTimeWorkload.WithBackup },

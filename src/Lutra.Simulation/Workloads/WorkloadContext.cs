@@ -11,4 +11,7 @@ namespace Lutra.Simulation.Workloads;
 internal sealed record WorkloadContext(SimulatedCluster Cluster, int Clients, Random Random, double ClockRateMax)
 {
     public SimulatedScheduler Scheduler => Cluster.Scheduler;
+
+    /// <summary>Shared by all workloads of a run. A client that sends one request after another asks it before each.</summary>
+    public RequestBudget Budget { get; init; } = new(Cluster.Scheduler);
 }

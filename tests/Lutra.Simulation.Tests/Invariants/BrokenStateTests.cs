@@ -196,6 +196,7 @@ public sealed class BrokenStateTests
         RecordHeader.WriteRecord(bytes.AsSpan(SegmentHeader.SizeBytes), entry, 1, endsBatch: true, 0, identity.Seed(1));
         var image = new FileImage();
         image.Write(bytes, 0);
+        image.CompleteSync(image.BeginSync());
         return image;
     }
 }

@@ -20,7 +20,7 @@ public sealed class FailureReportTests
         var text = FailureReport.Of(found, scenario).Text;
         Assert.Contains(found.ReproLine, text, StringComparison.Ordinal);
         Assert.Contains(scenario.ReproLine, text, StringComparison.Ordinal);
-        foreach (var expected in new[] { "Nodes at the end", "node 1 ", "node 2 ", "node 3 ", "leads in term 1", "AppendRequest term", "AppendAccepted term" })
+        foreach (var expected in new[] { "Nodes at the end", "node 1 ", "node 2 ", "node 3 ", "leads in term 1", "HeartbeatReply term" })
             Assert.Contains(expected, text, StringComparison.Ordinal);
     }
 

@@ -65,7 +65,8 @@ internal static class OperationRunner
     private static bool BypassesWindow(NodeHost host, Operation operation) =>
         host.Writes.AwaitsSpace && !Growth.Needs(new WriteCommand(operation));
 
-    private static bool ReturnsKeys(Operation operation) => operation switch
+    /// <summary>Whether the result of a write may have keys, which are read from the history after it was applied.</summary>
+    public static bool ReturnsKeys(Operation operation) => operation switch
     {
         PutOperation put => put.ReturnPrevious,
         DeleteOperation delete => delete.ReturnPrevious,

@@ -43,6 +43,12 @@ internal sealed class Lessor
     /// <inheritdoc cref="LeaseExpiry.IsSettled"/>
     public bool IsSettled => expiry.IsSettled;
 
+    /// <summary>The countdown of a lease, without a confirmation that this node still leads. Null while it is not known.</summary>
+    public LeaseAnswer? Peek(long lease) => expiry.Answer(new LeaseQuestion(lease, Renews: false), isCurrent: true);
+
+    /// <summary>The time that this node would give a lease if it became the leader now.</summary>
+    public long InheritedMillisOf(in GrantedLease lease) => checkpoints.RemainingMillisOf(lease);
+
     /// <param name="read">A number for the read index that confirms this leader.</param>
     public void Ask(ulong read, IReadOnlyList<LeaseQuestion> questions, Action<LeaseAnswer[]> answered)
     {

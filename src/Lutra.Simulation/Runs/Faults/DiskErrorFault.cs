@@ -1,7 +1,8 @@
 namespace Lutra.Simulation.Runs.Faults;
 
 /// <summary>
-/// One of a node's next writes or syncs fails. After a failed sync the data are dropped, and the next sync reports success (pitfall D02).
+/// One of a node's next writes or syncs fails. The data of a failed sync never reach the disk, although they may stay
+/// readable, and the next sync reports success (pitfall D02).
 /// </summary>
 internal sealed class DiskErrorFault(FaultContext context)
     : RecurringFault(context, Title, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(20))
@@ -14,6 +15,7 @@ internal sealed class DiskErrorFault(FaultContext context)
         var (count, isSync) = (Random.Next(1, 30), Random.Next(2) == 0);
         Context.Note(node, $"{(isSync ? "sync" : "write")} {count} from now fails");
         Context.Supervisor.ExpectDiskError(node);
+        node.Disk.Faults.FailedSyncStaysCached = Random.Next(3) > 0;
         if (isSync)
             node.Disk.Faults.FailSyncIn = count;
         else

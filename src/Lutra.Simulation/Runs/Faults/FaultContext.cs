@@ -1,6 +1,7 @@
 using Lutra.Simulation.Cluster;
 using Lutra.Simulation.Network;
 using Lutra.Simulation.Scheduling;
+using Lutra.Simulation.Workloads;
 
 namespace Lutra.Simulation.Runs.Faults;
 
@@ -11,12 +12,17 @@ internal sealed class FaultContext(SimulatedCluster cluster, Scenario scenario, 
 
     public Scenario Scenario => scenario;
 
+    public Area Area { get; } = Area.Of(scenario.Area);
+
     /// <summary>Restarts nodes, and knows which stops and losses are expected.</summary>
     public Supervisor Supervisor => supervisor;
 
     public SimulatedScheduler Scheduler => cluster.Scheduler;
 
     public NetworkFabric Network => cluster.Network;
+
+    /// <summary>That of the clients.</summary>
+    public RequestBudget Budget { get; } = new(cluster.Scheduler);
 
     /// <summary>Faults have ended for good.</summary>
     public bool IsOver { get; set; }

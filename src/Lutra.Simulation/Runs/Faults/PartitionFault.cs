@@ -31,9 +31,9 @@ internal sealed class PartitionFault(FaultContext context)
         if (hosts.Length < 2)
             return;
         Random.Shuffle(hosts);
-        var isAimed = Area.Of(Context.Scenario.Area).IsolatesLeaders && Random.Next(4) > 0;
+        var isAimed = Context.Area.IsolatesLeaders && Random.Next(4) > 0;
         var shape = Random.OneOf(isAimed ? againstLeaders : shapes);
-        var length = Random.LogUniform(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(isAimed ? 3 : 15));
+        var length = Random.LogUniform(TimeSpan.FromMilliseconds(100), Context.Area.LongestOutage(TimeSpan.FromSeconds(15)));
         Context.Network.HealAll();
         Context.Note(null, $"partition {shape} of {string.Join(' ', hosts)} for {length.TotalSeconds:F2} s");
         Cut(shape, hosts, Context.Cluster.Leader?.Host ?? hosts[0]);

@@ -14,7 +14,7 @@ internal sealed class PauseFault(FaultContext context)
     {
         if (Context.AnyRunning(Random) is not { } node)
             return;
-        Context.PauseFor(node, Random.LogUniform(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(10)));
+        Context.PauseFor(node, Random.LogUniform(TimeSpan.FromMilliseconds(50), Context.Area.LongestOutage(TimeSpan.FromSeconds(10))));
     }
 
     public override void Heal() => Context.ResumeAll();

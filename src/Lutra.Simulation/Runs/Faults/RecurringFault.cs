@@ -1,26 +1,29 @@
-using Lutra.Simulation.Scheduling;
-
 namespace Lutra.Simulation.Runs.Faults;
 
 /// <summary>A fault that recurs. Its frequency is drawn once, between two bounds.</summary>
 internal abstract class RecurringFault : Fault
 {
+    // On a healthy cluster. Clients are released this long before a strike at most, so that it meets requests at every stage.
+    private static readonly TimeSpan requestTakes = TimeSpan.FromMilliseconds(3);
+
     private readonly TimeSpan mean;
 
     protected RecurringFault(FaultContext context, string name, TimeSpan oftenest, TimeSpan seldomest)
-        : base(context, name) => mean = Random.LogUniform(oftenest, Area.Of(context.Scenario.Area).HasFrequentFaults ? Middle(oftenest, seldomest) : seldomest);
+        : base(context, name) => mean = context.Area.DrawInterval(oftenest, seldomest, Random);
 
     public override void Start() => Wait();
 
     public abstract override void Strike();
 
-    private static TimeSpan Middle(TimeSpan one, TimeSpan other) => TimeSpan.FromMilliseconds(Math.Sqrt(one.TotalMilliseconds * other.TotalMilliseconds));
-
     private void Wait() => Context.Scheduler.After(mean * (0.1 + (1.8 * Random.NextDouble())), () =>
     {
-        if (Context.IsOver)
-            return;
-        Strike();
-        Wait();
+        Context.Budget.Rush();
+        Context.Scheduler.After(requestTakes * Random.NextDouble(), () =>
+        {
+            if (Context.IsOver)
+                return;
+            Strike();
+            Wait();
+        });
     });
 }

@@ -62,7 +62,7 @@ internal sealed class DurableLog(string label, DurableEntries written)
     private void ReadSegment(string path, FileImage file)
     {
         Span<byte> first = stackalloc byte[SegmentHeader.UsedBytes];
-        file.Read(first, 0);
+        file.ReadDurable(first, 0);
         if (BinaryPrimitives.ReadUInt64LittleEndian(first) == 0)
         {
             segments.Remove(path); // A spare.
@@ -77,7 +77,7 @@ internal sealed class DurableLog(string label, DurableEntries written)
         }
 
         Span<byte> bytes = stackalloc byte[RecordHeader.SizeBytes];
-        while (file.Read(bytes, cursor.Offset) == bytes.Length && RecordHeader.TryRead(bytes, cursor.Seed, out var record))
+        while (file.ReadDurable(bytes, cursor.Offset) == bytes.Length && RecordHeader.TryRead(bytes, cursor.Seed, out var record))
         {
             Add(record);
             cursor.Offset += RecordHeader.RecordBytes(record.PayloadLength);

@@ -33,6 +33,12 @@ internal sealed class InvariantChecker
     /// <summary>The invariant, the time and what is wrong; null if everything holds.</summary>
     public string? Violation { get; private set; }
 
+    /// <summary>The highest term that has had a leader.</summary>
+    public Term NewestLeaderTerm { get; private set; }
+
+    /// <summary>Called when a node has become the leader.</summary>
+    public Action? Elected { get; init; }
+
     public void Fail(string invariant, string what) => Violation ??= $"{invariant} at {cluster.Scheduler.Now}: {what}";
 
     /// <summary>Adds a node of the run, at any time.</summary>
@@ -41,6 +47,7 @@ internal sealed class InvariantChecker
         var watch = new NodeObserver(this, node);
         node.AfterEvent = watch.Check;
         node.Acknowledged = proposal => Acknowledged(node, proposal);
+        node.ReadBegins = () => ReadBegins(node);
         node.DiskReplaced = () =>
         {
             supervisor.Membership.Forget(node);
@@ -87,6 +94,8 @@ internal sealed class InvariantChecker
         if (leaders.TryGetValue(raft.Term, out var other) && other != raft.Id)
             Fail("I1 election safety", $"node {node.Label} ({raft.Id}) leads in term {raft.Term}, which {other} led");
         leaders[raft.Term] = raft.Id;
+        NewestLeaderTerm = raft.Term > NewestLeaderTerm ? raft.Term : NewestLeaderTerm;
+        Elected?.Invoke();
 
         var due = CommittedLog.LastCommittedBefore(raft.Term);
         if (due != LogPosition.Zero && (due.Index > raft.Last.Index || (raft.Log.TermAt(due.Index) is { } held && held != due.Term)))
@@ -168,6 +177,17 @@ internal sealed class InvariantChecker
             Fail("I8 what is acknowledged is committed", $"node {node.Label} acknowledged a write that no committed entry holds");
     }
 
+    // A client would notice a stale state only if it happened to read a key that the missing entries have changed.
+    private Action<LogIndex> ReadBegins(SimulatedNode node)
+    {
+        var due = CommittedLog.Last;
+        return applied =>
+        {
+            if (applied < due)
+                Fail("I27 reads are not stale", $"node {node.Label} serves a read at {applied}, but {due} was committed before it began");
+        };
+    }
+
     private void FollowDisk(SimulatedNode node, NodeObserver watch)
     {
         var shadow = new DurableLog(node.Label, written);
@@ -188,7 +208,7 @@ internal sealed class InvariantChecker
         if (node.Disk.Image.Durable.Files.GetValueOrDefault(ManifestFile.Path) is not { } file)
             return null;
         var bytes = new byte[file.Length];
-        file.Read(bytes, 0);
+        file.ReadDurable(bytes, 0);
         try
         {
             return Manifest.Parse(bytes, ManifestFile.Path);

@@ -20,7 +20,8 @@ internal static class SlotReader
         ulong newest = 0;
         for (var offset = 0; offset < SlotFile.SizeBytes; offset += CopyBytes)
         {
-            if (file.Read(copy, offset) < copy.Length || BinaryPrimitives.ReadUInt64LittleEndian(copy[SequenceOffset..]) is var sequence && sequence <= newest)
+            if (file.ReadDurable(copy, offset) < copy.Length
+                || BinaryPrimitives.ReadUInt64LittleEndian(copy[SequenceOffset..]) is var sequence && sequence <= newest)
                 continue;
             newest = sequence;
             copy[HeaderBytes..].CopyTo(value);

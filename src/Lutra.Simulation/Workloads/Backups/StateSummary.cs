@@ -55,11 +55,12 @@ internal sealed record StateSummary(long Revision, long KeyCount, ulong Keys, st
             return $"its leases are {other.Leases}, and those of the snapshot {Leases}";
         if (!other.Alarms.All.SequenceEqual(Alarms.All))
             return $"its alarms are {string.Join(", ", other.Alarms.All)} and not {string.Join(", ", Alarms.All)}";
-        var isSame = other.Auth.IsEnabled == Auth.IsEnabled && other.Auth.Revision == Auth.Revision
-            && other.Auth.Users.Values.Select(Describe).SequenceEqual(Auth.Users.Values.Select(Describe))
-            && other.Auth.Roles.Values.Select(Describe).SequenceEqual(Auth.Roles.Values.Select(Describe));
-        return isSame ? null : "its users and roles differ";
+        return AreSame(other.Auth, Auth) ? null : "its users and roles differ";
     }
+
+    public static bool AreSame(AuthState one, AuthState other) => one.IsEnabled == other.IsEnabled && one.Revision == other.Revision
+        && one.Users.Values.Select(Describe).SequenceEqual(other.Users.Values.Select(Describe))
+        && one.Roles.Values.Select(Describe).SequenceEqual(other.Roles.Values.Select(Describe));
 
     private static string Describe(UserAccount user) => $"{user.Name} {user.PasswordHash} {user.NoPassword} {string.Join(',', user.Roles)}";
 

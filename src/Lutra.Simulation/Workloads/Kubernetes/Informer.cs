@@ -41,7 +41,7 @@ internal sealed class Informer(WorkloadContext context, Random random, string na
         begun = Revision;
         var node = context.Cluster.Nodes[random.Next(context.Cluster.Nodes.Count)];
         var watch = new WatchOperation(Controller.Everything, new Revision(Revision + 1));
-        session = new WatchSession(node, watch, batch => OnBatch(node, batch), Refused)
+        session = new WatchSession(node, watch, new ScarceMemory(random), batch => OnBatch(node, batch), Refused)
         {
             Slowness = TimeSpan.FromMilliseconds(random.Next(3) == 0 ? random.Next(500) : 0),
             StreamedIn = random.Next(2) == 0 ? null : random.Next(100, 2000),

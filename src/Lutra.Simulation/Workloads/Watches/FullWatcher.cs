@@ -59,7 +59,8 @@ internal sealed class FullWatcher(WorkloadContext context, int number, SortedDic
         Guarded(() =>
         {
             var mine = process!;
-            watcher = replica.Watches.Open(new WatchOperation(KeyRange.All), new Revision(last + 1), () => mine.After(TimeSpan.Zero, Take));
+            watcher = replica.Watches.Open(
+                new WatchOperation(KeyRange.All), new Revision(last + 1), () => mine.After(TimeSpan.Zero, Take), new ScarceMemory(random));
             Take();
         });
     }

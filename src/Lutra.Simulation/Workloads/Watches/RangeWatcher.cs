@@ -74,7 +74,11 @@ internal sealed class RangeWatcher(WorkloadContext context, int number, WatchHis
         var nodes = core ?? context.Cluster.Nodes;
         var node = nodes[random.Next(nodes.Count)];
         segment = null;
-        session = new WatchSession(node, watch with { From = new Revision(next) }, OnBatch, Refused) { Slowness = slownessMax * random.NextDouble(), StreamedIn = DrawStream() };
+        session = new WatchSession(node, watch with { From = new Revision(next) }, new ScarceMemory(random), OnBatch, Refused)
+        {
+            Slowness = slownessMax * random.NextDouble(),
+            StreamedIn = DrawStream(),
+        };
         session.Open();
         context.Scheduler.After((stayMax * random.NextDouble()) + TimeSpan.FromMilliseconds(10), SwitchNode);
     }

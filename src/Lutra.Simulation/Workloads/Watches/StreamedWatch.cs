@@ -2,6 +2,7 @@ using System.Buffers;
 using Lutra.Client.Grpc;
 using Lutra.Node.Api;
 using Lutra.Node.Loop;
+using Lutra.Node.Watches;
 using Lutra.Server.Etcd.Grpc;
 using Lutra.Server.Etcd.Watches;
 using Lutra.Server.Etcd.Wire;
@@ -25,6 +26,7 @@ internal sealed class StreamedWatch
     private readonly Queue<WatchBatch> whole = new();
     private readonly Replica replica;
     private readonly WatchSender sender;
+    private readonly IWatchMemory memory;
     private readonly Action signal;
     private readonly WatchFragments parts;
     private bool isProgressRequested;
@@ -32,10 +34,13 @@ internal sealed class StreamedWatch
     /// <param name="first">The first revision that it should deliver.</param>
     /// <param name="isParted">Whether a response may be split into fragments.</param>
     /// <param name="messageSizeBytesMax">The size above which it is split.</param>
+    /// <param name="memory">The account of the connection.</param>
     /// <param name="signal">Called when there may be something to take.</param>
-    public StreamedWatch(Replica replica, WatchOperation watch, long first, bool isParted, int messageSizeBytesMax, Action signal)
+    public StreamedWatch(
+        Replica replica, WatchOperation watch, long first, bool isParted, int messageSizeBytesMax, IWatchMemory memory, Action signal)
     {
         this.replica = replica;
+        this.memory = memory;
         this.signal = signal;
         parts = new WatchFragments(new Revision(first - 1));
         sender = new WatchSender(replies, revision => header with { Revision = revision.Value }, messageSizeBytesMax);
@@ -79,7 +84,8 @@ internal sealed class StreamedWatch
     private void Add(StreamWatch watch, WatchOperation operation)
     {
         operation = operation with { AllowPartialRevisions = true };
-        watch.Open(signal => new WatchReader(replica.Watches.Open(operation, operation.From, signal), new CorruptionGuard(_ => false, _ => { })));
+        var guard = new CorruptionGuard(_ => false, _ => { });
+        watch.Open(signal => new WatchReader(replica.Watches.Open(operation, operation.From, signal, memory), guard));
         sender.Add(watch);
         watch.Signal();
     }

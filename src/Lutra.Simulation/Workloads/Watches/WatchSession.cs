@@ -7,9 +7,11 @@ namespace Lutra.Simulation.Workloads.Watches;
 /// <summary>
 /// One watch on one node, while both live. Events are taken in the node's process, at once or at the speed of the reader.
 /// </summary>
+/// <param name="memory">Pays for the queued events.</param>
 /// <param name="took">Receives what the watch delivered.</param>
 /// <param name="refused">Receives the reason when the watch ends, unless its node died.</param>
-internal sealed class WatchSession(SimulatedNode node, WatchOperation watch, Action<WatchBatch> took, Action<LutraException> refused)
+internal sealed class WatchSession(
+    SimulatedNode node, WatchOperation watch, ScarceMemory memory, Action<WatchBatch> took, Action<LutraException> refused)
 {
     private readonly SimulatedProcess? process = node.Process;
     private Watcher? watcher;
@@ -39,9 +41,9 @@ internal sealed class WatchSession(SimulatedNode node, WatchOperation watch, Act
         {
             var first = watch.From.Value > 0 ? watch.From.Value : replica.Keyspace.Revision.Value + 1;
             if (StreamedIn is { } bytes)
-                streamed = new StreamedWatch(replica, watch, first, bytes > 0, Math.Max(bytes, 1), Signal);
+                streamed = new StreamedWatch(replica, watch, first, bytes > 0, Math.Max(bytes, 1), memory, Signal);
             else
-                watcher = replica.Watches.Open(watch, watch.From, Signal);
+                watcher = replica.Watches.Open(watch, watch.From, Signal, memory);
             First = first;
         });
         Signal();
@@ -63,6 +65,7 @@ internal sealed class WatchSession(SimulatedNode node, WatchOperation watch, Act
         {
             watcher?.Close();
             streamed?.Close();
+            memory.RequireReleased();
         }
     }
 

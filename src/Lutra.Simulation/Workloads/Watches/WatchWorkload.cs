@@ -120,5 +120,5 @@ internal sealed class WatchWorkload : IWorkload
         return new PutOperation(KeyOf(key), value);
     }
 
-    private void Continue() => context.Scheduler.After(TimeSpan.FromMilliseconds(context.Random.Next(40)), Write);
+    private void Continue() => context.Budget.After(TimeSpan.FromMilliseconds(context.Random.Next(40)), Write);
 }
