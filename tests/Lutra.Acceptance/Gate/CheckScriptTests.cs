@@ -199,7 +199,7 @@ public sealed partial class CheckScriptTests : IDisposable
     [Fact]
     public async Task The_simulation_fails_if_none_of_its_batches_reaches_a_common_coverage_point()
     {
-        FakeDotnet("--marks", "echo $(grep -c 'area disk' <<<$*) Common storage: torn");
+        FakeDotnet("--marks", "echo $(grep -c 'area operator' <<<$*) Common storage: torn");
         Assert.Equal(0, (await checkout.RunAsync("./check", "full", "simulation")).ExitCode);
         Assert.Equal(
             $"0 Rare raft: unusual\n1 Common storage: torn\n{2 * checkout.Calls.Length} Common raft: usual\n",
@@ -219,7 +219,8 @@ public sealed partial class CheckScriptTests : IDisposable
     {
         FakeDotnet("^test", "echo \"tested with $LUTRA_SEED.\"");
         Assert.Contains("tested with 0.", (await checkout.RunAsync("./check", "tests", "simulation")).Output, StringComparison.Ordinal);
-        Assert.Equal(["1", "1"], ValuesOf("--start"));
+        Assert.Equal(["1", "101", "151"], ValuesOf("--start").Take(3));
+        Assert.Equal(RandomScenario.AreaNames.Except(["all", "operator"]), ValuesOf("--area"));
         Assert.NotEqual(await SearchAsync(), await SearchAsync());
 
         async Task<int> SearchAsync()
