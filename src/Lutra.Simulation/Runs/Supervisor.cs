@@ -183,6 +183,10 @@ internal sealed class Supervisor
         // With more new disks than a minority, the nodes would form another cluster, whatever they do.
         if (wiped.Contains(node.Label) || wiped.Count >= (scenario.Voters - 1) / 2 || (IsSound(node) && !CanLose(node)))
             return false;
+
+        // So would a node whose cluster has shrunk to itself, because it has nobody to list as a peer.
+        if (!cluster.Nodes.Any(other => other != node && Membership.IsCommittedMember(other)))
+            return false;
         MakeSound(node);
         wiped.Add(node.Label);
         return true;

@@ -161,7 +161,11 @@ public sealed class ReaderRaceTests : IAsyncLifetime
                 if (open.Progress() is { Value: > 0 } progress)
                     expected.Reached(progress);
                 if (open.TryTake() is { } batch)
+                {
+                    AssertReadable(batch);
                     expected.Took(batch);
+                }
+
                 if (turn % 256 == 0)
                     Thread.Yield();
             }
@@ -169,6 +173,14 @@ public sealed class ReaderRaceTests : IAsyncLifetime
         failed.Token,
         TaskCreationOptions.LongRunning,
         TaskScheduler.Default));
+
+    /// <summary>A client that has an event can read its revision at the same node.</summary>
+    private void AssertReadable(WatchBatch batch)
+    {
+        var any = new RangeOperation(KeyRange.Single("any"u8.ToArray()));
+        var result = node.RangeAsync(any, new ReadOptions(Consistency.Local)).AsTask().GetAwaiter().GetResult();
+        Assert.InRange(result.Revision.Value, batch.Revision.Value, script.Last);
+    }
 
     /// <summary>Waits for the signal of the watch. Unless it gets progress too, it hangs if a signal is lost.</summary>
     private Task AwaitAsync(Random random) => WatchAsync(random, isFromNow: random.Next(3) == 0, async (watch, last) =>
