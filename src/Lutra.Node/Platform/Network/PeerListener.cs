@@ -103,12 +103,9 @@ internal sealed class PeerListener : IDisposable
 
     private void Bind(IPAddress ip)
     {
-        var socket = new Socket(ip.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        var socket = ListeningSocket.Bind(new IPEndPoint(ip, Port));
         try
         {
-            if (ip.Equals(IPAddress.IPv6Any))
-                socket.DualMode = true;
-            socket.Bind(new IPEndPoint(ip, Port));
             socket.Listen();
         }
         catch

@@ -29,18 +29,14 @@ internal sealed class BoundedSockets(IConnectionListenerFactory sockets, int ope
     {
         if (endpoint is UnixDomainSocketEndPoint file)
             return SocketFile.Bind(file);
-        var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        var socket = ListeningSocket.Bind((IPEndPoint)endpoint);
         try
         {
-            if (endpoint is IPEndPoint local && local.Address.Equals(IPAddress.IPv6Any))
-                socket.DualMode = true;
-            socket.Bind(endpoint);
             TcpKeepAlive.Enable(socket, KeepAliveSeconds, KeepAliveSeconds, KeepAliveProbes);
             return socket;
         }
         catch
         {
-            // A late listener tries again many times.
             socket.Dispose();
             throw;
         }
