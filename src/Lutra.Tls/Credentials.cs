@@ -13,7 +13,7 @@ public sealed class Credentials
     private readonly Lock gate = new();
     private readonly Dictionary<string, string> pipes = new(StringComparer.Ordinal);
     private TlsTexts texts;
-    private LoadedCredentials loaded;
+    private volatile LoadedCredentials loaded;
     private long lookedAt;
 
     private Credentials(TlsFiles files, TimeProvider time, Action<string> tell)
@@ -47,6 +47,9 @@ public sealed class Credentials
             }
         }
     }
+
+    /// <summary>The credentials of the last check. Never waits for a file.</summary>
+    internal LoadedCredentials Last => loaded;
 
     internal TlsFiles Files => files;
 

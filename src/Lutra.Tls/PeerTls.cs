@@ -94,6 +94,9 @@ public sealed class PeerTls : IPeerTls
         return proof with { Proves = host => Covers(kept, host) };
     }
 
+    /// <summary>Never waits for a file. It is up to date while a connection is open, because that has the files checked.</summary>
+    internal PeerTrust Trust() => PeerTrust.Of(own.Last);
+
     /// <summary>The certificates and CAs on which connections between peers depend; none if peers verify nothing.</summary>
     internal IEnumerable<Credentials> VerifiedCredentials =>
         options.SkipVerification ? [] : new[] { own, client, servers }.OfType<Credentials>();

@@ -128,6 +128,7 @@ internal sealed class NodeHost
             Teardown = loopTeardown,
             HistoryFile = new HistoryFile(files, boundary.Queue, Warn),
             ListenWarning = listenWarning,
+            PeerTrust = tls is PeerTls certified ? certified.Trust : null,
             Backup = BackupSettings.Of(Options.Backup, backupKey?.Id),
             ReportReceived = (from, frame) => Reports.Receive(from, frame),
         };

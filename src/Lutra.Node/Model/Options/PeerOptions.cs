@@ -35,4 +35,7 @@ internal sealed record PeerOptions
 
     /// <summary>The maximum number of connections; more are closed at once.</summary>
     public int ConnectionsMax { get; init; } = 512;
+
+    /// <summary>Returns the state of this node's certificates without blocking. Null: it has none.</summary>
+    public Func<Tls.PeerTrust>? Trust { get; init; }
 }

@@ -25,6 +25,9 @@ internal sealed class DialTarget(PeerTarget target)
     /// <summary>The current attempt or the resulting connection.</summary>
     public PeerLink? Link { get; set; }
 
+    /// <summary>A new connection is wanted, even if there is one. False once the attempt has begun.</summary>
+    public bool IsOutdated { get; set; }
+
     /// <summary>Attempts since the last stable connection, or the last answer to a probe.</summary>
     public int Attempts { get; set; }
 

@@ -47,10 +47,21 @@ internal sealed class Dialler(INetwork network, PeerOptions options, Random rand
             if (!NeedsDial(target, isConnected) || nowMs < target.NextDialMs)
                 continue;
 
+            target.IsOutdated = false;
             target.Attempts++;
             Attempts++;
             target.Link = newLink(target);
             network.Dial(target.Address, target.Link);
+        }
+    }
+
+    /// <summary>Opens another connection to a connected peer, and leaves the present one open.</summary>
+    public void DialAgain(NodeId peer, long atMs)
+    {
+        foreach (var target in targets.Where(target => target.Node == peer && !target.IsProbe))
+        {
+            target.IsOutdated = true;
+            target.NextDialMs = atMs;
         }
     }
 
@@ -89,6 +100,10 @@ internal sealed class Dialler(INetwork network, PeerOptions options, Random rand
         }
     }
 
-    private static bool NeedsDial(DialTarget target, Func<DialTarget, bool> isConnected) =>
-        !target.IsSelf && target.Link is null && !isConnected(target);
+    private static bool NeedsDial(DialTarget target, Func<DialTarget, bool> isConnected) => target switch
+    {
+        { IsSelf: true } => false,
+        { IsOutdated: true } => target.Link is null or { State: LinkState.Established },
+        _ => target.Link is null && !isConnected(target),
+    };
 }

@@ -21,6 +21,8 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
     private long timedOut;
     private bool isClosed;
 
+    private LinkRenewal Renewal => field ??= new(dialler, options);
+
     /// <summary>This node's hello.</summary>
     public Hello Own { get; private set; } = hello with { Expected = null };
 
@@ -159,6 +161,7 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
         }
 
         peer.Add(link, NowMs);
+        Renewal.Established(peer, link, NowMs);
         link.Measures = book.Open(hello.Node, peers.ContainsKey);
         DueMs = NowMs;
     }
@@ -251,6 +254,7 @@ internal sealed class LinkSet(INetwork network, Hello hello, PeerOptions options
     {
         foreach (var link in links.Values.ToArray())
             DoWhatIsDue(link);
+        Renewal.Check(Peers, NowMs);
         dialler.DialDue(NowMs, IsConnected, target =>
         {
             var link = newLink(target);

@@ -33,6 +33,9 @@ public sealed record NodeContext(
     /// <summary>Why nodes on other machines cannot connect to this one, or null.</summary>
     internal string? ListenWarning { get; init; }
 
+    /// <inheritdoc cref="PeerOptions.Trust"/>
+    internal Func<Tls.PeerTrust>? PeerTrust { get; init; }
+
     internal void Log(NodeEventLevel level, string message) => Tell(new NodeEvent(level, message));
 
     /// <summary>Takes status reports and requests for them, on the loop. Null: they are ignored.</summary>

@@ -54,7 +54,8 @@ internal sealed class NodeLoop : IStage, IPeerEvents, IDisposable
         context.Teardown.Add(() => Refuse(inbox.TakeAll()));
         context.Teardown.Add(() => Refuse(undispatched));
         formation = context.Teardown.Own(FormationDriver.Open(context, options, origin, Post));
-        peers = new PeerConnections(context.Network, formation.Hello, options.Tuning.Peers, this, context.Random, context.Clock.Time, Offer);
+        var peerOptions = options.Tuning.Peers with { Trust = context.PeerTrust };
+        peers = new PeerConnections(context.Network, formation.Hello, peerOptions, this, context.Random, context.Clock.Time, Offer);
         opener = new ReplicaOpener(context, options, origin, formation, peers, Post, CreateReplica);
         context.Teardown.Add(() => Repair?.Dispose());
         Shutdown = new Shutdown(context, formation, peers, opener);
