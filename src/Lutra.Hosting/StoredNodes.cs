@@ -16,17 +16,21 @@ internal static class StoredNodes
 
     /// <summary>The node to run instead of the given id: the only one in a folder, if it has data and is not in use.</summary>
     public static StoredNode? FindOnlyNode(string directory, string label) =>
-        ReadSoleOther(directory, label, locks: true) is { IsInUse: false } only && (only.HasCluster || only.IsRestored) ? only : null;
+        ReadSoleOther(directory, label) is { IsInUse: false } only && (only.HasCluster || only.IsRestored) ? only : null;
 
-    /// <summary>The only node in a folder, if it was restored for another id and has not run since.</summary>
-    public static StoredNode? FindUnusedRestore(string directory, string label) =>
-        ReadSoleOther(directory, label, locks: false) is { AwaitsFirstStart: true } restored ? restored : null;
+    /// <summary>The ids of the nodes in a folder that were restored and have not run since, unless this node has data of its own.</summary>
+    public static string[] FindUnusedRestores(string directory, string label)
+    {
+        var nodes = Array.ConvertAll(FoldersIn(directory), folder => FolderTools.ReadNode(folder, locks: false));
+        var hasData = nodes.Any(node => node.Label == label && (node.HasCluster || node.IsRestored));
+        return hasData ? [] : [.. nodes.Where(node => node.AwaitsFirstStart).Select(node => node.Label)];
+    }
 
     /// <summary>The ids of the nodes in a folder.</summary>
     public static string[] LabelsIn(string directory) => [.. FoldersIn(directory).Select(folder => Path.GetFileName(folder))];
 
-    private static StoredNode? ReadSoleOther(string directory, string label, bool locks) =>
-        FoldersIn(directory) is [var only] && Path.GetFileName(only) != label ? FolderTools.ReadNode(only, locks) : null;
+    private static StoredNode? ReadSoleOther(string directory, string label) =>
+        FoldersIn(directory) is [var only] && Path.GetFileName(only) != label ? FolderTools.ReadNode(only, locks: true) : null;
 
     // A folder that cannot be read is reported when the node opens it.
     private static string[] FoldersIn(string directory)

@@ -62,11 +62,28 @@ public sealed class DataFolderTests : IDisposable
     public async Task Only_a_restore_for_another_id_that_has_not_run_counts_as_unused()
     {
         await RestoreAsync("restored");
-        Assert.Equal("restored", StoredNodes.FindUnusedRestore(folder, "b")?.Label);
-        Assert.Null(StoredNodes.FindUnusedRestore(folder, "restored"));
+        Assert.Equal(["restored"], StoredNodes.FindUnusedRestores(folder, "b"));
+        Assert.Empty(StoredNodes.FindUnusedRestores(folder, "restored"));
 
         await (await LutraNode.StartAsync(new() { Directory = folder, Label = "restored", ListenForPeers = false })).DisposeAsync();
-        Assert.Null(StoredNodes.FindUnusedRestore(folder, "b"));
+        Assert.Empty(StoredNodes.FindUnusedRestores(folder, "b"));
+    }
+
+    [Fact]
+    public async Task A_node_does_not_form_an_empty_cluster_beside_a_restore_for_an_id_outside_its_peers()
+    {
+        await RestoreAsync("1");
+        var node = new LutraNodeOptions { Directory = folder, Label = "6", Peers = ["6=db6:2379", "7=db7:2379"] };
+
+        Assert.Contains("restore it again with --id 6", DataFolder.FindIgnoredRestore(node), StringComparison.Ordinal);
+        Assert.NotNull(DataFolder.FindIgnoredRestore(node with { Peers = [] }));
+        Assert.Null(DataFolder.FindIgnoredRestore(node with { Peers = ["6=db6:2379", "1=db6:2380"] }));
+        Assert.Null(DataFolder.FindIgnoredRestore(node with { Peers = ["1", "7"] }));
+        Assert.Null(DataFolder.FindIgnoredRestore(node with { Join = true }));
+        Assert.Null(DataFolder.FindIgnoredRestore(node with { Label = "1" }));
+
+        await (await StartAsync("6")).DisposeAsync();
+        Assert.Null(DataFolder.FindIgnoredRestore(node));
     }
 
     [Fact]

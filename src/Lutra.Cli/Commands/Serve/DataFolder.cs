@@ -58,11 +58,26 @@ internal static class DataFolder
             + $"Start it with its usual options, including: --id {label} {addresses}. To move it, add {consent}.";
     }
 
+    /// <summary>
+    /// Why a node would form an empty cluster beside restored data that no member will use; or null. Several nodes may share a folder, so
+    /// the data of a peer is no mistake.
+    /// </summary>
+    public static string? FindIgnoredRestore(LutraNodeOptions node)
+    {
+        var peers = node.Peers.SelectMany(list => list.Split(',')).Select(peer => peer.Split('=')[0].Trim());
+        if (node.Join || StoredNodes.FindUnusedRestores(node.Directory, node.Label).Except(peers).FirstOrDefault() is not { } other)
+            return null;
+        var restored = Path.Combine(node.Directory, other);
+        return $"Node {node.Label} would form an empty cluster, although {restored} has restored data that was never started, and "
+            + $"{other} is not among the peers. To use that data, restore it again with --id {node.Label}. "
+            + $"To start empty, move {restored} out of {node.Directory}.";
+    }
+
     /// <summary>A note for a node that starts empty although the user may have meant another node in the folder; otherwise null.</summary>
     public static string? ExplainEmptyStart(string directory, string label, bool isLabelGiven)
     {
-        if (StoredNodes.FindUnusedRestore(directory, label) is { } restored)
-            return $"Node {label} starts empty: the snapshot in {directory} was restored for --id {restored.Label}.";
+        if (StoredNodes.FindUnusedRestores(directory, label) is [var restored])
+            return $"Node {label} starts empty: the snapshot in {directory} was restored for --id {restored}.";
         return !isLabelGiven && StoredNodes.LabelsIn(directory) is [_, ..] stored && !stored.Contains(label)
             ? $"Node {label} starts empty. To start an existing node in {directory}, add --id {string.Join(" or --id ", stored)}."
             : null;

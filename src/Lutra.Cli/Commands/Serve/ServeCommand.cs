@@ -70,6 +70,8 @@ internal static class ServeCommand
         var origin = node.OriginOf(OptionTable.Dir);
         if (DataFolder.FindMistake(node.Directory, origin, node.Label, node.ClusterName) is { } mistake)
             errors.Add(mistake);
+        if (DataFolder.FindIgnoredRestore(node) is { } ignored)
+            errors.Add(ignored);
         return DataFolder.ExplainEmptyStart(node.Directory, node.Label, node.LabelGiven) is { } note
             ? options with { Notes = [note] }
             : options;
