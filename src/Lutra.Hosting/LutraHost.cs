@@ -33,8 +33,11 @@ internal sealed class LutraHost : IAsyncDisposable
         follower = FollowSettings.From(options, errors) is { } source ? new Follower(source) : null;
         Node = LutraNode.Create(options with { Follower = follower }, sink);
         log = Node.Lifecycle.Log;
+        var reset = new PasswordReset(Node, log) is { IsRequested: true } requested ? requested : null;
         if (options.Get(OptionTable.InitialRootPassword) is { } password)
-            bootstrap = new AuthBootstrap(Node, password, line => log(new(NodeEventLevel.Information, line)));
+            bootstrap = new AuthBootstrap(Node, password, line => log(new(NodeEventLevel.Information, line)), reset);
+        else
+            reset?.WarnOfMissingPassword();
 
         // On the thread pool, because callers may block under a synchronization context.
         stopping = new(() => Task.Run(StopOnceAsync));
