@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Lutra.Cli.Certificates;
 using Lutra.Cli.Serve;
 using Lutra.Cli.Settings;
@@ -8,9 +9,9 @@ namespace Lutra.Cli.Tests;
 /// <summary>The files of <c>lutra init</c>. <c>ClusterLifeTests</c> runs a cluster from them.</summary>
 public sealed class InitCommandTests : IDisposable
 {
-    private readonly string parent = Directory.CreateTempSubdirectory("lutra-init-").FullName;
+    private readonly ClusterDirectory cluster = new();
 
-    public void Dispose() => Directory.Delete(parent, recursive: true);
+    public void Dispose() => cluster.Dispose();
 
     [Fact]
     public async Task A_machine_gets_its_own_keys_and_no_others()
@@ -30,8 +31,8 @@ public sealed class InitCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("db1", "db1:2379", "0.0.0.0:2379")]
-    [InlineData("DB1,lutra.example", "db1:2379", "0.0.0.0:2379")]
+    [InlineData("db1", "db1:2379", "[::]:2379")]
+    [InlineData("DB1,lutra.example", "db1:2379", "[::]:2379")]
     [InlineData("10.0.0.1", "10.0.0.1:2379", "0.0.0.0:2379")]
     [InlineData("[fd00::1]", "[fd00::1]:2379", "[::]:2379")]
     public async Task A_node_accepts_its_settings(string host, string address, string listen)
@@ -79,6 +80,86 @@ public sealed class InitCommandTests : IDisposable
             new HashSet<string> { "id = 4", "addr = db4:2379", "backup-to = s3://bucket/prefix", "backup-retention = 30d" },
             File.ReadLines(In("db4/lutra.conf")).ToHashSet());
         Assert.Contains("lutra member add db4:2379 --id 4", run.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_new_machine_gets_the_names_that_all_others_share_and_their_period_which_renewals_keep()
+    {
+        await InitAsync("db1,lutra.example,10.0.0.1", "db2,lutra.example", "--days=90");
+
+        await InitAsync("db3");
+        await InitAsync();
+
+        Assert.Equal(["db3", "lutra.example"], HostNames.In(In("db3/credentials/server.crt"))!.Except(HostNames.Loopback));
+        foreach (var file in (string[])["db1/credentials/server.crt", "db3/credentials/server.crt", "db3/credentials/peer.crt"])
+            Assert.InRange((cluster.Certificate(file).NotAfter.ToUniversalTime() - DateTime.UtcNow).TotalDays, 89, 91);
+    }
+
+    [Fact]
+    public async Task A_backup_that_is_named_with_one_machine_is_for_all()
+    {
+        await InitAsync("db1", "db2");
+        var before = Contents();
+
+        var run = await InitAsync("db3", "--backup-to=/mnt/backup");
+
+        Assert.Equal(["db1/lutra.conf", "db2/lutra.conf", "env"], before.Except(Contents()).Select(file => file.Name));
+        Assert.Contains("backup-to = /mnt/backup", File.ReadLines(In("db2/lutra.conf")));
+        Assert.Contains("node 2, changed settings", run.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_new_machine_gets_the_key_of_the_backup_if_it_is_here_and_otherwise_the_output_names_it()
+    {
+        await InitAsync("db1", "--backup-to=/mnt/backup");
+        await File.AppendAllTextAsync(In("db1/lutra.conf"), "backup-key-file = /etc/lutra/credentials/backup.key\n");
+        Assert.Contains("db2 still needs /etc/lutra/credentials/backup.key", (await InitAsync("db2")).Output, StringComparison.Ordinal);
+
+        cluster.Write("db1/credentials/backup.key", "secret");
+
+        Assert.DoesNotContain("still needs", (await InitAsync("db3")).Output, StringComparison.Ordinal);
+        Assert.Equal("secret", await File.ReadAllTextAsync(In("db3/credentials/backup.key")));
+    }
+
+    [Fact]
+    public async Task Only_new_CAs_get_a_warning_that_they_are_for_a_new_cluster()
+    {
+        Assert.Contains(Manual.ReplacingAll, (await InitAsync("db1")).Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("new cluster", (await InitAsync("db2")).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(null, "*")]
+    [InlineData("server-ca.crt", "*")]
+    [InlineData("Program.cs", "*.key")]
+    [InlineData(".gitignore", "mine")]
+    public async Task Git_ignores_a_new_directory_but_not_the_other_files_of_a_project(string? existing, string pattern)
+    {
+        if (existing is not null)
+            cluster.Write(existing, "mine");
+
+        await InitAsync("db1");
+
+        Assert.Equal(pattern, File.ReadLines(In(".gitignore")).First());
+    }
+
+    [Fact]
+    public async Task The_script_finds_the_files_of_a_directory_that_was_moved()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "It needs bash.");
+        await InitAsync("db1");
+        var moved = Path.Combine(cluster.Parent, "it's moved");
+        Directory.Move(In(""), moved);
+
+        string[] arguments = ["-euc", """. "it's moved/env"; echo "$LUTRA_CACERT $LUTRA_USER" """];
+        using var bash = Process.Start(new ProcessStartInfo("bash", arguments)
+        {
+            WorkingDirectory = cluster.Parent,
+            RedirectStandardOutput = true,
+        })!;
+
+        var password = await File.ReadAllTextAsync($"{moved}/root-password");
+        Assert.Equal($"{moved}/ca.crt root:{password}", await bash.StandardOutput.ReadToEndAsync());
     }
 
     [Fact]
@@ -139,6 +220,9 @@ public sealed class InitCommandTests : IDisposable
     [InlineData("is invalid", "../db1")]
     [InlineData("a full path", "db1", "--backup-to=backup")]
     [InlineData("a directory or s3://", "db1", "--backup-to=ftp://host/path")]
+    [InlineData("must be begin, switch or finish", "--rotate=1")]
+    [InlineData("cannot be combined", "db1", "--rotate=begin")]
+    [InlineData("issues no certificates", "--days=5", "--rotate=begin")]
     [InlineData("control characters", "db1", "--backup-to=/mnt\nconsole = false")]
     public async Task A_mistake_is_explained_and_writes_nothing(string message, params string[] arguments)
     {
@@ -146,23 +230,14 @@ public sealed class InitCommandTests : IDisposable
 
         Assert.Equal(2, run.Exit);
         Assert.Contains(message, run.Errors, StringComparison.Ordinal);
-        Assert.Empty(Directory.GetFileSystemEntries(parent));
+        Assert.Empty(Directory.GetFileSystemEntries(cluster.Parent));
     }
 
-    private string In(string name) => Path.Combine(parent, "cluster", name);
+    private string In(string name) => cluster.In(name);
 
-    private (string Name, string Text)[] Contents() =>
-    [
-        .. Directory.GetFiles(In(""), "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
-            .Select(file => (Path.GetRelativePath(In(""), file).Replace('\\', '/'), File.ReadAllText(file))),
-    ];
+    private (string Name, string Text)[] Contents() => cluster.Contents();
 
-    private Task<CommandRun> RunAsync(params string[] arguments) => CommandRun.OfAsync(["init", .. arguments, "--dir", In("")]);
+    private Task<CommandRun> RunAsync(params string[] arguments) => cluster.RunAsync(arguments);
 
-    private async Task<CommandRun> InitAsync(params string[] arguments)
-    {
-        var run = await RunAsync(arguments);
-        Assert.True(run.Exit == 0, run.Errors);
-        return run;
-    }
+    private Task<CommandRun> InitAsync(params string[] arguments) => cluster.InitAsync(arguments);
 }

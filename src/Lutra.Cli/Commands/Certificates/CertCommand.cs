@@ -35,13 +35,13 @@ internal sealed class CertInitCommand : IssuingCommand
         Add(clients);
     }
 
-    protected override void Write(ParseResult parsed, string directory, Authorities authorities)
+    protected override void Write(ParseResult parsed, string directory, Issuer issuer)
     {
         var named = Array.ConvertAll(parsed.GetValue(nodes) ?? [], NodeOf);
         var names = parsed.GetValue(clients) ?? [];
         if (names.FirstOrDefault(name => !IsName(name)) is { } odd)
             throw new UsageException($"'{odd}' is not a valid client name. Use letters, digits, '.', '_' and '-'.");
-        new CertificateFolder(directory, authorities).Write(named, names);
+        new CertificateFolder(directory, issuer).Write(named, names);
     }
 
     private static CertifiedNode NodeOf(string text) =>

@@ -9,7 +9,7 @@ internal sealed record CertifiedNode(string Id, string[] Hosts);
 /// The directory of <c>lutra cert init</c>. Nodes may run from it, so a second run replaces only the certificates that it was asked for,
 /// and no settings.
 /// </summary>
-internal sealed class CertificateFolder(string folder, Authorities authorities)
+internal sealed class CertificateFolder(string folder, Issuer issuer)
 {
     private const string DefaultClient = "client";
     private const string PeerSuffix = "-peer";
@@ -26,19 +26,23 @@ internal sealed class CertificateFolder(string folder, Authorities authorities)
         if (clients.Count == 0 && (namesAll || !File.Exists(In($"{DefaultClient}.crt"))))
             clients = [DefaultClient];
 
-        authorities.Check(mustExist: false);
+        issuer.Authorities.Check(mustExist: false, "use another --dir to create a new one");
         RefuseClashes([.. nodes.SelectMany(node => (string[])[node.Id, node.Id + PeerSuffix])], clients);
         Directory.CreateDirectory(folder);
         foreach (var node in nodes)
             WriteNode(node);
         foreach (var client in clients)
         {
-            authorities.IssueClient(client, In(client));
-            Console.Out.WriteLine(In($"{client}.crt"));
+            issuer.IssueClient(client, In(client));
+            Report(In($"{client}.crt"));
         }
 
-        if (clients.Count == 0)
-            Console.Out.WriteLine($"{In($"{DefaultClient}.crt")} was kept. To renew it, add --client {DefaultClient}.");
+        if (nodes.Count > 0)
+            ReportOtherClients(clients);
+        foreach (var note in issuer.Notes())
+            Console.Out.WriteLine(note);
+        if (issuer.Authorities.AreNew)
+            Console.Out.WriteLine($"The CAs are new, so these files are for a new cluster. For a running one, see {Manual.ReplacingCa}");
         Advise(nodes.Count > 0 ? nodes[0] : null, clients.Count > 0 ? clients[0] : DefaultClient);
     }
 
@@ -46,7 +50,7 @@ internal sealed class CertificateFolder(string folder, Authorities authorities)
     [
         .. from file in Directory.GetFiles(folder, $"*{PeerSuffix}.crt").Order(StringComparer.Ordinal)
            let id = Path.GetFileNameWithoutExtension(file)[..^PeerSuffix.Length]
-           let hosts = HostNames.In(In($"{id}.crt")) ?? HostNames.In(file)
+           let hosts = HostNames.OfNode(In($"{id}.crt"), file) ?? HostNames.In(file)
            where hosts is [_, ..]
            select new CertifiedNode(id, hosts),
     ];
@@ -54,7 +58,7 @@ internal sealed class CertificateFolder(string folder, Authorities authorities)
     /// <summary>CAs, nodes and clients share the directory, and none may take the file of another.</summary>
     private void RefuseClashes(string[] ofNodes, IReadOnlyList<string> clients)
     {
-        string[] ofAuthorities = [Authorities.ClientCa, Authorities.PeerCa];
+        string[] ofAuthorities = [.. Authorities.Own, Authorities.ServerCa];
         if (ofNodes.Concat(clients).Intersect(ofAuthorities, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } authority)
             throw new IOException($"A node or client named {authority} would overwrite the files of the CA. Choose another name.");
         if (clients.FirstOrDefault(name => ofNodes.Contains(name) || HostNames.In(In($"{name}.crt")) is [_, ..]) is { } client)
@@ -63,11 +67,28 @@ internal sealed class CertificateFolder(string folder, Authorities authorities)
             throw new IOException($"The node would overwrite {In($"{node}.crt")}, the certificate of a client. Choose another name.");
     }
 
+    private void Report(string certificate)
+    {
+        if (!issuer.Kept.Contains(certificate))
+            Console.Out.WriteLine(certificate);
+    }
+
+    private void ReportOtherClients(IReadOnlyList<string> renewed)
+    {
+        foreach (var file in Directory.GetFiles(folder, "*.crt").Order(StringComparer.Ordinal))
+        {
+            var name = Path.GetFileNameWithoutExtension(file);
+            using var certificate = CertificateFile.Leaf(file);
+            if (certificate?.Subject == $"CN={name}" && HostNames.In(file) is [] && !renewed.Contains(name))
+                Console.Out.WriteLine($"{file} was kept. It {CertificateFile.Expiry(certificate)}. To renew it, add --client {name}.");
+        }
+    }
+
     private void WriteNode(CertifiedNode node)
     {
-        authorities.IssueNode(node.Id, node.Hosts, In(node.Id), In(node.Id + PeerSuffix));
-        Console.Out.WriteLine(In($"{node.Id}.crt"));
-        Console.Out.WriteLine(In($"{node.Id}{PeerSuffix}.crt"));
+        issuer.IssueNode(node.Id, node.Hosts, In(node.Id), In(node.Id + PeerSuffix));
+        Report(In($"{node.Id}.crt"));
+        Report(In($"{node.Id}{PeerSuffix}.crt"));
         var settings = In($"{node.Id}.conf");
         if (File.Exists(settings))
         {
@@ -86,7 +107,7 @@ internal sealed class CertificateFolder(string folder, Authorities authorities)
         Console.Out.WriteLine();
         if (node is not null)
             Console.Out.WriteLine($"A node:    lutra serve --config {In($"{node.Id}.conf")} --addr {address}{listen} --peers ...");
-        Console.Out.WriteLine($"A client:  lutra get KEY --server https://{address} --cacert {In("ca.crt")} "
+        Console.Out.WriteLine($"A client:  lutra get KEY --server https://{address} --cacert {issuer.Authorities.TrustedByClients} "
             + $"--cert {In($"{client}.crt")} --key {In($"{client}.key")}");
         Console.Out.WriteLine($"The keys of the CAs, such as {In("ca.key")}, can sign more certificates. Do not copy them to the nodes.");
     }

@@ -12,10 +12,10 @@ internal abstract class IssuingCommand : Command
 
     private readonly Option<string> folder = new("--dir") { Description = "The directory for the files", HelpName = "DIR" };
 
-    private readonly Option<int> days = new("--days")
+    private readonly Option<int?> days = new("--days")
     {
-        Description = "Days until the certificates expire. The CAs expire after ten years",
-        DefaultValueFactory = _ => 365,
+        Description = "Days until the certificates expire. The CAs expire after ten years "
+            + $"[default: as before, or {Issuer.DefaultDays}]",
     };
 
     protected IssuingCommand(string name, string description, string defaultFolder)
@@ -27,8 +27,10 @@ internal abstract class IssuingCommand : Command
         SetAction((ParseResult parsed) => (int)Run(parsed));
     }
 
+    protected Option<int?> Days => days;
+
     /// <exception cref="UsageException">The command line is invalid. Nothing was written.</exception>
-    protected abstract void Write(ParseResult parsed, string directory, Authorities authorities);
+    protected abstract void Write(ParseResult parsed, string directory, Issuer issuer);
 
     private ExitCode Run(ParseResult parsed)
     {
@@ -40,7 +42,9 @@ internal abstract class IssuingCommand : Command
             throw new UsageException($"--dir is '{directory}', which is not a valid directory name.");
         try
         {
-            Write(parsed, directory, new Authorities(directory, DateTimeOffset.UtcNow, TimeSpan.FromDays(validity)));
+            var now = DateTimeOffset.UtcNow;
+            TimeSpan? period = validity is { } given ? TimeSpan.FromDays(given) : null;
+            Write(parsed, directory, new Issuer(new Authorities(directory, now), now, period));
             return ExitCode.Ok;
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or CryptographicException)

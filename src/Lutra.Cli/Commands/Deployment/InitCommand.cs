@@ -28,27 +28,53 @@ internal sealed class InitCommand : IssuingCommand
         HelpName = "DIR",
     };
 
+    private readonly Option<string?> rotate = new(Rotation.Flag)
+    {
+        Description = "Replace the CAs and the root password of a running cluster, in three rounds: begin, switch and finish",
+        HelpName = "ROUND",
+    };
+
     public InitCommand()
         : base("init", "Writes the settings, certificates and password of a cluster of several machines", "lutra-deploy")
     {
         Add(hosts);
         Add(backup);
         Add(target);
+        Add(rotate);
     }
 
-    protected override void Write(ParseResult parsed, string directory, Authorities authorities)
+    protected override void Write(ParseResult parsed, string directory, Issuer issuer)
+    {
+        var lines = parsed.GetValue(rotate) is { } round ? Rotate(parsed, round, directory, issuer) : Issue(parsed, directory, issuer);
+        foreach (var line in lines)
+            Console.Out.WriteLine(line);
+    }
+
+    private IEnumerable<string> Issue(ParseResult parsed, string directory, Issuer issuer)
     {
         var named = Array.ConvertAll(parsed.GetValue(hosts) ?? [], NamesOf);
         if (named.CountBy(names => names[0]).FirstOrDefault(host => host.Value > 1).Key is { } twice)
             throw new UsageException($"{twice} is named twice. Each node needs a machine of its own.");
         Dictionary<OptionInfo, string> changes = parsed.GetValue(target) is { } path ? MachineSettings.PathsIn(FullPath(target, path)) : [];
-        if (parsed.GetValue(backup) is { } destination)
-            changes[OptionTable.BackupTo] = Destination(destination);
+        var destination = parsed.GetValue(backup) is { } text ? Destination(text) : null;
 
-        var cluster = new ClusterFolder(directory, authorities);
-        var written = cluster.Write(named, changes);
-        foreach (var line in NextSteps.Of(cluster, written))
-            Console.Out.WriteLine(line);
+        var cluster = new ClusterFolder(directory, issuer);
+        new Rotation(cluster).RefuseIfUnderWay();
+        return NextSteps.Of(cluster, cluster.Write(named, changes, destination));
+    }
+
+    private IEnumerable<string> Rotate(ParseResult parsed, string name, string directory, Issuer issuer)
+    {
+        if (Array.FindAll(Enum.GetValues<RotationRound>(), each => Rotation.NameOf(each) == name) is not [var round])
+            throw new UsageException($"{rotate.Name} is '{name}', but must be begin, switch or finish.");
+        if (parsed.GetValue(hosts) is [_, ..] || parsed.GetValue(backup) is not null || parsed.GetValue(target) is not null)
+            throw new UsageException($"{rotate.Name} cannot be combined with hosts, {backup.Name} or {target.Name}.");
+        if (round == RotationRound.Begin && parsed.GetValue(Days) is not null)
+            throw new UsageException($"The first round issues no certificates. Give {Days.Name} to '{rotate.Name} switch'.");
+
+        var cluster = new ClusterFolder(directory, issuer);
+        new Rotation(cluster).Run(round);
+        return RotationSteps.After(round, cluster);
     }
 
     private static string[] NamesOf(string text) => HostNames.TryParse(text.ToLowerInvariant()) is { } names && IsMachine(names[0])

@@ -1,3 +1,4 @@
+using System.Net;
 using Lutra.Cli.Serve;
 using Lutra.Cli.Settings;
 using Lutra.Node;
@@ -11,6 +12,9 @@ internal sealed record Machine(string Host, MachineSettings Settings, bool IsNew
 {
     private const int Port = 2379;
 
+    /// <summary>This run has written its credentials.</summary>
+    public bool IsIssued { get; init; }
+
     public string Id => Settings[OptionTable.Id]!;
 
     public string Address => Settings[OptionTable.Addr]!;
@@ -19,13 +23,17 @@ internal sealed record Machine(string Host, MachineSettings Settings, bool IsNew
 
     public static string AddressOf(string host) => new HostAndPort(host, Port).ToString();
 
-    /// <param name="model">The settings of another machine, so that a cluster's limits and backup also apply to this one.</param>
-    public static Machine Create(string host, long id, MachineSettings model)
+    /// <param name="model">
+    /// The settings of another machine, so that a cluster's limits and backup also apply to this one. Null: it is the first.
+    /// </param>
+    public static Machine Create(string host, long id, MachineSettings? model)
     {
-        var settings = model.With(OptionTable.Id, $"{id}").With(OptionTable.Addr, AddressOf(host));
+        var settings = (model ?? MachineSettings.Initial).With(OptionTable.Id, $"{id}").With(OptionTable.Addr, AddressOf(host));
         if (settings[OptionTable.PeerAddr] is { } peer)
             settings = settings.With(OptionTable.PeerAddr, $"{HostAndPort.Split(AddressOf(host)).Host}:{HostAndPort.Split(peer).Port}");
-        if (host.Contains(':'))
+
+        // A name may stand for IPv6 addresses only. [::] serves both kinds, and only IPv4 on a machine without IPv6.
+        if (host.Contains(':') || (model is null && !IPAddress.TryParse(host, out _)))
             settings = new(settings.Text.Replace("= 0.0.0.0:", "= [::]:", StringComparison.Ordinal));
         return new(host, settings, IsNew: true);
     }

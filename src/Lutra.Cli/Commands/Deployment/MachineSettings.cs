@@ -57,6 +57,18 @@ internal sealed record MachineSettings(string Text)
     /// <summary>Null if the option is not set.</summary>
     public string? this[OptionInfo option] => Lines.Where(line => Sets(line, option)).Select(SettingsFile.ValueIn).LastOrDefault();
 
+    /// <summary>Where the machine keeps its files.</summary>
+    public string Folder => this[OptionTable.PeerCertFile]?.Split($"/{Credentials}/") is [var folder, _] ? folder : DefaultFolder;
+
+    /// <summary>The files that the node reads, as paths on its machine.</summary>
+    public IEnumerable<string> Files => OptionTable.All
+        .Where(option => option.ValueName == "FILE" && option != OptionTable.AccessLog).Select(option => this[option]).OfType<string>()
+        .Concat(
+            from part in this[OptionTable.AuthToken]?.Split(',') ?? []
+            where part.Contains("-key=", StringComparison.Ordinal)
+            select part.Split('=', 2)[1])
+        .Distinct();
+
     private string[] Lines => Text.ReplaceLineEndings("\n").TrimEnd('\n').Split('\n');
 
     public MachineSettings With(IReadOnlyDictionary<OptionInfo, string> values) =>

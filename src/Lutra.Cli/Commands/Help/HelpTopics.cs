@@ -308,12 +308,15 @@ internal static class HelpTopics
         ["init"] = new(
             [
                 "lutra init db1.example db2.example db3.example --backup-to /mnt/backup",
-                "lutra init db4.example        add a machine, with the settings of the first",
-                "lutra init                    renew the certificates of all machines",
+                "lutra init db4.example",
+                "lutra init",
+                "lutra init --rotate begin",
             ],
             Files,
             "The cluster has TLS, a root password, limits for its size and history, and port 2381 for probes and metrics. The command "
-            + "connects to nothing; its output shows how to use the files. A second run keeps the CAs, the password and edited settings."),
+            + "connects to nothing; its output shows how to use the files. A second run keeps the CAs, the password and edited settings. "
+            + "With a new host, it adds a machine that is like the others. Without hosts, it renews the certificates of all machines. "
+            + $"If the directory is lost or has leaked, use --rotate: {Certificates.Manual.ReplacingAll}"),
         ["cert"] = new(["lutra cert init 1=localhost 2=localhost 3=localhost"]),
         ["cert secret"] = new(["lutra cert secret"]),
         ["cert init"] = new(
