@@ -47,11 +47,16 @@ public sealed class HelpTests
         foreach (var example in HelpTopics.Of(path).Examples.Where(example => example.StartsWith("lutra ", StringComparison.Ordinal) && !example.EndsWith('\\')))
         {
             // Up to a comment, a pipe or a redirection.
-            var line = example.Split("  ")[0].Split(" | ")[0].Split(" < ")[0].Split(" > ")[0];
+            var line = example.Split(" #")[0].Split(" | ")[0].Split(" < ")[0].Split(" > ")[0];
             var parsed = Root.Parse([.. Lutra.Cli.Client.WordSplitter.Split(line)[1..]]);
             Assert.True(parsed.Errors.Count == 0, $"{example}: {string.Join(", ", parsed.Errors)}");
         }
     }
+
+    [Theory]
+    [MemberData(nameof(Commands))]
+    public void No_example_is_followed_by_a_remark_that_a_shell_would_take_for_arguments(string path) =>
+        Assert.All(HelpTopics.Of(path).Examples, ManualTests.AssertHasNoBareRemark);
 
     [Theory]
     [InlineData("put", "--help")]
