@@ -92,7 +92,8 @@ export class UsersPage {
   renderUser(user, roles) {
     const { is_root: isRoot } = this.caller;
     const name = part(user.name);
-    const more = ['root', ...roles.map(role => role.name)].filter((role, at, all) => !user.roles.includes(role) && all.indexOf(role) === at);
+    const more = [...roles.map(role => role.name), 'root']
+      .filter((role, at, all) => !user.roles.includes(role) && all.indexOf(role) === at);
     return h('li', { 'data-key': `user-${user.name}` },
       h('div', { class: 'title' }, h('h3', {}, h('bdi', {}, user.name)), isRoot && h('button', { class: 'quiet', onclick: () => ask({
         title: `Password of ${user.name}`, fields: [{ name: 'password', label: 'New password', type: 'password', hint: passwordHint, required: true, autocomplete: 'new-password' }], button: 'Set',
@@ -105,8 +106,20 @@ export class UsersPage {
       h('div', { class: 'chips' }, user.roles.map(role => h('span', { class: 'chip', 'data-key': role }, h('bdi', {}, role),
         isRoot && h('button', { 'aria-label': `Remove the role ${role} from ${user.name}`, onclick: () => attempt(() => this.do('DELETE', `users/${name}/roles/${part(role)}`)) }, '×'))),
       user.roles.length === 0 && h('span', { class: 'soft' }, 'no roles'),
-      isRoot && more.length > 0 && h('select', { 'data-key': more.join('\n'), 'aria-label': `Add a role to ${user.name}`, onchange: event => attempt(() => this.do('PUT', `users/${name}/roles/${part(event.target.value)}`)) },
-        h('option', { value: '' }, 'Add a role …'), more.map(role => h('option', { value: role }, role)))));
+      isRoot && more.length > 0 && h('button', {
+        class: 'quiet', 'aria-label': `Add a role to ${user.name}`, onclick: () => this.grantRole(user, more),
+      }, 'Add a role …')));
+  }
+
+  // An arrow key changes a closed list at once, so the choice needs a button.
+  grantRole(user, roles) {
+    const options = [['', 'Choose a role'], ...roles.map(role => [role, role])];
+    return ask({
+      title: `Add a role to ${user.name}`,
+      fields: [{ name: 'role', label: 'Role', options, required: true, hint: 'The role root may do everything.' }],
+      button: 'Add',
+      action: ({ role }) => this.do('PUT', `users/${part(user.name)}/roles/${part(role)}`),
+    });
   }
 
   renderRole(role) {
