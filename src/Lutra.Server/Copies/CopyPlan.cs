@@ -163,7 +163,8 @@ internal sealed class CopyPlan
     {
         var targets = new SortedSet<ReadOnlyMemory<byte>>(copies.Select(copy => copy.Key), StoredSettings.KeyOrder);
         var byIsTarget = destination.ToLookup(key => targets.Contains(key.Key), ReviewedKey.Of);
-        notes.AddRange(ChangeReview.Of(copies.ConvertAll(ReviewedKey.Of), [.. byIsTarget[true]], [.. byIsTarget[false]]).Notes);
+        var review = ChangeReview.Of(copies.ConvertAll(ReviewedKey.Of), [.. byIsTarget[true]], [.. byIsTarget[false]], request.OnlyMissing);
+        notes.AddRange(review.Notes);
     }
 
     /// <summary>Locks and state machines order their keys by revision, which a copy does not keep.</summary>

@@ -8,7 +8,8 @@ namespace Lutra.Server.Diffs;
 /// Finds the mistakes in a change of settings that show without a private key. Every tool that writes settings shows these notes.
 /// Each of them may be intended, such as another key in a rotation, so a review refuses nothing by itself.
 /// </summary>
-internal sealed partial class ChangeReview
+/// <param name="onlyMissing">The change writes only keys that the destination lacks, so it extends lists instead of replacing them.</param>
+internal sealed partial class ChangeReview(bool onlyMissing = false)
 {
     // Of each risk, so that the notes of a rotation cannot hide a plain password.
     private const int NotesMax = 20;
@@ -22,7 +23,8 @@ internal sealed partial class ChangeReview
         PlainText,
         MalformedSecret,
         OtherKey,
-        ListRemains,
+        MixedList,
+        OtherSpelling,
     }
 
     /// <summary>Sentences that name keys.</summary>
@@ -35,9 +37,9 @@ internal sealed partial class ChangeReview
 
     /// <inheritdoc cref="Add"/>
     public static ChangeReview Of(
-        IReadOnlyList<ReviewedKey> written, IReadOnlyList<ReviewedKey> replaced, IReadOnlyList<ReviewedKey> kept)
+        IReadOnlyList<ReviewedKey> written, IReadOnlyList<ReviewedKey> replaced, IReadOnlyList<ReviewedKey> kept, bool onlyMissing = false)
     {
-        var review = new ChangeReview();
+        var review = new ChangeReview(onlyMissing);
         review.Add(written, replaced, kept);
         return review;
     }
@@ -65,6 +67,21 @@ internal sealed partial class ChangeReview
     {
         CheckSecrets(written, replaced, kept);
         CheckLists(written, kept);
+        CheckSpellings(written, kept);
+    }
+
+    /// <summary>Notes the keys that are the same setting or variable as one that stays, such as log-level beside log_level.</summary>
+    public void CheckSpellings(IEnumerable<ReviewedKey> written, IEnumerable<ReviewedKey> kept)
+    {
+        var spellings = kept.ToLookup(key => SettingNames.Variable(key.Name), StringComparer.OrdinalIgnoreCase);
+        foreach (var key in written.Where(key => !key.Name.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase)))
+        {
+            if (spellings[SettingNames.Variable(key.Name)].FirstOrDefault(other => other.Name != key.Name) is { } other)
+            {
+                Note(Risk.OtherSpelling, $"{NameOf(key)} is another spelling of {SettingNames.Quote(other.Name)}, which stays. "
+                    + "As settings, only one of them can apply.");
+            }
+        }
     }
 
     private void CheckSecrets(IReadOnlyList<ReviewedKey> written, IReadOnlyList<ReviewedKey> replaced, IReadOnlyList<ReviewedKey> kept)
@@ -78,7 +95,7 @@ internal sealed partial class ChangeReview
         {
             var before = oldSecrets[SettingNames.Variable(key.Name)]
                 .FirstOrDefault(old => old.Name == key.Name || !names.Contains(old.Name));
-            var name = (key.Line > 0 ? $"Line {key.Line}: " : "") + SettingNames.Quote(key.Name);
+            var name = NameOf(key);
             if (key.Secret is null && before is not null)
                 Note(Risk.PlainText, $"{name} is encrypted in the store, but its new value is plain text.");
             else if (key.Secret is not null && SecretValue.IsMalformed(key.Secret))
@@ -95,13 +112,21 @@ internal sealed partial class ChangeReview
         // Numbers that do not begin with 0 are ids, such as those of users.
         var lists = written.SelectMany(key => ListsOf(key.Name)).ToHashSet(StringComparer.Ordinal);
         lists.IntersectWith(written.Concat(kept).SelectMany(key => ListsOf(key.Name).Where(list => IsFirstIn(list, key.Name))));
-        foreach (var remains in kept.GroupBy(key => ListsOf(key.Name).FirstOrDefault(lists.Contains), StringComparer.Ordinal))
+        var writtenByList = written.ToLookup(ListOf, StringComparer.Ordinal);
+        foreach (var remains in kept.GroupBy(ListOf, StringComparer.Ordinal))
         {
             if (remains.Key is not { } list)
                 continue;
-            var keys = SettingNames.Quote(remains.First().Name) + (remains.Count() > 1 ? $" and {remains.Count() - 1} more" : "");
-            Note(Risk.ListRemains, $"The list {SettingNames.Quote(list[..^1])} keeps old elements beside the new ones: {keys}.");
+            var name = SettingNames.Quote(list[..^1]);
+
+            // A change without the first element does not set the list as a whole, so those that stay are not old.
+            if (onlyMissing || !writtenByList[list].Any(key => IsFirstIn(list, key.Name)))
+                Note(Risk.MixedList, $"The list {name} keeps its elements, and also gets {Describe(writtenByList[list])}.");
+            else
+                Note(Risk.MixedList, $"The list {name} keeps old elements beside the new ones: {Describe(remains)}.");
         }
+
+        string? ListOf(ReviewedKey key) => ListsOf(key.Name).FirstOrDefault(lists.Contains);
     }
 
     private void Note(Risk risk, string text)
@@ -110,6 +135,11 @@ internal sealed partial class ChangeReview
         if (counts[risk] <= NotesMax)
             notes.Add(text);
     }
+
+    private static string NameOf(ReviewedKey key) => (key.Line > 0 ? $"Line {key.Line}: " : "") + SettingNames.Quote(key.Name);
+
+    private static string Describe(IEnumerable<ReviewedKey> keys) =>
+        SettingNames.Quote(keys.First().Name) + (keys.Count() > 1 ? $" and {keys.Count() - 1} more" : "");
 
     private static string? KeyIdOf(ReviewedKey? key) => key?.Secret is { } secret ? SecretValue.TryParse(secret)?.KeyId : null;
 

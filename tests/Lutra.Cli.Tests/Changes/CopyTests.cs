@@ -82,13 +82,37 @@ public sealed class CopyTests : IAsyncLifetime
         Assert.Equal(succeeds ? 7 : 6, Node.Revision.Value);
     }
 
+    [Theory]
+    [InlineData("cp a/ b/ --yes --overwrite")]
+    [InlineData("cp a/ b/ --yes --only-missing")]
+    [InlineData("import FILE")]
+    [InlineData("import FILE --only-missing --dry-run")]
+    public async Task Another_spelling_of_a_setting_gets_a_note_but_a_proxy_in_both_cases_does_not(string line)
+    {
+        string[] added = ["log-level", "http_proxy"];
+        foreach (var key in (string[])["b/LOG_LEVEL", "b/HTTP_PROXY", .. added.Select(name => $"a/{name}")])
+            await Node.PutAsync(key, "1");
+        var file = Path.GetRandomFileName();
+        await File.WriteAllLinesAsync(file, added.Select(name => $$"""{"key":"b/{{name}}","value":"1"}"""));
+        try
+        {
+            var said = await RunAsync(0, line.Replace("FILE", file, StringComparison.Ordinal));
+            Assert.Contains("'b/log-level' is another spelling of 'b/LOG_LEVEL'", said, StringComparison.Ordinal);
+            Assert.DoesNotContain("HTTP_PROXY", said, StringComparison.Ordinal);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
     [Fact]
     public async Task Missing_elements_that_extend_a_list_get_a_note_and_a_list_that_stays_does_not()
     {
         await Node.ApplySettingsAsync("a/", """{"Long": [1, 2], "Short": [1]}""");
         await Node.ApplySettingsAsync("b/", """{"Long": [3], "Short": [3, 4]}""");
         var said = await RunAsync(0, "cp a/ b/ --only-missing --yes");
-        Assert.Contains("The list 'b/Long' keeps old elements", said, StringComparison.Ordinal);
+        Assert.Contains("The list 'b/Long' keeps its elements, and also gets 'b/Long/1'.", said, StringComparison.Ordinal);
         Assert.DoesNotContain("Short", said, StringComparison.Ordinal);
     }
 

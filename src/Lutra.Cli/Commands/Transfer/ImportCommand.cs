@@ -59,7 +59,7 @@ internal sealed class ImportCommand : ClientCommand
             await reader.SkipToAsync(first, cancellationToken);
             var count = await TransferProgress.ShowAsync("import", input.CanSeek ? input.Length : 0, async moved =>
                 await new Import(store, reader, first, () => moved(input.CanSeek ? input.Position : 0)).RunAsync(cancellationToken));
-            await store.Review.CheckListsAsync(cancellationToken);
+            await store.Review.FinishAsync(cancellationToken);
             ErrorOutput.Hint(Summary(count, store, isOnlyMissing, isDryRun));
             if (reader.IsPartial)
                 ErrorOutput.Warn("the input is a partial result (\"more\":true), so keys are missing. Export it again without a limit.");

@@ -5,14 +5,17 @@ using Lutra.Server.Diffs;
 namespace Lutra.Cli.Transfer;
 
 /// <summary>Reads from the store what the <see cref="ChangeReview"/> of an import needs. A failed read does not fail the import.</summary>
-internal sealed class ImportReview(ILutraClient client)
+internal sealed class ImportReview(ILutraClient client, bool onlyMissing)
 {
     private const int ListsPerRequest = 100;
 
-    private readonly ChangeReview review = new();
+    private readonly ChangeReview review = new(onlyMissing);
 
     // The written keys with a number in their name. A list may span batches, so lists are reviewed at the end.
     private readonly HashSet<string> elements = new(StringComparer.Ordinal);
+
+    // The written keys, until there are too many for settings.
+    private readonly List<ReviewedKey> settings = [];
 
     // Set by the first read that fails, for example because the user may only write. No other read follows.
     private string? failure;
@@ -35,12 +38,39 @@ internal sealed class ImportReview(ILutraClient client)
             .ToArray();
         hasKeys = true;
         review.Add(written, replaced, kept: []);
+        if (settings.Count <= StoredSettings.KeysMax)
+            settings.AddRange(written);
         if (!HasTooManyElements)
             elements.UnionWith(written.Select(key => key.Name).Where(name => ChangeReview.ListsOf(name).Any()));
     }
 
     /// <summary>Call it after the last batch.</summary>
-    public async Task CheckListsAsync(CancellationToken cancellationToken)
+    public async Task FinishAsync(CancellationToken cancellationToken)
+    {
+        await CheckListsAsync(cancellationToken);
+        if (settings.Count is > 0 and <= StoredSettings.KeysMax)
+            await CheckSpellingsAsync(cancellationToken);
+    }
+
+    private async Task CheckSpellingsAsync(CancellationToken cancellationToken)
+    {
+        var names = settings.Select(key => key.Name).ToHashSet(StringComparer.Ordinal);
+        var common = names.Aggregate((start, name) => start[..start.AsSpan().CommonPrefixLength(name)]);
+        var folder = KeyRange.Prefix(Encoding.UTF8.GetBytes(common[..(common.LastIndexOf('/') + 1)]));
+        try
+        {
+            var stored = await new RangePager(client) { PinsRevision = false }
+                .KeysAsync(new RangeOperation(folder, StoredSettings.KeysMax, KeysOnly: true), cancellationToken)
+                .Select(ReviewedKey.Of).ToListAsync(cancellationToken);
+            review.CheckSpellings(settings, stored.Where(key => !names.Contains(key.Name)));
+        }
+        catch (LutraException)
+        {
+            // The folder that all keys share may be wider than the user's permissions.
+        }
+    }
+
+    private async Task CheckListsAsync(CancellationToken cancellationToken)
     {
         if (HasTooManyElements)
             return;

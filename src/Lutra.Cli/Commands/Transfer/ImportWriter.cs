@@ -18,7 +18,7 @@ internal sealed class ImportWriter(ILutraClient client, bool onlyMissing, bool i
     public long Detached { get; private set; }
 
     /// <summary>Has seen every batch that was written, or would be.</summary>
-    public ImportReview Review { get; } = new(client);
+    public ImportReview Review { get; } = new(client, onlyMissing);
 
     public async Task WriteAsync(ImmutableArray<PutOperation> puts, CancellationToken cancellationToken)
     {
