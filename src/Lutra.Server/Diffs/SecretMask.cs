@@ -4,7 +4,7 @@ namespace Lutra.Server.Diffs;
 
 /// <summary>Guesses from names and forms what is a password, to keep it off the screen. This is no access control.</summary>
 /// <remarks>
-/// The console gets the two public patterns from its node, so they must mean the same in JavaScript, with the flags i and m.
+/// The console gets the public patterns from its node, so they must mean the same in JavaScript, with the flags i and m.
 /// </remarks>
 internal static partial class SecretMask
 {
@@ -16,6 +16,10 @@ internal static partial class SecretMask
     /// <summary>Matches where a secret within a text begins.</summary>
     public const string ContentPattern = $"{BeforeField}|{BeforeUrlPassword}|{BeforePrivateKey}|{BeforeBase64Line}";
 
+    /// <summary>Matches the end of the name of a duration or a count. A number below 1,000 with such a name is no secret.</summary>
+    public const string MeasurePattern = "(seconds|minutes|hours|days|millis|[-_.]ms|ttl|timeout|lifetime|interval|duration|max[-_.]?age"
+        + "|expir(y|ation|es([-_.]?in)?)|attempts|retries|length|(?<!ac|dis)count|limit|iterations|rounds)";
+
     // Each character is read once for every secret that it lies in, so deeper nesting hides the rest of the text.
     private const int NestedSecretsMax = 8;
 
@@ -25,7 +29,12 @@ internal static partial class SecretMask
 
     // ${NAME} only says where a secret will come from.
     private const string NoPlaceholder = """(?![ \t]*["']?\$\{\w+\}(["'\s,;@]|$))""";
-    private const string BeforeField = $$"""({{NamePattern}})[\w.-]{0,32}\\?["']?[ \t]*[:=]{{NoPlaceholder}}[ \t]*""";
+    private const string FieldEnd = """["']?[ \t]*([;}\]]|,\s*"|,?\r?$)""";
+    private const string NoSwitch = $"""(?![ \t]*["']?(true|false){FieldEnd})""";
+    private const string NoMeasure = $$"""(?!(?<={{MeasurePattern}}["']?[ \t]*[:=])[ \t]*["']?[0-9]{1,3}{{FieldEnd}})""";
+    private const string BeforeField =
+        $$"""({{NamePattern}})[\w.-]{0,32}\\?["']?[ \t]*[:=]{{NoPlaceholder}}{{NoSwitch}}{{NoMeasure}}[ \t]*""";
+
     private const string NoWebPort = @"(?!(?<=https?://[^/]{0,257})\d{1,5}/)";
     private const string BeforeUrlPassword = $$"""://[^/\s:@"]{0,256}:{{NoPlaceholder}}{{NoWebPort}}(?=[^\s"]{1,256}@)""";
     private const string BeforePrivateKey = "-----BEGIN[ A-Z]{0,32}PRIVATE KEY[ A-Z]{0,8}-----";
@@ -67,6 +76,8 @@ internal static partial class SecretMask
     /// <summary>The value with asterisks for its secrets. It keeps its length and its lines, so positions in it stay valid.</summary>
     public static string Hide(string key, string value)
     {
+        if (Switch().IsMatch(value) || (SmallNumber().IsMatch(value) && Measure().IsMatch(key)))
+            return value;
         var shown = value.ToCharArray();
         foreach (var secret in Name().IsMatch(key) ? [Range.All] : SecretsIn(value))
         {
@@ -126,6 +137,15 @@ internal static partial class SecretMask
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.Multiline | RegexOptions.IgnorePatternWhitespace
         | RegexOptions.ExplicitCapture)]
     private static partial Regex Content();
+
+    [GeneratedRegex(@"\A(true|false)\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Switch();
+
+    [GeneratedRegex(@"\A[0-9]{1,3}\z")]
+    private static partial Regex SmallNumber();
+
+    [GeneratedRegex($"{MeasurePattern}$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Measure();
 
     [GeneratedRegex(@"[^\s\ufeff][^\r\n]*")]
     private static partial Regex LineText();
