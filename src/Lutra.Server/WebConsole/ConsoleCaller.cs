@@ -8,7 +8,7 @@ using Lutra.Server.Transport.Tls;
 
 namespace Lutra.Server.WebConsole;
 
-/// <summary>Tells the page who the caller is, and which keys it may read. The node checks every request again.</summary>
+/// <summary>Tells the page who the caller is, and which keys it may read and write. The node checks every request again.</summary>
 internal static class ConsoleCaller
 {
     /// <summary>The caller is null if it must sign in. If it has sent a token, the refusal says why that was not enough.</summary>
@@ -47,12 +47,18 @@ internal static class ConsoleCaller
         json.WriteNumber("request_bytes", requestBytes);
         json.WriteString("secret_name", SecretMask.NamePattern);
         json.WriteString("secret_content", SecretMask.ContentPattern);
+        json.WriteString("measure_name", SecretMask.MeasurePattern);
         var permissions = isRoot ? [] : roles.SelectMany(role => auth!.Roles.GetValueOrDefault(role)?.Permissions ?? []).ToArray();
         json.WriteBoolean("may_write", isRoot || permissions.Any(permission => permission.Kind != PermissionKind.Read));
         if (!isRoot)
         {
             json.WriteStartArray("ranges");
             foreach (var range in permissions.Where(permission => permission.Kind != PermissionKind.Write).Select(permission => permission.Range).Distinct())
+                Write(json, range);
+            json.WriteEndArray();
+            var writable = permissions.Where(permission => permission.Kind != PermissionKind.Read).Select(permission => permission.Range);
+            json.WriteStartArray("writable");
+            foreach (var range in KeyPermissions.Of(writable).Within(KeyRange.All))
                 Write(json, range);
             json.WriteEndArray();
         }

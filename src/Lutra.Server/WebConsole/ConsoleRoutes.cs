@@ -4,6 +4,7 @@ using System.Text.Json;
 using Lutra.Protocol;
 using Lutra.Server.Calls.Auth;
 using Lutra.Server.Calls.Errors;
+using Lutra.Server.Diffs;
 using Lutra.Server.Doctor;
 using Lutra.Server.Rest;
 using Lutra.Server.Rest.Requests;
@@ -116,8 +117,8 @@ internal sealed class ConsoleRoutes
     {
         var query = call.ParseQuery([.. RangeParameters, "contains"]);
         if (query.Text("contains") is not { Length: > 0 } wanted)
-            throw new RefusedException(Problem.Malformed("The query parameter 'contains' is missing: the text to search for in keys."));
-        return SearchAsync(call, query, KeySearch.Containing(wanted));
+            throw new RefusedException(Problem.Malformed("The query parameter 'contains' is missing: the text to search for."));
+        return SearchAsync(call, query, new TextSearch(wanted).Matches, needsValues: true);
     }
 
     private static Task SendLocksAsync(RestCall call)
@@ -152,8 +153,8 @@ internal sealed class ConsoleRoutes
         call.Http.Response.BodyWriter.Write(body.WrittenSpan);
     }
 
-    private static Task SearchAsync(RestCall call, QueryParameters query, Predicate<KeyValue> isMatch) =>
-        KeySearch.SendAsync(call, RangeOf(query), query.Bytes("from", "from_base64"), isMatch, Limit(query));
+    private static Task SearchAsync(RestCall call, QueryParameters query, Predicate<KeyValue> isMatch, bool needsValues = false) =>
+        KeySearch.SendAsync(call, RangeOf(query), query.Bytes("from", "from_base64"), isMatch, needsValues, Limit(query));
 
     private static KeyRange RangeOf(QueryParameters query) => query.Bytes("prefix", "prefix_base64") is { } prefix
         ? KeyRange.Prefix(prefix)

@@ -264,10 +264,54 @@ public sealed class ConsoleTests
             await cluster.Client.PutAsync($"first/x{key}", "1");
         await cluster.Client.PutAsync("second/x", "1");
         await using var console = await OpenAsAliceAsync(cluster, "first/", "second/");
-        await console.Field("Search in keys").FillAsync("x");
+        await console.Field("Search keys and values").FillAsync("x");
         await Expect(console.Text("The first 200 keys with \"x\"")).ToBeVisibleAsync();
         await console.Button("Search further").ClickAsync();
         await Expect(console.Text("251 keys with \"x\"")).ToBeVisibleAsync();
+        console.HasNoComplaints();
+    }
+
+    [Fact]
+    public async Task A_value_is_found_and_only_a_key_that_the_user_may_write_offers_changes()
+    {
+        Tools.Require("chromium");
+        await using var cluster = await RealCluster.StartAsync(1, "--bcrypt-cost=4");
+        foreach (var key in (string[])["prod/Db", "staging/Db", "other/Db"])
+            await cluster.Client.PutAsync(key, "db1.prod");
+        await cluster.Client.PutAsync("prod/Sealed", "lutra:jwe:db1.prod");
+        await using var console = await OpenAsAliceAsync(cluster, "prod/");
+        await Expect(console.Field("Search keys and values")).ToBeVisibleAsync();
+        await RunAsync(cluster, "role grant-permission team readwrite --prefix staging/ --user root:root");
+        await console.Page.ReloadAsync();
+
+        await console.Field("Search keys and values").FillAsync("DB1.prod");
+        await Expect(console.Text("2 keys with \"DB1.prod\"")).ToBeVisibleAsync();
+        await console.Link("staging/Db").PressAsync("Enter");
+        await Expect(console.Button("Delete …")).ToBeVisibleAsync();
+        await Expect(console.Field("The selected key or folder")).ToBeFocusedAsync();
+        await console.Link("prod/Db").ClickAsync();
+        await Expect(console.Page.Locator("h2.key")).ToHaveTextAsync("prod/Db");
+        await Expect(console.Button("Versions")).ToBeVisibleAsync();
+        foreach (var change in (string[])["Save", "Delete …", "Rename …"])
+            await Expect(console.Button(change)).ToHaveCountAsync(0);
+        console.HasNoComplaints();
+    }
+
+    [Fact]
+    public async Task A_role_is_granted_by_a_button_and_not_by_its_selection()
+    {
+        Tools.Require("chromium");
+        await using var cluster = await RealCluster.StartAsync(1);
+        await RunAsync(cluster, "user add sam --no-password");
+        await RunAsync(cluster, "role add shop");
+        await using var console = await ConsolePage.OpenAsync(cluster.Urls[0], "users");
+        await console.ClickAsync("Add a role to sam");
+        await console.Field("Role").SelectOptionAsync("root");
+        await console.Field("Role").PressAsync("ArrowUp");
+        await console.ClickAsync("Add");
+
+        await Expect(console.Button("Remove the role shop from sam")).ToBeVisibleAsync();
+        Assert.Equal<string>(["shop"], (await cluster.Client.Users.UserAsync("sam")).Roles);
         console.HasNoComplaints();
     }
 

@@ -98,12 +98,12 @@ public sealed class DailyWorkTests : IAsyncLifetime
     [Fact]
     public async Task A_search_keeps_its_place_and_is_current_or_says_that_it_is_not()
     {
-        await console.Field("Search in keys").FillAsync("host");
+        await console.Field("Search keys and values").FillAsync("host");
         await console.Link("staging/host").ClickAsync();
         await console.Link("Who changed it").ClickAsync();
         await Page.GoBackAsync();
         await Page.ReloadAsync();
-        await Expect(console.Field("Search in keys")).ToHaveValueAsync("host");
+        await Expect(console.Field("Search keys and values")).ToHaveValueAsync("host");
 
         await console.ClickAsync("Delete …");
         await cluster.Client.PutAsync("staging/host", "pink");
@@ -259,7 +259,7 @@ public sealed class DailyWorkTests : IAsyncLifetime
         Assert.Equal(binary, (await cluster.Client.GetAsync("prod/plans/999"))!.Value.ToArray());
 
         // The store is now too large to repeat a search after each change.
-        await console.Field("Search in keys").FillAsync("extra");
+        await console.Field("Search keys and values").FillAsync("extra");
         await Expect(console.Button("Search again")).ToBeVisibleAsync();
         await cluster.Client.PutAsync("prod/extra", "pink");
         await Expect(Page.Locator(".results")).ToContainTextAsync("pink");

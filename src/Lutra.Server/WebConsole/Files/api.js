@@ -5,7 +5,8 @@ import { Connection } from './connection.js';
 /**
  * @typedef {Record<string, string | number | boolean | null | undefined>} Query
  * @typedef {{ from: string, to?: string, is_prefix: boolean }} Permission Its bounds are base64.
- * @typedef {{ may_write: boolean, request_bytes: number, ranges?: Permission[] }} Caller Without ranges, all keys may be read.
+ * @typedef {{ may_write: boolean, request_bytes: number, ranges?: Permission[], writable?: Permission[] }} Caller
+ *   Without ranges, all keys may be read and written.
  * @typedef {{ revision: number, create_revision: number, version: number, lease: string }} KeyBody `field` reads its key and value.
  * @typedef {{ revision: number, time?: string, user?: string, type: string, kv: KeyBody, previous?: KeyBody }} ChangeBody
  *

@@ -1,5 +1,6 @@
 // Copies, renames and compares keys and folders.
 
+import { mayWriteAll, mayWriteKey } from './access.js';
 import { dataAddress } from './address.js';
 import { call, change, get, isProblem } from './api.js';
 import { decode, encode, fromBase64, show, toUrl } from './bytes.js';
@@ -37,7 +38,7 @@ export function copyButtons(caller, from, isFolder, pane) {
   };
   return [
     caller.may_write && actionButton('Copy to …', () => begin('Copy'), 'quiet'),
-    caller.may_write && actionButton('Rename …', () => begin('Rename'), 'quiet'),
+    (isFolder ? mayWriteAll : mayWriteKey)(caller, from) && actionButton('Rename …', () => begin('Rename'), 'quiet'),
     actionButton('Compare …', () => askForOther('Compare', 'With', from, isFolder, compare), 'quiet'),
   ];
 }

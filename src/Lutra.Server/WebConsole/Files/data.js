@@ -3,12 +3,13 @@
 import { dataAddress, filterOf, keepFilters } from './address.js';
 import { connection } from './api.js';
 import { decode, encode, fromBase64, toUrl } from './bytes.js';
-import { ask, attempt, fill, h } from './dom.js';
+import { ask, attempt, clearFailures, fill, h } from './dom.js';
 import { FolderPane, isDocumentPrefix } from './folder.js';
 import { createKey, KeyPane } from './key.js';
 import { Search } from './search.js';
 import { Tree } from './tree.js';
 
+const searchLabel = 'Search keys and values';
 const delimiterName = 'lutra-delimiter';
 const delimiters = ['/', ':', '.', '-', '_', ''];
 
@@ -42,7 +43,7 @@ export class DataPage {
     this.caller = caller;
     this.tree = new Tree(caller, localStorage.getItem(delimiterName) ?? '/', () => this.#mark());
     this.list = h('div', { class: 'list' });
-    this.search = h('input', { type: 'search', 'aria-label': 'Search in keys', placeholder: 'Search in keys', spellcheck: 'false' });
+    this.search = h('input', { type: 'search', 'aria-label': searchLabel, placeholder: searchLabel, spellcheck: 'false' });
     this.search.oninput = () => {
       keepFilters({ search: this.search.value });
       this.#showList();
@@ -50,7 +51,7 @@ export class DataPage {
     const separator = h('select', { 'aria-label': 'Folder separator', title: 'Folder separator' }, delimiters.map(value =>
       h('option', { value, selected: value === this.tree.delimiter }, value === '' ? 'no folders' : `folders by ${value}`)));
     separator.onchange = () => this.#separate(separator.value);
-    this.pane = h('section', { class: 'pane', 'aria-label': 'The selected key or folder' });
+    this.pane = h('section', { class: 'pane', 'aria-label': 'The selected key or folder', tabindex: -1 });
     place.append(
       h('section', { class: 'browser', 'aria-label': 'All keys' }, h('h1', { class: 'unseen' }, 'Data'),
         h('div', { class: 'tools' }, this.search, separator,
@@ -79,10 +80,14 @@ export class DataPage {
     this.#path = parts.join('/');
     this.#selected?.close();
     this.#selected = undefined;
+    clearFailures();
     this.place.classList.toggle('has-key', this.#name.length > 0);
     if (this.#name.length > 0) {
       const Pane = parts[1] === 'folder' && isDocumentPrefix(this.#name) ? FolderPane : KeyPane;
       this.#selected = new Pane(this.pane, this.caller, this.#name);
+      // Unlike the tree, which is one stop for the Tab key, every result of a search is one.
+      if (this.search.value && this.list.contains(document.activeElement))
+        this.pane.focus();
     } else {
       const hint = 'Select a key, or open a folder to see its keys as one document.';
       fill(this.pane, h('p', { class: 'empty' }, !isValid && 'This link is damaged. ', hint));
@@ -130,7 +135,7 @@ export class DataPage {
     const isAsking = document.querySelector('dialog[open]');
     if (letter === 's') {
       event.preventDefault();
-      if (this.caller.may_write && !event.repeat && !isAsking)
+      if (pane.mayWrite && !event.repeat && !isAsking)
         attempt(() => pane.save());
     } else if (letter === 'f' && pane.field.search && pane.field.element.offsetParent && !isAsking) {
       // The browser's own search would miss the lines that CodeMirror has not drawn.

@@ -84,6 +84,9 @@ export function tell(text, kind = 'done', millis = kind === 'failed' ? 12000 : 5
 /** Removes the results of earlier actions, which could be taken for that of the next one. */
 export const clearMessages = () => document.getElementById('messages').replaceChildren();
 
+/** Removes the failures of earlier actions, which could be taken for those of the key that is shown next. */
+export const clearFailures = () => document.querySelectorAll('#messages .failed').forEach(message => message.remove());
+
 /**
  * Shows what long work reports, until it ends.
  * @type {<Result>(work: (report: (text: string) => void) => Promise<Result>) => Promise<Result>}

@@ -1,5 +1,6 @@
 // The keys of a folder as one JSON document, and the actions that concern all of them.
 
+import { mayWriteAll, mayWriteSome } from './access.js';
 import { dataAddress } from './address.js';
 import { call, change, connection, get, isProblem, send } from './api.js';
 import { decode, show, toBase64, toUrl } from './bytes.js';
@@ -41,6 +42,7 @@ export class FolderPane {
   constructor(place, caller, prefix) {
     this.caller = caller;
     this.prefix = prefix;
+    this.mayWrite = mayWriteSome(caller, prefix);
     this.name = decode(prefix) ?? '';
     // A proxy may merge the slashes of a path, and so name another folder.
     this.path = `config/?prefix=${encodeURIComponent(this.name)}`;
@@ -62,7 +64,7 @@ export class FolderPane {
         h('div', { class: 'tools' }, this.state,
           actionButton('Export', () => exportFolder(prefix, 'document'), 'quiet'),
           actionButton('Export as lines', () => exportFolder(prefix, 'lines'), 'quiet'),
-          caller.may_write && fileButton('Import', file => this.#import(file))),
+          this.mayWrite && fileButton('Import', file => this.#import(file))),
         this.value)),
       this.fault, this.buttons);
     connection.follow({ signal: this.#ended.signal, read: () => this.#refresh(), showFault: message => update(this.state, message) });
@@ -114,12 +116,12 @@ export class FolderPane {
     this.#isMasked = masked !== null;
     this.#base = { text: masked ?? text, tag };
     this.fault.textContent = '';
-    this.field.configure('json', this.#isMasked || !this.caller.may_write);
+    this.field.configure('json', this.#isMasked || !this.mayWrite);
     setText(this.field, this.#base.text);
   }
 
   #render() {
-    const { may_write: mayWrite } = this.caller;
+    const { mayWrite } = this;
     const written = this.#written;
     this.value.hidden = !this.#base;
     update(this.state, this.#base && (this.#isMasked ? 'Secrets are hidden' : 'Each value is a key'));
@@ -135,7 +137,7 @@ export class FolderPane {
           await this.#showWritten(undefined);
       }),
       h('span', { class: 'space' }),
-      mayWrite && actionButton('Delete the folder …', () => this.#delete(), 'danger'));
+      mayWriteAll(this.caller, this.prefix) && actionButton('Delete the folder …', () => this.#delete(), 'danger'));
   }
 
   async #discard() {

@@ -1,5 +1,6 @@
 // The past: who changed what, how two times differ, and the keys as they were.
 
+import { mayWriteKey, mayWriteSome } from './access.js';
 import { filterOf, keepFilters } from './address.js';
 import { connection, get } from './api.js';
 import { encode, field, fromBase64, show, toUrl } from './bytes.js';
@@ -112,7 +113,9 @@ export class HistoryPage {
     const above = h('div');
     this.result.replaceChildren(above, table, end);
     const range = this.range();
-    const button = (text, label, action) => this.caller.may_write
+    const mayWrite = range.key_base64 ? mayWriteKey(this.caller, fromBase64(range.key_base64))
+      : mayWriteSome(this.caller, fromBase64(range.prefix_base64 ?? ''));
+    const button = (text, label, action) => mayWrite
       && h('button', { 'aria-label': label, onclick: () => attempt(async () => await action(range) && this.load()) }, text);
     let batches;
     const more = async () => {

@@ -1,5 +1,6 @@
 // One key: its value to read and change, who wrote it, and its lease.
 
+import { mayWriteKey } from './access.js';
 import { dataAddress } from './address.js';
 import { change, connection, get, isProblem } from './api.js';
 import { decode, encode, field, show, toBase64, toUrl } from './bytes.js';
@@ -10,7 +11,7 @@ import { renderValue, ValueEditor } from './editor.js';
 import { count, duration, messageOf } from './format.js';
 import { undo } from './revert.js';
 import { confirmValue } from './review.js';
-import { isSecret, mask } from './secrets.js';
+import { isSecret, maskOf } from './secrets.js';
 import { authorOf, renderVersions } from './versions.js';
 
 /**
@@ -86,10 +87,10 @@ export class KeyPane {
    * @param {Bytes} key
    */
   constructor(place, caller, key) {
-    this.caller = caller;
     this.key = key;
+    this.mayWrite = mayWriteKey(caller, key);
     this.range = { key_base64: toUrl(key) };
-    this.editor = new ValueEditor(show(key), caller.may_write, () => this.#showDraft());
+    this.editor = new ValueEditor(show(key), this.mayWrite, () => this.#showDraft());
     this.about = h('p', { class: 'about' }, 'Reading …');
     this.notice = h('div', { class: 'notices', role: 'status' });
     this.content = h('div', { class: 'content' });
@@ -198,7 +199,7 @@ export class KeyPane {
     if (!this.#base) {
       fill(this.content, h('p', { class: 'soft' }, 'This key does not exist. It was deleted, or its lease expired.'));
     } else if (!this.#isEditable) {
-      fill(this.content, h('p', { class: 'read' }, `${mask} `, actionButton('Show the value', () => {
+      fill(this.content, h('p', { class: 'read' }, `${maskOf(this.editor.original)} `, actionButton('Show the value', () => {
         this.#isRevealed = true;
         this.#render();
       })));
@@ -220,7 +221,7 @@ export class KeyPane {
   }
 
   #renderButtons() {
-    const mayEdit = this.caller.may_write && this.#isEditable;
+    const mayEdit = this.mayWrite && this.#isEditable;
     const written = this.#written;
     /** @type {(label: string, detail: 'draft' | 'versions') => HTMLElement} */
     const toggle = (label, detail) => h('button', {
@@ -240,7 +241,7 @@ export class KeyPane {
       this.#isEditable && toggle('Versions', 'versions'),
       written && actionButton(`Undo the ${written.verb} …`, async () => await this.#discard() && undo(written.revision, this.range)),
       h('span', { class: 'space' }),
-      this.caller.may_write && this.#base && actionButton('Delete …', () => this.#delete(), 'danger'));
+      this.mayWrite && this.#base && actionButton('Delete …', () => this.#delete(), 'danger'));
   }
 
   #renderConflict() {
@@ -259,7 +260,7 @@ export class KeyPane {
   #showDetail(detail) {
     this.#detail = detail;
     this.#renderButtons();
-    const restore = this.caller.may_write ? this.#restore.bind(this) : undefined;
+    const restore = this.mayWrite ? this.#restore.bind(this) : undefined;
     fill(this.drawer, detail === 'versions' && renderVersions(this.key, this.#isRevealed, restore));
     this.#showDraft();
   }

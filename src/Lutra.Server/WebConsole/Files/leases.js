@@ -1,5 +1,6 @@
 // Leases, with the time they have left and the keys that end with them.
 
+import { mayWriteKey } from './access.js';
 import { change, connection, get, isProblem, send } from './api.js';
 import { field, show, toUrl } from './bytes.js';
 import { ask, attempt, h, tell, update } from './dom.js';
@@ -91,6 +92,7 @@ export class LeasesPage {
   }
 
   renderLease({ lease, ttl, end, granted_ttl: granted, keys }) {
+    const mayWrite = this.caller.may_write && keys.every(one => mayWriteKey(this.caller, field(one, 'key')));
     return h('tr', { 'data-key': lease },
       h('th', { scope: 'row' }, lease),
       h('td', { class: 'number', 'data-label': 'Remaining', 'data-end': end }, duration(ttl)),
@@ -99,10 +101,10 @@ export class LeasesPage {
         const key = field(one, 'key');
         return h('div', {}, h('a', { href: `#data/${toUrl(key)}` }, h('bdi', {}, show(key))));
       }), keys.length > keysMax && `and ${counted(keys.length - keysMax, 'more key')}`, keys.length === 0 && h('span', { class: 'soft' }, 'none')),
-      h('td', { class: 'actions' }, this.caller.may_write && h('button', { onclick: () => attempt(async () => {
+      h('td', { class: 'actions' }, mayWrite && h('button', { onclick: () => attempt(async () => {
         await change('POST', `leases/${lease}/keepalive`);
         await this.read();
-      }) }, 'Renew'), this.caller.may_write && h('button', { class: 'danger', onclick: () => this.revoke(lease, keys) }, 'Revoke …')));
+      }) }, 'Renew'), mayWrite && h('button', { class: 'danger', onclick: () => this.revoke(lease, keys) }, 'Revoke …')));
   }
 
   revoke(lease, keys) {

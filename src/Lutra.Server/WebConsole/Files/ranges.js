@@ -36,7 +36,7 @@ export function describeRange({ key_base64: key, prefix_base64: prefix, from_bas
  * @param {Caller} caller
  * @param {import('./api.js').Query} query
  * @param {AbortSignal} signal
- * @returns {AsyncGenerator<{ entries: KeyEntry[], scanned: number, isLast: boolean }, void>}
+ * @returns {AsyncGenerator<{ entries: KeyEntry[], scanned: number, scanned_bytes: number, isLast: boolean }, void>}
  */
 export async function* searchPermitted(path, caller, query, signal) {
   const ranges = caller.ranges ?? [{ from: '', to: undefined }];

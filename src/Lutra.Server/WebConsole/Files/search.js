@@ -1,4 +1,4 @@
-// The keys whose names contain a text.
+// The keys whose names or values contain a text.
 
 import { dataAddress } from './address.js';
 import { call } from './api.js';
@@ -12,15 +12,17 @@ import { keyLink } from './tree.js';
 
 const pageEntries = 200;
 
-// A search through more keys is not repeated after every change; only its results are read again.
+// A search through more than this is not repeated after every change; only its results are read again.
 const repeatedKeysMax = 5000;
+const repeatedBytesMax = 4 * 1024 * 1024;
 
 export class Search {
   /** @type {Map<string, KeyEntry>} */
   #found = new Map();
   #limit = pageEntries;
-  /** @type {{ scanned: number, isComplete: boolean, time: number } | undefined} The last finished search. */
+  /** @type {{ isRepeated: boolean, isComplete: boolean, time: number } | undefined} The last finished search. */
   #last;
+  #isStopped = false;
   element = h('div', { class: 'results' });
 
   /**
@@ -34,29 +36,33 @@ export class Search {
     this.text = text;
     this.signal = signal;
     this.onRender = onRender;
-    this.#render('Searching …');
+    this.#renderList('Searching …');
   }
 
   refresh() {
-    return this.#last && this.#last.scanned > repeatedKeysMax ? this.#readResults() : this.#search();
+    return this.#last && !this.#last.isRepeated ? this.#readResults() : this.#search();
   }
 
   async #search() {
     const found = new Map();
-    const run = { scanned: 0, isComplete: true, time: Date.now() };
+    const run = { keys: 0, bytes: 0, isComplete: true, time: Date.now() };
+    const showsProgress = !this.#last?.isRepeated;
+    this.#isStopped = false;
     for await (const page of searchPermitted('console/search', this.caller, { contains: this.text, limit: pageEntries }, this.signal)) {
       page.entries.forEach(entry => found.set(entry.key, entry));
-      run.scanned += page.scanned;
+      run.keys += page.scanned;
+      run.bytes += page.scanned_bytes;
       run.isComplete = page.isLast;
-      if (found.size >= this.#limit)
+      if (found.size >= this.#limit || this.#isStopped)
         break;
-      if (!this.#last) {
+      if (showsProgress) {
         this.#found = found;
-        this.#render(`${counted(found.size, 'key')} of ${count(run.scanned)} searched`);
+        this.#renderProgress(run.keys);
       }
     }
+    const isRepeated = !this.#isStopped && run.keys <= repeatedKeysMax && run.bytes <= repeatedBytesMax;
     this.#found = found;
-    this.#last = run;
+    this.#last = { isRepeated, isComplete: run.isComplete, time: run.time };
     this.#render();
   }
 
@@ -75,22 +81,41 @@ export class Search {
   }
 
   get #summary() {
-    const keys = `${this.#last?.isComplete ? '' : 'The first '}${counted(this.#found.size, 'key')}`;
-    return this.#found.size === 0 ? `No key contains "${this.text}".` : `${keys} with "${this.text}"`;
+    const isComplete = this.#last?.isComplete;
+    if (this.#found.size > 0)
+      return `${isComplete ? '' : 'The first '}${counted(this.#found.size, 'key')} with "${this.text}"`;
+    return isComplete ? `No key or value contains "${this.text}".` : `Stopped before "${this.text}" was found.`;
   }
 
-  #render(state = this.#summary) {
+  /** @param {number} scanned */
+  #renderProgress(scanned) {
+    const stop = actionButton('Stop', () => this.#isStopped = true, 'quiet');
+    stop.dataset.key = 'stop';
+    this.#renderList(`${counted(this.#found.size, 'key')} of ${count(scanned)} searched`, stop);
+  }
+
+  #render() {
     const last = this.#last;
+    const age = last && !last.isRepeated
+      && [`Keys written after ${clock(last.time)} may be missing.`, actionButton('Search again', () => this.#search(), 'quiet')];
+    this.#renderList(this.#summary, age, last && !last.isComplete && actionButton('Search further', () => {
+      this.#limit = this.#found.size + pageEntries;
+      return this.#search();
+    }, 'more'));
+  }
+
+  /**
+   * @param {string} state
+   * @param {unknown} [above]
+   * @param {unknown} [below]
+   */
+  #renderList(state, above, below) {
     update(this.element,
       h('p', { class: 'soft', role: 'status' }, state),
-      h('small', {}, last && last.scanned > repeatedKeysMax
-        && [`Keys created after ${clock(last.time)} are not listed.`, actionButton('Search again', () => this.#search(), 'quiet')]),
+      h('small', {}, above),
       h('ul', { class: 'tree flat' }, [...this.#found.values()].map(entry =>
         h('li', { 'data-key': urlOf(entry.key) }, keyLink(entry, 0, { href: dataAddress(urlOf(entry.key)) })))),
-      last && !last.isComplete && actionButton('Search further', () => {
-        this.#limit = this.#found.size + pageEntries;
-        return this.#search();
-      }, 'more'));
+      below);
     this.onRender();
   }
 }

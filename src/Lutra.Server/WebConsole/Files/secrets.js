@@ -6,22 +6,31 @@ import { h } from './dom.js';
 // The node sends the patterns with which the command line masks values. Until then, everything is a secret.
 let secretName = /^/;
 let secretContent = /^/;
+let measureName = /(?!)/;
+const marker = 'lutra:jwe:';
 const lenient = new TextDecoder();
 const textOf = value => typeof value === 'string' ? value : lenient.decode(value);
 
 export const mask = '••••••••';
 
-/** @param {{ secret_name: string, secret_content: string }} caller */
+/** @param {{ secret_name: string, secret_content: string, measure_name: string }} caller */
 export function useSecretPatterns(caller) {
   secretName = new RegExp(caller.secret_name, 'im');
   secretContent = new RegExp(caller.secret_content, 'im');
+  measureName = new RegExp(`${caller.measure_name}$`, 'i');
 }
 
 /** Whether the whole value of this key is a secret. Takes text or bytes. */
 export const isSecretName = key => secretName.test(textOf(key));
 
+const isHarmless = (key, value) => value.length <= 'false'.length
+  && (/^(true|false|)$/i.test(textOf(value)) || (/^[0-9]{1,3}$/.test(textOf(value)) && measureName.test(textOf(key))));
+
 /** Whether the value is a secret or contains one. Takes text or bytes. */
-export const isSecret = (key, value) => value.length > 0 && (isSecretName(key) || secretContent.test(textOf(value)));
+export const isSecret = (key, value) => !isHarmless(key, value) && (isSecretName(key) || secretContent.test(textOf(value)));
+
+/** What stands for a secret. It tells an encrypted one from a plain one, which may be a mistake. */
+export const maskOf = value => textOf(value.slice(0, marker.length)) === marker ? '(encrypted)' : mask;
 
 /** The beginning of a value for a table. */
 export function preview(key, value) {

@@ -6,7 +6,7 @@ import { actionButton, attempt, h, update } from './dom.js';
 import { isDocumentPrefix } from './folder.js';
 import { count, size } from './format.js';
 import { describeRange, rangeOf } from './ranges.js';
-import { isSecret, mask } from './secrets.js';
+import { isSecret, maskOf } from './secrets.js';
 
 /**
  * @import { Bytes } from './bytes.js'
@@ -249,6 +249,6 @@ export function keyLink(entry, prefixLength, attributes) {
   const value = preview.length < entry.size ? headOf(preview, preview.length - 1) : preview;
   return h('a', { class: 'row', title: show(key), ...attributes },
     h('bdi', { class: 'name' }, show(key.subarray(prefixLength)) || '(the folder itself)'),
-    h('bdi', { class: 'preview' }, isSecret(key, value) ? mask : show(value)),
+    h('bdi', { class: 'preview' }, isSecret(key, value) ? maskOf(value) : show(value)),
     h('span', { class: 'count' }, size(entry.size)));
 }
