@@ -170,6 +170,7 @@ internal static class CommandLine
         new ApplyCommand(),
         SecretCommand.Create(),
         KeysCommand.Create(),
+        SearchCommand.Create(),
         TxnCommand.Create(),
         WatchCommand.Create(),
         LockCommand.Create(),

@@ -69,5 +69,12 @@ internal sealed class TransferProgress
         write(string.Create(CultureInfo.InvariantCulture, $"\r\e[K{what} \e[32m{new string('━', filled)}\e[90m{new string('━', BarCells - filled)}\e[0m {(int)(part * 100),3}%  {left}"));
     }
 
+    /// <summary>Removes the bar, if there is one, so that a result can be printed. The next drawing brings it back.</summary>
+    public static void ClearLine()
+    {
+        if (!Console.IsErrorRedirected && !Console.IsOutputRedirected)
+            StandardStreams.RawError.Write("\r\e[K");
+    }
+
     private void End() => write("\r\e[K");
 }

@@ -117,6 +117,10 @@ internal static class HelpTopics
             ["lutra del name", "lutra del --prefix user/          # asks for confirmation", "lutra del --from a --to c --dry-run"],
             "0 done; 1 not confirmed; 3 no such key; 5 not done; 7 unknown: it may or may not have been applied.",
             "Prints the number of deleted keys."),
+        ["search"] = new(
+            ["lutra search db1.prod", "lutra search db1.prod --prefix shop/ --show-values"],
+            "0, also without a match; 1 stopped with Ctrl+C; 5 no server available; 6 permission denied.",
+            "It reads every key of the range, and prints the matches as it finds them. Encrypted values never match."),
         ["keys"] = new(
             ["lutra keys", "lutra keys user/ --values --limit 10", "lutra keys --count", "lutra keys --from a --to c -o json"], Reads),
         ["txn"] = new(

@@ -18,7 +18,7 @@ internal static class RootPage
     private static readonly (string Heading, string[] Commands)[] Groups =
     [
         ("Start:", ["dev", "demo", "serve", "init"]),
-        ("Keys:", ["put", "get", "del", "keys", "cp", "mv", "edit", "apply", "secret", "txn", "compact", "lease", "shell"]),
+        ("Keys:", ["put", "get", "del", "keys", "search", "cp", "mv", "edit", "apply", "secret", "txn", "compact", "lease", "shell"]),
         ("Programs:", ["lock", "run", "rollout", "watch"]),
         ("History:", ["history", "diff", "undo", "revert"]),
         ("Cluster:", ["status", "doctor", "alarm", "top", "du", "clients", "leader", "member", "follow"]),

@@ -86,7 +86,7 @@ internal static class Suggestions
     private static string? CommandFor(string guess) => guess switch
     {
         "list" or "dir" or "tree" or "find" or "scan" => "keys [PREFIX]",
-        "search" or "grep" => "keys [PREFIX] --values | grep TEXT",
+        "grep" => "search TEXT",
         "count" or "dbsize" => "keys --count",
         "mget" or "hgetall" or "getall" => "get --prefix PREFIX",
         "mset" or "multi" => "txn --then 'put a 1' --then 'put b 2'",
