@@ -75,7 +75,7 @@ public sealed class LutraClient : ILutraClient, IRemoteClient, IDisposable
     /// <inheritdoc/>
     public ILutraHistory History { get; }
 
-    string? IRemoteClient.Fault => options.Credentials?.Tokens?.Fault ?? health.Cause?.Message;
+    string? IRemoteClient.Fault => options.Credentials?.Tokens?.Fault ?? health.Causes;
 
     /// <inheritdoc/>
     public ValueTask<PutResult> PutAsync(PutOperation put, WriteOptions options = default, CancellationToken cancellationToken = default)

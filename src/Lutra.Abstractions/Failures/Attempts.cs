@@ -52,10 +52,12 @@ internal sealed class Attempts(FailureReporter reporter, TimeProvider time) : ID
 
     public void Dispose() => EndSeries(Phase.Ended);
 
-    // The errors that are listed here can pass without anybody's help. An exception of another type is a bug, and will not.
+    // The errors that are listed here can pass without anybody's help; Corrupt does when a takeover moves the addresses to the successor.
+    // An exception of another type is a bug, and will not pass.
     private static bool IsRefusal(Exception cause) => cause is not (LutraException { IsOutage: true } or LutraException
     {
-        Error: LutraError.Compacted or LutraError.FutureRevision or LutraError.LeaseNotFound or LutraError.AuthRevisionOld,
+        Error: LutraError.Compacted or LutraError.FutureRevision or LutraError.LeaseNotFound or LutraError.AuthRevisionOld
+            or LutraError.Corrupt,
     });
 
     private void Begin(Series begun)

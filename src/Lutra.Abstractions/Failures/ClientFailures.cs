@@ -22,6 +22,9 @@ internal sealed class ClientFailures
 
     public Action<LutraFailureReport> Log { get; }
 
+    /// <summary>Null unless the client is attached and has servers.</summary>
+    public IRemoteClient? Remote { get; private set; }
+
     /// <summary>A client can have thousands of watches, which fail together, so they share one report.</summary>
     public FailureReporter Watches { get; }
 
@@ -38,6 +41,7 @@ internal sealed class ClientFailures
     /// <summary>Makes this the result of <c>Of</c> for a client and its history. Other clients report to standard error.</summary>
     public void AttachTo(ILutraClient client)
     {
+        Remote = client as IRemoteClient;
         All.AddOrUpdate(client, this);
         All.AddOrUpdate(client.History, this);
     }

@@ -51,7 +51,9 @@ internal sealed class FailureReporter(ClientFailures client, string failing, str
         }
     }
 
-    private string MessageOf(Exception cause) => $"{failing} {cause.Message}";
+    // The exception of an outage tells only of the last server that was tried, which may be the one that is merely down.
+    private string MessageOf(Exception cause) =>
+        $"{failing} {(cause is LutraException { IsOutage: true } && client.Remote?.Fault is { } fault ? fault : cause.Message)}";
 
     // Reports keep their order, and run apart from the loops, so that a log that blocks or throws cannot stop the work.
     private void Deliver(LutraFailureReport report) =>

@@ -154,13 +154,13 @@ internal sealed class RangeFollower : IAsyncDisposable
                 else
                     attempts.Failed(new LutraException(LutraError.Unavailable, "The store responds, but the watch lags behind it."));
             }
-            catch (LutraException outage) when (outage.IsOutage)
+            catch (LutraException failure) when (failure.IsOutage || failure.Error == LutraError.Corrupt)
             {
-                attempts.Failed(outage);
+                attempts.Failed(failure);
             }
             catch (Exception failure) when (failure is LutraException or OperationCanceledException or ObjectDisposedException)
             {
-                // The copy grows stale. A refusal also ends the watch, which reports it.
+                // The copy grows stale. A refusal of access also ends the watch, which reports it.
             }
 
             await ((Task)timer.WaitForNextTickAsync(ending.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

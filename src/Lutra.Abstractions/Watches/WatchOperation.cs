@@ -23,6 +23,9 @@ public sealed record WatchOperation(
     /// </summary>
     internal bool ContinuesRead { get; init; }
 
+    /// <summary>The watch resumes, and the store has had the revision before <see cref="From"/>. So that is not in the future.</summary>
+    internal bool HasReachedFrom { get; init; }
+
     internal ProgressRequests? ProgressRequests { get; init; }
 
     /// <summary>Takes the outcomes of the attempts to resume the watch. Null: it is reported with the client's other watches.</summary>

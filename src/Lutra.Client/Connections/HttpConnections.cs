@@ -74,7 +74,7 @@ internal static class HttpConnections
 
             // An alert of the server, in the words of the TLS library.
             { InnerException: AuthenticationException } when why.Contains("certificate", StringComparison.Ordinal) => why,
-            _ => $"the TLS handshake failed; check that the server uses https:// ({why})",
+            _ => $"the TLS handshake failed; check that the server uses https://, and is not at its connection limit ({why})",
         };
     }
 

@@ -26,6 +26,8 @@ internal sealed class GrpcWatch(EtcdConnection server)
             var created = await server.NextAsync(call, cancellationToken).ConfigureAwait(false);
             if (!created.Created || created.Canceled)
                 throw Canceled(created);
+            if (watch.HasReachedFrom && EtcdReplies.RevisionOf(created.Header) is var current && current.Next < watch.From)
+                throw Behind(current, watch);
             var begun = new WatchBatch(watch.From.Value > 0 ? new Revision(watch.From.Value - 1) : EtcdReplies.RevisionOf(created.Header), []);
             yield return begun;
 
@@ -61,6 +63,11 @@ internal sealed class GrpcWatch(EtcdConnection server)
             await call.SendAsync(new Pb.WatchRequest { ProgressRequest = new Pb.WatchProgressRequest() }, stop).ConfigureAwait(false);
         }
     }
+
+    // The server would accept the watch and deliver nothing until it has caught up, which would pass for a recovery.
+    private LutraException Behind(Revision current, WatchOperation watch) => new(
+        LutraError.Unavailable,
+        $"{server.Name} is at revision {current}, but the watch has reached {watch.From.Value - 1}: it lags, or the store was replaced.");
 
     private LutraException Canceled(Pb.WatchResponse last)
     {

@@ -57,7 +57,7 @@ public static class Endpoints
 
         // A list is split at a comma in a password too, and the part before it looks like a port.
         var colon = text.IndexOf(':', Math.Max(start, text.IndexOf(']') + 1));
-        return start > 0 && colon >= 0 && !text[(colon + 1)..].Split('/')[0].All(char.IsAsciiDigit) ? $"{text[..colon]}:***" : text;
+        return colon >= 0 && !text[(colon + 1)..].Split('/')[0].All(char.IsAsciiDigit) ? $"{text[..colon]}:***" : text;
     }
 
     // A URL without a port has that of its scheme, as everywhere.

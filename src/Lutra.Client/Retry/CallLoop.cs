@@ -82,8 +82,11 @@ internal sealed class CallLoop(
 
             // The deadline may cut the last attempt short, which then says nothing about why the call failed.
             var isCutShort = failure.InnerException is OperationCanceledException && deadline.IsCancellationRequested;
+
+            // A write whose connection is closed cannot tell that its certificate was the reason, so an earlier cause says more.
+            var hasCause = !isCutShort && failure.Error != LutraError.OutcomeUnknown;
             if (failure.Error is LutraError.Unavailable or LutraError.Stopped or LutraError.OutcomeUnknown)
-                health.Failed(index, turns.Current, isCutShort ? null : failure);
+                health.Failed(index, turns.Current, hasCause ? failure : null);
             else
                 health.Answered(index);
             if (failure.Error == LutraError.OutcomeUnknown)

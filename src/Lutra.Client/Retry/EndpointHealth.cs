@@ -13,31 +13,29 @@ internal sealed class EndpointHealth(IReadOnlyList<ILutraClient> endpoints, Lutr
 {
     private const int PingsPerAttempt = 4;
     private const int NoAnswer = 0;
+    private const int CausesMax = 5;
 
     // A write that cannot be repeated is sent without a ping only to a server that answered this recently.
     private static readonly TimeSpan Recently = TimeSpan.FromSeconds(10);
 
     private readonly long[] answeredAt = new long[endpoints.Count];
-    private readonly LutraException?[] causes = new LutraException?[endpoints.Count];
+    private readonly string?[] causes = new string?[endpoints.Count];
     private readonly Detour detour = new(endpoints, options.Time, options.AttemptTimeout / PingsPerAttempt);
     private int preferred;
     private volatile bool hasAnswered;
-    private volatile LutraException? lastCause;
+    private volatile bool hasCauses;
 
     /// <summary>The index of the server that answered last, or of a healthy one while that is degraded.</summary>
     public int Preferred => detour.Around(Volatile.Read(ref preferred));
 
-    /// <summary>
-    /// Why attempts have failed since the last success; null if none has. A server that is down does not hide that a certificate was
-    /// refused at another.
-    /// </summary>
-    public LutraException? Cause => Array.Find(causes, HttpConnections.IsTlsRefusal) ?? lastCause;
+    /// <summary>Why the latest attempt at each server has failed, since the last success at any; null if none has.</summary>
+    public string? Causes => string.Join(' ', causes.OfType<string>().Distinct().Take(CausesMax)) is { Length: > 0 } all ? all : null;
 
     public void Succeeded(int index, bool wasFirstChoice)
     {
-        if (lastCause is not null)
+        if (hasCauses)
         {
-            lastCause = null;
+            hasCauses = false;
             Array.Clear(causes);
         }
 
@@ -61,8 +59,8 @@ internal sealed class EndpointHealth(IReadOnlyList<ILutraClient> endpoints, Lutr
     {
         if (cause is not null)
         {
-            causes[index] = cause;
-            lastCause = cause;
+            causes[index] = cause.Message;
+            hasCauses = true;
         }
 
         Volatile.Write(ref answeredAt[index], NoAnswer);

@@ -74,7 +74,8 @@ internal sealed class ResumingWatch(
                 hasBegun = true;
                 hasLoggedInAgain = false;
                 failures = 0;
-                watch = watch with { From = new Revision(batches.Current.Revision.Value + 1) };
+                var hasReachedFrom = watch.HasReachedFrom || watch.From == Revision.None || !batches.Current.Events.IsEmpty;
+                watch = watch with { From = new Revision(batches.Current.Revision.Value + 1), HasReachedFrom = hasReachedFrom };
                 if (!isHidden)
                     yield return batches.Current;
             }
@@ -85,7 +86,7 @@ internal sealed class ResumingWatch(
                 var failed = turns.Current;
                 turns.Next(Endpoints.Find(options.Endpoints, failure?.Leader?.Address));
                 health.Failed(failed, turns.Current, failure);
-                attempts.Failed(health.Cause ?? failure ?? new LutraException(LutraError.Unavailable, "The server closed the watch."));
+                attempts.Failed(failure ?? new LutraException(LutraError.Unavailable, "The server closed the watch."));
                 hasLoggedInAgain = false;
             }
 

@@ -46,7 +46,7 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
         if (TryRead() is { } found)
             Publish(found.KeyValues.Where(StoredSettings.IsSetting), found.Revision, previous);
         if (source.Options.ReloadOnChange)
-            following ??= Task.Run(FollowAsync);
+            following ??= Task.Run(() => Task.WhenAll(FollowAsync(), FreezeProbe.RunAsync(store, reporter, ending.Token)));
     }
 
     // Does not wait for the end of the loop: a reader of the configuration may call this when the loop tells it of a change.
@@ -66,10 +66,17 @@ internal sealed class LutraConfigurationProvider : ConfigurationProvider, IDispo
             var mayComeLater = source.Options is { Optional: true, ReloadOnChange: true } && following is null && store is IEmbeddedStore;
             return Blocking.Run<RangeResult?>(mayComeLater ? ReadSoonAsync : ReadBestAsync);
         }
+        catch (LutraException failure) when (source.Options is { Optional: true, ReloadOnChange: true })
+        {
+            // The keys come as soon as a server answers.
+            loads.Failed(failure);
+            return null;
+        }
         catch (LutraException failure) when (source.Options.Optional)
         {
-            // With reloading, the keys come as soon as a server answers.
-            loads.Failed(failure);
+            // Nothing tries again, so this failure has neither a duration nor an end.
+            var report = new LutraFailureReport($"The optional settings of '{source.Prefix}' were not read. {failure.Message}", failure);
+            Boundary.Unowned.Run(() => Report(report));
             return null;
         }
     }

@@ -55,7 +55,11 @@ internal sealed class LeaderServiceHost(
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, leadership.Lost);
             await RunAsync(leadership, ending.Token).ConfigureAwait(false);
             if (leadership.Lost.IsCancellationRequested)
-                logger.LostLeadership(name, leadership.RenewalFault ?? "It was revoked, or no server responded in time.");
+            {
+                var cause = leadership.RenewalFault ?? "It was revoked, or no server responded in time.";
+                logger.LostLeadership(name, cause);
+                hold.Attempts!.Failed(new LutraException(LutraError.Unavailable, cause));
+            }
         }
     }
 

@@ -44,7 +44,7 @@ public sealed class TargetTests
     [InlineData("")]
     [InlineData("ftp://x:1")]
     [InlineData("http://x:1/?a")]
-    [InlineData("x:port")]
+    [InlineData("x:99999")]
     [InlineData("a b:1")]
     public void What_is_no_endpoint_is_named(string text)
     {
@@ -60,6 +60,8 @@ public sealed class TargetTests
     [InlineData("ftp://root:se@cr://et@x", "ftp://***@x")]
     [InlineData("https://root:sec,ret@x:1", "https://root:***")]
     [InlineData("https://root:se=cret@x:1", "https://***")]
+    [InlineData("root:sec,ret@x:1", "root:***")]
+    [InlineData("root:secret", "root:***")]
     [InlineData("x:1,password=secret", "password=***")]
     [InlineData("x:1,password=se@cret", "***")]
     [InlineData("Endpoints=x:1;User=shop;Password=secret", "Endpoints=***")]

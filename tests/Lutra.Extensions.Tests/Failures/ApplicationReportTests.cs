@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using AlarmAction = Lutra.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
 
 namespace Lutra.Extensions.Tests.Failures;
 
@@ -128,11 +129,56 @@ public sealed class ApplicationReportTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Optional_settings_that_are_refused_are_reported_even_without_reloading()
+    public async Task Optional_settings_that_are_not_reloaded_report_a_failure_once_and_leave_the_health_check_alone()
     {
         var options = new LutraConfigurationOptions { Optional = true, OnReloadError = failure => log.Lines.Enqueue(failure.Message) };
         await StartHostAsync(builder => builder.Configuration.AddLutra(client, "other/", options));
-        await UntilLoggedAsync("The settings of 'other/' are not current");
+        await UntilLoggedAsync("The optional settings of 'other/' were not read");
+        clock.Advance(TimeSpan.FromDays(1));
+        Assert.Empty(ClientFailures.Of(client).Current);
+    }
+
+    [Fact]
+    [CheckTier]
+    public async Task A_frozen_store_is_reported_although_its_watches_stay_open()
+    {
+        await StartApplicationAsync();
+        await using var root = PatientClient.Connect(address, user: new ClientCredentials("root", "root"));
+        const ulong FirstTakeoverOfAStandby = 0x1234_5678_0000_0001;
+        var freeze = new Alarm(FirstTakeoverOfAStandby, AlarmKind.Corrupt);
+        await root.AlarmAsync(AlarmAction.Activate, freeze, default);
+
+        // The probes of the settings and of the view.
+        await Poll.UntilAsync(() => clock.FailingLoops == 2);
+        clock.Advance(TimeSpan.FromSeconds(30));
+        await UntilLoggedAsync("The settings of 'shop/app/' are not current", "The view of 'shop/view/' receives no");
+
+        await root.AlarmAsync(AlarmAction.Deactivate, freeze, default);
+        await UntilLoggedAsync("The settings are current.", "'shop/view/' receives changes again");
+    }
+
+    [Fact]
+    public async Task A_watch_of_a_store_that_came_back_empty_is_failing_until_the_store_reaches_its_revision()
+    {
+        await node.Users.ChangeAsync(new DisableAuth());
+        var reached = (await node.PutAsync("shop/a", "old")).Revision;
+        await using var watch = client.WatchAsync("shop/", ending.Token).GetAsyncEnumerator();
+        await watch.MoveNextAsync();
+        var next = watch.MoveNextAsync();
+        await StopServerAsync();
+        await node.DisposeAsync();
+        node = await LutraNode.StartInMemoryAsync();
+        await StartServerAsync();
+
+        await Poll.UntilAsync(() => ((IRemoteClient)client).Fault?.Contains("store was replaced", StringComparison.Ordinal) is true);
+        clock.Advance(TimeSpan.FromSeconds(30));
+        await UntilLoggedAsync("the store was replaced");
+
+        Assert.Equal(reached, (await node.PutAsync("shop/a", "missed")).Revision);
+        await node.PutAsync("shop/a", "new");
+        await next;
+        Assert.Equal("new", Assert.Single(watch.Current.Events).Current.Text());
+        await UntilLoggedAsync("Watches receive changes again");
     }
 
     [Fact]

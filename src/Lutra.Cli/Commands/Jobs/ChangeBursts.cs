@@ -16,7 +16,7 @@ internal sealed class ChangeBursts : IDisposable
     private readonly Channel<bool> changed = Channel.CreateBounded<bool>(1);
     private readonly CancellationTokenSource ending = new();
 
-    public ChangeBursts(ILutraClient client, IEnumerable<KeyRange> ranges)
+    public ChangeBursts(ILutraClient client, IReadOnlyCollection<KeyRange> ranges)
     {
         var reporter = new FailureReporter(
             ClientFailures.Of(client), "Changes do not reach the command for now.", "Changes reach the command again.");
@@ -26,6 +26,9 @@ internal sealed class ChangeBursts : IDisposable
             var watch = new ListAndWatch(client, range) { Reporter = reporter };
             _ = watch.FollowAsync(_ => changed.Writer.TryWrite(true), interrupted: null, ending.Token);
         }
+
+        if (ranges.Count > 0)
+            _ = FreezeProbe.RunAsync(client, reporter, ending.Token);
     }
 
     /// <summary>Those of <see cref="ReadNextAsync"/>. A read that also waits, as for a lock, must record its success before that.</summary>

@@ -63,7 +63,7 @@ internal sealed class RunCommand : JobCommand
             var options = new JobOptions(first.Variables, graceTime) { DrainTime = parsed.GetValue(Graceful) ? graceTime : null };
 
             // Without --restart, nothing is watched, and so no change arrives.
-            using var bursts = new ChangeBursts(client, parsed.GetValue(restart) ? environment.Ranges : []);
+            using var bursts = new ChangeBursts(client, parsed.GetValue(restart) ? [.. environment.Ranges] : []);
             return await KeepCurrentAsync(
                 supervisor, options, first, fallback, stop => bursts.ReadNextAsync(environment.ReadAsync, Timeout.InfiniteTimeSpan, stop));
         });

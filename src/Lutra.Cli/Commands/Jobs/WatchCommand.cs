@@ -47,6 +47,7 @@ internal sealed class WatchCommand : JobCommand
         Refuse(parsed, "needs a command after --", input.All);
         var first = await at.Of(parsed).FirstChangeAsync(client.History, default, cancellationToken);
         var watch = new WatchOperation(range, first, parsed.GetValue(previous), parsed.GetValue(noPuts), parsed.GetValue(noDeletes));
+        _ = FreezeProbe.RunAsync(client, ClientFailures.Of(client).Watches, cancellationToken);
         try
         {
             await foreach (var batch in client.WatchAsync(watch, cancellationToken))
