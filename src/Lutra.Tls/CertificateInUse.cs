@@ -22,6 +22,15 @@ internal sealed record CertificateInUse(CertificateKind Kind, string Subject, st
     /// <summary>The name of the CA of certificates that a node generates for itself.</summary>
     public const string GeneratedCaName = "Lutra --auto-tls";
 
+    /// <summary>The name of the CA that <c>lutra init</c> creates for peers. Its successor has the same name.</summary>
+    public const string PeerCaName = "Lutra peer CA";
+
+    /// <summary>It is Lutra's CA for peers, and an older one is still trusted.</summary>
+    public bool HasPredecessor { get; private init; }
+
+    /// <summary>It is Lutra's CA for peers, and a newer one is already trusted.</summary>
+    public bool HasSuccessor { get; private init; }
+
     /// <summary>This side's own revocation list names it.</summary>
     public bool IsRevoked { get; private init; }
 
@@ -41,7 +50,12 @@ internal sealed record CertificateInUse(CertificateKind Kind, string Subject, st
 
         X509Certificate2[] latestFirst = [.. trusted.OrderByDescending(ca => ca.NotAfter)];
         var main = latestFirst.FirstOrDefault(ca => chain.Any(issued => HasIssued(ca, issued))) ?? latestFirst[0];
-        yield return Describe(CertificateKind.Ca, main, files.TrustedCaFile!);
+        var namesakes = trusted.Where(ca => ca.Subject == $"CN={PeerCaName}" && ca.Subject == main.Subject && !ca.Equals(main)).ToArray();
+        yield return Describe(CertificateKind.Ca, main, files.TrustedCaFile!) with
+        {
+            HasPredecessor = namesakes.Any(ca => ca.NotBefore <= main.NotBefore),
+            HasSuccessor = namesakes.Any(ca => ca.NotBefore > main.NotBefore),
+        };
         foreach (var ca in latestFirst.DistinctBy(ca => ca.Subject).Where(ca => ca.Subject != main.Subject))
             yield return Describe(CertificateKind.OtherCa, ca, files.TrustedCaFile!);
 

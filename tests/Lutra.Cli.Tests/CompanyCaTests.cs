@@ -42,6 +42,31 @@ public sealed class CompanyCaTests : IDisposable
     }
 
     [Fact]
+    public async Task A_renewal_keeps_a_certificate_that_it_cannot_read_and_its_key()
+    {
+        await cluster.InitAsync("db1");
+        cluster.Write("db1/credentials/server.crt", "-----BEGIN PKCS7-----\nAAAA\n-----END PKCS7-----\n");
+        cluster.Write("db1/credentials/server.key", company.KeyPem);
+
+        var run = await cluster.InitAsync();
+
+        Assert.Contains("server.crt was kept, but is no certificate", run.Output, StringComparison.Ordinal);
+        Assert.Equal(company.KeyPem, await File.ReadAllTextAsync(cluster.In("db1/credentials/server.key")));
+    }
+
+    [Fact]
+    public async Task A_client_may_have_the_name_of_a_company_CA_that_is_not_there()
+    {
+        string[] command = ["cert", "init", "1=db1", "--client=server-ca", "--dir", cluster.In("")];
+        await CommandRun.OfAsync(command);
+
+        var renewal = await CommandRun.OfAsync(command);
+
+        Assert.Contains("server-ca.crt", renewal.Output, StringComparison.Ordinal);
+        Assert.Equal("CN=Lutra CA", cluster.Certificate("1.crt").Issuer);
+    }
+
+    [Fact]
     public async Task Cert_init_keeps_the_certificates_of_the_company_and_names_the_clients_that_it_does_not_renew()
     {
         await CommandRun.OfAsync(["cert", "init", "1=db1", "--client=alice", "--dir", cluster.In("")]);

@@ -32,6 +32,28 @@ public sealed class CertificateInUseTests : IDisposable
         Assert.Equal(["Own 50", "Ca 100", "OtherCa 20"], InUse(credentials));
     }
 
+    [Theory]
+    [InlineData(CertificateInUse.PeerCaName, true)]
+    [InlineData("Company", false)]
+    public void The_rounds_of_a_rotation_are_told_apart_for_the_ca_of_lutra(string name, bool isReported)
+    {
+        using var old = CertificateAuthority.Create(name, Now.AddDays(-1), TimeSpan.FromDays(100));
+        using var successor = CertificateAuthority.Create(name, Now, TimeSpan.FromDays(10));
+        File.WriteAllText(Files.TrustedCaFile!, successor.CertificatePem + old.CertificatePem);
+        Issue(old, days: 5);
+        var credentials = Credentials.Open(Files, time, _ => { });
+        Assert.Equal((false, isReported), Namesakes());
+
+        Issue(successor, days: 5);
+        Assert.Equal((isReported, false), Namesakes());
+
+        File.WriteAllText(Files.TrustedCaFile!, successor.CertificatePem + successor.CertificatePem);
+        Assert.Equal((false, false), Namesakes());
+
+        (bool, bool) Namesakes() => CertificateInUse.Of(credentials).Where(one => one.Kind == CertificateKind.Ca)
+            .Select(ca => (ca.HasPredecessor, ca.HasSuccessor)).Single();
+    }
+
     [Fact]
     public void A_renewal_that_cannot_be_loaded_does_not_count_and_is_reported()
     {

@@ -209,6 +209,15 @@ public sealed class ClusterCheckTests
         Assert.Equal("Warning: The peer certificate of node 1 has a SHA-1 signature.", $"{finding.Level}: {finding.Text}");
     }
 
+    [Theory]
+    [InlineData("has_successor", "Warning: Node 1 still has a certificate of the old CA.")]
+    [InlineData("has_predecessor", "Warning: Node 1 still trusts the old CA.")]
+    public void A_node_that_has_missed_a_round_of_a_rotation_is_named(string field, string expected)
+    {
+        var finding = Assert.Single(Check(Certificate("ca", 99, more: $",\"{field}\":true")));
+        Assert.Equal(expected, $"{finding.Level}: {finding.Text}");
+    }
+
     [Fact]
     public void A_certificate_that_is_revoked_or_not_valid_yet_is_a_problem()
     {

@@ -24,20 +24,23 @@ internal sealed class Authorities(string folder, DateTimeOffset now)
     public static readonly IReadOnlyList<string> Own = [ClientCa, PeerCa];
 
     private const string ClientTitle = "Lutra CA";
-    private const string PeerTitle = "Lutra peer CA";
+    private const string PeerTitle = CertificateInUse.PeerCaName;
 
     private static readonly TimeSpan CaValidity = TimeSpan.FromDays(3650);
 
     /// <summary>Whether this run has created a CA.</summary>
     public bool AreNew { get; private set; }
 
+    /// <summary>A node or a client of <c>cert init</c> may have the same name as a company's CA, but Lutra has issued that.</summary>
+    public bool HasCompanyCa => File.Exists(CertificateOf(ServerCa)) && !IsOfLutra(CertificateFile.Leaf(CertificateOf(ServerCa))?.Issuer);
+
     /// <summary>The file by which clients recognise the nodes.</summary>
-    public string TrustedByClients => CertificateOf(File.Exists(CertificateOf(ServerCa)) ? ServerCa : ClientCa);
+    public string TrustedByClients => CertificateOf(HasCompanyCa ? ServerCa : ClientCa);
 
     /// <summary>The name of the CA that issues server certificates.</summary>
-    public string ForServers => File.Exists(KeyOf(ServerCa)) ? ServerCa : ClientCa;
+    public string ForServers => HasCompanyCa && File.Exists(KeyOf(ServerCa)) ? ServerCa : ClientCa;
 
-    public static bool IsOfLutra(string subject) => subject is $"CN={ClientTitle}" or $"CN={PeerTitle}";
+    public static bool IsOfLutra(string? subject) => subject is $"CN={ClientTitle}" or $"CN={PeerTitle}";
 
     public string CertificateOf(string name) => Path.Combine(folder, $"{name}.crt");
 
@@ -49,6 +52,8 @@ internal sealed class Authorities(string folder, DateTimeOffset now)
     /// <exception cref="IOException">A file of a CA is missing, or the company's CA is invalid.</exception>
     public void Check(bool mustExist, string advice)
     {
+        if (File.Exists(KeyOf(ServerCa)) && !File.Exists(CertificateOf(ServerCa)))
+            throw new IOException($"{CertificateOf(ServerCa)} is missing, although its key is here.");
         foreach (var name in Own)
         {
             string[] files = [CertificateOf(name), KeyOf(name)];

@@ -58,7 +58,7 @@ internal sealed class CertificateFolder(string folder, Issuer issuer)
     /// <summary>CAs, nodes and clients share the directory, and none may take the file of another.</summary>
     private void RefuseClashes(string[] ofNodes, IReadOnlyList<string> clients)
     {
-        string[] ofAuthorities = [.. Authorities.Own, Authorities.ServerCa];
+        var ofAuthorities = issuer.Authorities.HasCompanyCa ? [.. Authorities.Own, Authorities.ServerCa] : Authorities.Own;
         if (ofNodes.Concat(clients).Intersect(ofAuthorities, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } authority)
             throw new IOException($"A node or client named {authority} would overwrite the files of the CA. Choose another name.");
         if (clients.FirstOrDefault(name => ofNodes.Contains(name) || HostNames.In(In($"{name}.crt")) is [_, ..]) is { } client)

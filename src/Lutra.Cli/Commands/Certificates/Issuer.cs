@@ -17,7 +17,7 @@ internal sealed class Issuer(Authorities authorities, DateTimeOffset now, TimeSp
 
     public Authorities Authorities => authorities;
 
-    /// <summary>The files of the certificates that were not renewed, because somebody else has issued them.</summary>
+    /// <summary>The files of the certificates that were not renewed, because Lutra did not make them.</summary>
     public List<string> Kept { get; } = [];
 
     /// <summary>Writes the two certificates of a node.</summary>
@@ -44,8 +44,10 @@ internal sealed class Issuer(Authorities authorities, DateTimeOffset now, TimeSp
     {
         foreach (var file in Kept)
         {
-            using var kept = CertificateFile.Leaf(file)!;
-            yield return $"{file} was kept, because {kept.Issuer} issued it. It {CertificateFile.Expiry(kept)}.";
+            using var kept = CertificateFile.Leaf(file);
+            yield return kept is null
+                ? $"{file} was kept, but is no certificate in PEM or DER format, so a node cannot load it."
+                : $"{file} was kept, because {kept.Issuer} issued it. It {CertificateFile.Expiry(kept)}.";
         }
 
         if (Kept.Count > 0)
@@ -70,7 +72,8 @@ internal sealed class Issuer(Authorities authorities, DateTimeOffset now, TimeSp
         string path, string name, CertificateAuthority ca, TimeSpan? before, Func<TimeSpan, (string Certificate, string Key)> issue)
     {
         using var old = CertificateFile.Leaf($"{path}.crt");
-        if (old is not null && !IsRenewable(old, name, ca))
+        var isOfOthers = old is null ? new FileInfo($"{path}.crt") is { Exists: true, Length: > 0 } : !IsRenewable(old, name, ca);
+        if (isOfOthers)
         {
             Kept.Add($"{path}.crt");
             return;

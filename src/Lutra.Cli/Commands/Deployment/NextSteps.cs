@@ -75,7 +75,7 @@ internal static class NextSteps
         foreach (var path in machine.Settings.Files.Where(path => machine.IsNew && !File.Exists(cluster.SourceOf(machine, path))))
             yield return $"{machine.Host} still needs {path}, which its settings name.";
 
-        var clientsTrustCompany = File.Exists(cluster.Issuer.Authorities.CertificateOf(Authorities.ServerCa))
+        var clientsTrustCompany = cluster.Issuer.Authorities.HasCompanyCa
             || (machine.IsNew && cluster.Machines.Exists(cluster.HasCompanyCertificate));
         if (clientsTrustCompany && machine.IsIssued && cluster.ServerCertificateOf(machine) is { } file
             && !cluster.HasCompanyCertificate(machine))

@@ -26,7 +26,8 @@ internal static class RotationSteps
                 yield return $"  lutra init {Rotation.Flag} switch --dir {folder}";
                 break;
             case RotationRound.Switch:
-                yield return $"Give clients that have a certificate a new one, from 'lutra cert init --dir {folder} --client NAME'. Then:";
+                yield return $"Give clients that have a certificate a new one, from 'lutra cert init --dir {folder} --client NAME'.";
+                yield return "Wait 10 seconds, so that the nodes reconnect. Go on once 'lutra doctor' finds no certificate of the old CA:";
                 yield return $"  lutra init {Rotation.Flag} finish --dir {folder}";
                 break;
             default:

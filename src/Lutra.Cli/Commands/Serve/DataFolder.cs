@@ -70,7 +70,7 @@ internal static class DataFolder
         var restored = Path.Combine(node.Directory, other);
         return $"Node {node.Label} would form an empty cluster, although {restored} has restored data that was never started, and "
             + $"{other} is not among the peers. To use that data, restore it again with --id {node.Label}. "
-            + $"To start empty, move {restored} out of {node.Directory}.";
+            + $"To start empty, or to rejoin a running cluster, move {restored} out of {node.Directory}.";
     }
 
     /// <summary>A note for a node that starts empty although the user may have meant another node in the folder; otherwise null.</summary>

@@ -88,6 +88,12 @@ internal sealed record ReportedCertificate(bool ForPeers, string Kind, string Su
     /// <summary>The host that the node advertises, if its own certificate does not cover it. Since 0.9.0.</summary>
     public string? MissingHost { get; set; }
 
+    /// <summary>It is Lutra's CA for peers, and the node still trusts an older one. Since 0.10.0.</summary>
+    public bool HasPredecessor { get; set; }
+
+    /// <summary>It is Lutra's CA for peers, and the node already trusts a newer one. Since 0.10.0.</summary>
+    public bool HasSuccessor { get; set; }
+
     /// <summary>A trusted CA that may have issued nothing that is in use.</summary>
     [JsonIgnore]
     public bool IsOtherCa => Kind == "other_ca";

@@ -138,6 +138,8 @@ internal static class MemberReportSections
                 Revoked = one.IsRevoked,
                 Generated = one.IsGenerated,
                 Weakness = one.Weakness,
+                HasPredecessor = one.HasPredecessor,
+                HasSuccessor = one.HasSuccessor,
                 MissingHost = one is { Kind: CertificateKind.Own, IsGenerated: false } ? missing : null,
             };
     }

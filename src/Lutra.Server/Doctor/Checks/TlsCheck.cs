@@ -40,6 +40,8 @@ internal static class TlsCheck
                     $"{fault} It keeps using the previous ones, but would not start again. Correct the files.");
             }
 
+            if (CertificatesOf(node).FirstOrDefault(ca => ca.HasSuccessor || ca.HasPredecessor) is { } rotated)
+                yield return OfRotation(node, rotated);
             foreach (var finding in CertificatesOf(node).Select(certificate => Of(node, certificate)).OfType<Finding>())
                 yield return finding;
             foreach (var weak in CertificatesOf(node).Where(certificate => certificate.Weakness is not null))
@@ -70,6 +72,19 @@ internal static class TlsCheck
         "intermediate" => $"The intermediate certificate {certificate.Subject} of node {node.Name}",
         _ => $"The CA certificate {certificate.Subject} of node {node.Name}",
     };
+
+    // Peers connect in every state of a rotation, so nothing else shows that a node has missed a round.
+    private static Finding OfRotation(MemberReport node, ReportedCertificate ca)
+    {
+        var (state, advice) = ca.HasSuccessor
+            ? ("has a certificate of the old CA", "Give it the files of 'lutra init --rotate switch' before any node drops that CA.")
+            : ("trusts the old CA", "Whoever has that CA's key has access until the node gets the files of 'lutra init --rotate finish'.");
+        return new Finding("unfinished_rotation", node.Name, FindingLevel.Warning, $"Node {node.Name} still {state}.", advice)
+        {
+            Over = $"Node {node.Name} has only one CA for peers again.",
+            Cause = FindingCause.Choice,
+        };
+    }
 
     private static Finding OfOpenPeers(MemberReport node, OptionNames names)
     {
