@@ -37,7 +37,9 @@ internal sealed class FromEtcdOptions
         if (parsed.GetValue(from) is not null)
             return true;
         return Others.FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false }) is { } stray
-            ? throw new LutraException(LutraError.InvalidArgument, $"{stray.Name} needs --from-etcd. {FileKind.SettingsAdvice}")
+            ? throw new LutraException(
+                LutraError.InvalidArgument,
+                $"{stray.Name} needs --from-etcd. Import an export, also one of Consul, without it. {FileKind.SettingsAdvice}")
             : false;
     }
 
