@@ -22,6 +22,7 @@ public sealed class SkippingTests
         using var fixture = new TableFixture((ulong)seed, options, rule);
         var store = fixture.Open();
         List<(TableView View, ulong Floor)> views = [];
+        byte[][] saved = [];
         var skipped = 0;
         for (var version = 1ul; version <= (ulong)Tier.Pick(400, full: 10_000); version++)
         {
@@ -38,6 +39,12 @@ public sealed class SkippingTests
             if (random.Next(100) == 0)
                 rule.Floor = version;
             fixture.Settle();
+
+            // An installation changes keys without a put, while the views of the state before it are still read.
+            if (random.Next(30) == 0)
+                saved = CopyTables(fixture);
+            else if (saved.Length > 0 && random.Next(30) == 0)
+                Install(fixture, saved, ++version);
             views.Add((store.Pin(), rule.Floor));
             if (views.Count > 4)
             {
@@ -93,6 +100,22 @@ public sealed class SkippingTests
         Assert.Equal((1000, 1), (Walk(fixture).Visited, Walk(fixture).Visited));
         fixture.Store.NoteDamage(new DamagedFileException(fixture.TablePaths[0], 100, "found by the scrubber"));
         Assert.Equal(1000, Walk(fixture).Visited);
+    }
+
+    private static byte[][] CopyTables(TableFixture fixture)
+    {
+        using var set = fixture.Store.PinTables();
+        return [.. set.Files.Select(file => fixture.Disk.ReadAll(file.Path))];
+    }
+
+    private static void Install(TableFixture fixture, byte[][] tables, ulong index)
+    {
+        string[] paths = [.. tables.Select((_, number) => $"incoming/{number}")];
+        foreach (var (path, bytes) in paths.Zip(tables))
+            fixture.Disk.Plant(path, bytes);
+        fixture.Store.Install(paths, TableFixture.At(index), static () => { });
+        fixture.Settle();
+        Assert.Equal(TableFixture.At(index), fixture.Store.Applied);
     }
 
     private static TableFixture WithDeletedKeys()
