@@ -3,7 +3,7 @@ using Lutra.Storage.Log.Writing;
 
 namespace Lutra.Storage.Tests.Log;
 
-/// <summary>The simulator runs a step of the log's writer in one piece. On real threads, the loop can add work between any two calls.</summary>
+/// <summary>The simulator runs a step of the writer in one piece. On real threads, the loop can add work between any two calls.</summary>
 public sealed class AppendQueueTests
 {
     [Fact]
