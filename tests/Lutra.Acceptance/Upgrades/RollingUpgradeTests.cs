@@ -56,6 +56,9 @@ public sealed class RollingUpgradeTests
         using var folder = new ProcessFolder();
         var backup = Path.Combine(folder.Path, "backup");
         await using var cluster = await RealCluster.StartAsync(3, old, "--memtable-size=65536", $"--backup-to={backup}");
+
+        // The restarts follow each other too quickly for a first base copy.
+        await Poll.UntilAsync(async () => (await LutraProcess.RunAsync("backup", "verify", backup)).ExitCode == 0);
         using var stop = new CancellationTokenSource();
         var written = new ConcurrentDictionary<string, string>();
         var writing = Task.WhenAll(Enumerable.Range(0, 4).Select(writer => WriteAsync(cluster.Client, writer, written, stop.Token)));
