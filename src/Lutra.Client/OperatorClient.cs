@@ -3,6 +3,7 @@ using System.Text.Json;
 using Lutra.Client.Connections;
 using Lutra.Client.Login;
 using Lutra.Client.Rest;
+using Lutra.Client.Retry;
 using Lutra.Protocol;
 using Lutra.Tls;
 
@@ -76,6 +77,10 @@ internal sealed class OperatorClient(ClientTlsOptions? tls, TlsOptionNames names
             using var document = JsonDocument.Parse(body);
             var json = document.RootElement.Clone();
             return new(endpoint, read(json) ?? throw server.Unreadable(isWrite: false, null), json);
+        }
+        catch (LutraException refusal) when (Refusals.IsOfAccess(refusal))
+        {
+            throw Refusals.Explain(refusal, user, tls);
         }
         catch (JsonException broken)
         {

@@ -102,7 +102,7 @@ internal sealed class CallLoop(
             if (wait is null || health.IsHopeless(absent, started) || life.HasEnded || !await WaitAsync(wait.Value, either.Token).ConfigureAwait(false))
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                throw Final(safety, Refusals.Explain(WithRefusal(failure, tlsRefusal), options, request), unknown);
+                throw Final(safety, Refusals.Explain(WithRefusal(failure, tlsRefusal), options.Credentials, options.Tls, request), unknown);
             }
         }
     }

@@ -1,3 +1,5 @@
+using Lutra.Tls;
+
 namespace Lutra.Client.Retry;
 
 /// <summary>Adds the user and the keys to a refusal of access. etcd's protocol has fixed texts, which name neither.</summary>
@@ -9,13 +11,13 @@ internal static class Refusals
         failure.Error is LutraError.Denied or LutraError.LoginFailed or LutraError.InvalidToken;
 
     /// <param name="request">Null if it concerns no keys.</param>
-    public static LutraException Explain(LutraException refusal, LutraClientOptions options, Operation? request)
+    public static LutraException Explain(LutraException refusal, ClientCredentials? user, ClientTlsOptions? tls, Operation? request = null)
     {
         if (!IsOfAccess(refusal))
             return refusal;
         var ranges = refusal.Error == LutraError.Denied ? RangesOf(request).Distinct().Select(NameOf).ToArray() : [];
         var keys = string.Join(", ", ranges.Length > RangesNamedMax ? [.. ranges[..RangesNamedMax], "others"] : ranges);
-        var context = (IdentityOf(options), keys) switch
+        var context = (IdentityOf(user, tls), keys) switch
         {
             (null, "") => "",
             (null, _) => $" The request was for {keys}.",
@@ -25,11 +27,11 @@ internal static class Refusals
         return new LutraException(refusal.Error, refusal.Message + context, refusal);
     }
 
-    private static string? IdentityOf(LutraClientOptions options) => options switch
+    private static string? IdentityOf(ClientCredentials? user, ClientTlsOptions? tls) => (user, tls) switch
     {
-        { Credentials.Tokens: { } tokens } => $"the token from '{tokens.Name}'",
-        { Credentials.User: { } user } => $"the user '{user}'",
-        { Tls.Files.CertificateFile: { } certificate } => $"the user of the certificate '{certificate}'",
+        ({ Tokens: { } tokens }, _) => $"the token from '{tokens.Name}'",
+        ({ User: { } name }, _) => $"the user '{name}'",
+        (_, { Files.CertificateFile: { } certificate }) => $"the user of the certificate '{certificate}'",
         _ => null,
     };
 

@@ -62,7 +62,7 @@ internal sealed class ResumingWatch(
                 }
                 catch (LutraException refused) when (Refusals.IsOfAccess(refused))
                 {
-                    throw Refusals.Explain(refused, options, new RangeOperation(watch.Range));
+                    throw Refusals.Explain(refused, options.Credentials, options.Tls, new RangeOperation(watch.Range));
                 }
 
                 // Progress always advances the revision to resume from. The caller gets it only on request, and only if it is new.

@@ -20,7 +20,7 @@ public sealed class FirstGuessTests
     [InlineData("get a --format yaml", "needs --prefix", true)]
     [InlineData("put a b --if-absent --if-revision 3", "cannot be combined", true)]
     [InlineData("lock a --show --ttl 5", "cannot be combined", true)]
-    [InlineData("grep blue", "--values | grep", false)]
+    [InlineData("grep blue", "lutra search TEXT", false)]
     [InlineData("undo", "lutra history", true)]
     [InlineData("undo HEAD", "lutra undo 42", true)]
     public async Task A_refused_line_has_examples_unless_the_suggestion_is_sure(string line, string said, bool hasExamples)

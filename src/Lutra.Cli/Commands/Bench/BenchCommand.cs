@@ -7,6 +7,7 @@ using Lutra.Cli.Output;
 using Lutra.Client;
 using Lutra.Client.Grpc;
 using Lutra.Client.Login;
+using Lutra.Client.Retry;
 using Lutra.Protocol.Etcd;
 using Spectre.Console;
 using static Lutra.Cli.Bench.BenchNumbers;
@@ -76,6 +77,10 @@ internal sealed class BenchCommand : ClientCommand
             var result = await WithProgressAsync(writer, progress => new BenchRun(plan, channels).RunAsync(name, load, progress, cancellationToken));
             Write(writer, plan, result);
             return result.Errors == 0 ? ExitCode.Ok : ExitCode.Error;
+        }
+        catch (LutraException refusal) when (Refusals.IsOfAccess(refusal))
+        {
+            throw Refusals.Explain(refusal, login?.Credentials, tls);
         }
         catch (GrpcException broken)
         {
