@@ -19,7 +19,9 @@ internal sealed partial class SyncTrace
     /// <param name="root">Only paths below it count.</param>
     public SyncTrace(string traceFile, string root)
     {
-        foreach (var call in File.ReadLines(traceFile).Select(line => Call().Match(line)).Where(call => call.Success))
+        // strace breaks the line of a call during which another thread makes one, but prints both halves together.
+        var lines = File.ReadAllText(traceFile).Replace(" <unfinished ...>\n", "", StringComparison.Ordinal).Split('\n');
+        foreach (var call in lines.Select(line => Call().Match(line)).Where(call => call.Success))
         {
             var arguments = call.Groups["arguments"].Value;
             string[] paths = [.. PathInArguments().Matches(arguments).Select(path => path.Groups["path"].Value.TrimEnd('/'))];

@@ -33,7 +33,7 @@ public sealed partial class CheckScriptTests : IDisposable
     public async Task The_check_tier_counts_steps_and_tests_and_repeats_what_failed()
     {
         FakeDotnet("~Acceptance.Faults.*MaxParallelThreads", Failure);
-        foreach (var calls in (int[])[10, 2])
+        foreach (var calls in (int[])[20, 2])
         {
             var (exitCode, output) = await checkout.RunAsync("./check");
             Assert.Equal(1, exitCode);
