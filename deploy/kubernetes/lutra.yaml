@@ -24,7 +24,7 @@ data:
   members: "3"
   join: "false"
   acceptOlderCopy: "false"
-  pods: "0ce7704fe4d4d39d"
+  pods: "88e40fc378549131"
 ---
 # Source: lutra/templates/services.yaml
 apiVersion: v1
