@@ -101,7 +101,9 @@ public sealed class DailyWorkTests : IAsyncLifetime
         await console.Field("Search keys and values").FillAsync("host");
         await console.Link("staging/host").ClickAsync();
         await console.Link("Who changed it").ClickAsync();
+        await Expect(console.Field("Search keys and values")).ToBeHiddenAsync();
         await Page.GoBackAsync();
+        await Expect(console.Field("Search keys and values")).ToHaveValueAsync("host");
         await Page.ReloadAsync();
         await Expect(console.Field("Search keys and values")).ToHaveValueAsync("host");
 

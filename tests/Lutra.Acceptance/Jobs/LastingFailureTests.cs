@@ -51,9 +51,13 @@ public sealed class LastingFailureTests : IDisposable
         var renewed = await StartCommandsAsync(site, "renewed", trusted);
         var expired = await StartCommandsAsync(site, "expired", trusted);
 
-        // Clients read their files for each new connection, and the restarts end the old ones.
+        // Clients read their files for a new connection, but at most once a second, and native nodes restart faster than that.
+        // This reader has read them later than the commands, so once it has the new certificate, their next connections get it too.
+        var reader = Credentials.Open(Issue("expired"), TimeProvider.System, _ => { });
+        var valid = reader.Current;
         Issue("renewed");
         Issue("expired", until: DateTimeOffset.UtcNow.AddHours(-1));
+        await Poll.UntilAsync(() => reader.Current != valid);
         foreach (var node in cluster.All)
         {
             cluster.Process(node).Terminate();
