@@ -21,9 +21,10 @@ internal sealed class StoredValue
         wrong = [.. right[..^1], (byte)(right[^1] ^ 1)];
     }
 
-    /// <summary>
-    /// Changes a bit in the newest value of a key, as bad memory does before a write. Only between two batches of the node's applier.
-    /// </summary>
+    /// <summary>Whether a value can be changed or corrected now, without publishing a part of the applier's work.</summary>
+    public static bool CanBePut(SimulatedNode node) => node.Loop?.Replica?.Tables is { IsInstalling: false, HasOpenBatch: false };
+
+    /// <summary>Changes a bit in the newest value of a key, as bad memory does before a write.</summary>
     public static StoredValue Change(Replica replica, ReadOnlySpan<byte> key)
     {
         byte[] tableKey = [Space, .. key];

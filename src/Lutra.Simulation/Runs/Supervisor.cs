@@ -277,7 +277,7 @@ internal sealed class Supervisor
 
         foreach (var value in wrongValues.Where(each => !IsMajority(each, isWrong: true) && !IsMajority(each, isWrong: false)))
         {
-            foreach (var node in cluster.Nodes.Where(node => value.Value.IsAt(node) == true && !node.Loop!.Replica!.Tables.IsInstalling))
+            foreach (var node in cluster.Nodes.Where(node => value.Value.IsAt(node) == true && StoredValue.CanBePut(node)))
             {
                 timeline.Add(new TimelineEntry(cluster.Scheduler.Now, node.Label, "an operator puts the right value back"));
                 value.Value.Correct(node.Loop!.Replica!);

@@ -171,6 +171,9 @@ public sealed class TableStore : IDisposable
     /// <summary>Another state is being installed, so no entry may be put.</summary>
     internal bool IsInstalling => current.IsInstalling;
 
+    /// <summary>Entries were put and are not published yet. Applier only.</summary>
+    internal bool HasOpenBatch => batch is not null || current.Spilled is not null;
+
     /// <summary>
     /// Copies an entry to the memtable. New views see it after <see cref="Publish"/>. The versions of one key never decrease; the same
     /// version again replaces the value. Applier only.

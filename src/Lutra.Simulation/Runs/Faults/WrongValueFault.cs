@@ -26,7 +26,7 @@ internal sealed class WrongValueFault(FaultContext context)
         byte[] key = [.. Prefix, .. Encoding.UTF8.GetBytes($"{++struck}")];
         node.Requests.Write(new WriteCommand(new PutOperation(key, "right"u8.ToArray())), null, response =>
         {
-            if (!response.IsDone || Context.IsOver || !Context.Supervisor.MayDamageTable(node))
+            if (!response.IsDone || Context.IsOver || !StoredValue.CanBePut(node) || !Context.Supervisor.MayDamageTable(node))
                 return;
             Context.Note(node, $"stores another value for {Encoding.UTF8.GetString(key)}, and must heal");
             Context.Supervisor.ValueChanged(StoredValue.Change(node.Loop!.Replica!, key));
