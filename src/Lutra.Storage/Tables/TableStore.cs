@@ -339,14 +339,9 @@ public sealed class TableStore : IDisposable
     public static LogPosition? DurableIn(IFiles files)
     {
         ArgumentNullException.ThrowIfNull(files);
-        try
-        {
-            return ManifestFile.Read(files).Applied;
-        }
-        catch (DiskException)
-        {
-            return null;
-        }
+
+        // One read can go wrong although the file is intact, and a node without a manifest can be repaired only while there is a leader.
+        return (ManifestFile.TryRead(files) ?? ManifestFile.TryRead(files))?.Applied;
     }
 
     /// <summary>Whether the damaged file is a table or the manifest, and not part of the log or of a transfer.</summary>

@@ -1,6 +1,7 @@
 using Lutra.Node.Api;
 using Lutra.Simulation.Cluster;
 using Lutra.Storage.Files;
+using Lutra.Storage.Tables;
 using static Lutra.Node.Tests.Cluster.Requests;
 
 namespace Lutra.Node.Tests.Cluster;
@@ -156,6 +157,24 @@ public sealed class TableRepairTests
         }
 
         Assert.True(readsAgain);
+    }
+
+    // A node without a manifest needs a leader, which a cluster with one other member cannot elect.
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(0, 1)]
+    public void One_wrong_or_failed_read_does_not_make_the_manifest_count_as_lost(int misreadIn, int failReadIn)
+    {
+        var cluster = Filled(seed: 7);
+        var node = cluster.Nodes[0];
+        node.Kill();
+        var files = node.Disk.Mount(cluster.Scheduler.StartProcess("repair"));
+        var durable = Assert.NotNull(TableStore.DurableIn(files));
+
+        (node.Disk.Faults.MisreadIn, node.Disk.Faults.FailReadIn) = (misreadIn, failReadIn);
+        Assert.Equal(durable, TableStore.DurableIn(files));
+        Damage(node, "manifest", 20);
+        Assert.Null(TableStore.DurableIn(files));
     }
 
     [Fact]

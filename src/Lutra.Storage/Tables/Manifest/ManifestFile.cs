@@ -52,8 +52,8 @@ internal static class ManifestFile
         return Manifest.Parse(bytes.AsSpan(0, read), path);
     }
 
-    /// <summary>The manifest, or else its copy, or else the empty state.</summary>
-    public static Manifest Salvage(IFiles files, string path = Path)
+    /// <summary>Null if the file is missing, unreadable or damaged.</summary>
+    public static Manifest? TryRead(IFiles files, string path = Path)
     {
         try
         {
@@ -61,9 +61,12 @@ internal static class ManifestFile
         }
         catch (DiskException)
         {
-            return path == Path ? Salvage(files, CopyPath) : Manifest.Empty;
+            return null;
         }
     }
+
+    /// <summary>The manifest, or else its copy, or else the empty state.</summary>
+    public static Manifest Salvage(IFiles files) => TryRead(files) ?? TryRead(files, CopyPath) ?? Manifest.Empty;
 
     /// <summary>Called once <paramref name="manifest"/> is durable.</summary>
     public static void SaveCopy(IFiles files, Manifest manifest)
