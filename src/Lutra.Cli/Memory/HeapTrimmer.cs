@@ -34,7 +34,6 @@ internal sealed class HeapTrimmer : IDisposable
     private readonly long limitBytes;
     private readonly Func<HeapUse> measure;
     private readonly Action collect;
-    private readonly YoungGeneration? young;
     private readonly ManualResetEvent stopped = new(false);
     private readonly Lock gate = new();
     private long nextBytes;
@@ -46,8 +45,8 @@ internal sealed class HeapTrimmer : IDisposable
     private long idleMillis;
     private Thread? thread;
 
-    public HeapTrimmer(long limitBytes, Func<HeapUse> measure, Action collect, YoungGeneration? young = null) =>
-        (this.limitBytes, this.measure, this.collect, this.young) = (limitBytes, measure, collect, young);
+    public HeapTrimmer(long limitBytes, Func<HeapUse> measure, Action collect) =>
+        (this.limitBytes, this.measure, this.collect) = (limitBytes, measure, collect);
 
     /// <summary>A number that keeps changing while the node works.</summary>
     public Func<long>? Activity { get; init; }
@@ -66,8 +65,7 @@ internal sealed class HeapTrimmer : IDisposable
             {
                 NativeHeap.Trim();
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-            },
-            YoungGeneration.OfProcess(limitBytes))
+            })
         {
             Activity = activity,
         };
@@ -82,7 +80,6 @@ internal sealed class HeapTrimmer : IDisposable
         lock (gate)
         {
             var use = CheckLimit();
-            young?.CollectIfDue(use.AllocatedBytes);
             quietChecks = use.AllocatedBytes - allocatedBytes <= IdleBytesMax ? quietChecks + 1 : 0;
             allocatedBytes = use.AllocatedBytes;
             CollectIfIdle(use);
@@ -102,7 +99,6 @@ internal sealed class HeapTrimmer : IDisposable
     /// <param name="totalBytes">All that was ever allocated.</param>
     public void CheckIfDue(long totalBytes)
     {
-        young?.CollectIfDue(totalBytes);
         if (totalBytes < Volatile.Read(ref dueAtBytes))
             return;
         lock (gate)
@@ -160,7 +156,6 @@ internal sealed class HeapTrimmer : IDisposable
     {
         collect();
         (collectedAtBytes, idleMillis) = (use.AllocatedBytes, 0);
-        young?.Reset(use.AllocatedBytes);
     }
 
     private void Run()

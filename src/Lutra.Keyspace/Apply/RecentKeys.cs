@@ -23,7 +23,6 @@ internal sealed class RecentKeys
     private Place[] places = [];
     private byte[] keys = [];
     private byte[] oldestOfSet = [];
-    private int count;
 
     /// <param name="countMax">The number of slots, at least 1; rounded up to four times a power of two.</param>
     public RecentKeys(int countMax)
@@ -32,9 +31,6 @@ internal sealed class RecentKeys
         setsMax = (int)BitOperations.RoundUpToPowerOf2((uint)(countMax + Ways - 1) / Ways);
         Allocate(Math.Min(SetsAtStart, setsMax));
     }
-
-    // A set overflows long before the others are full, which is no reason to double a large cache.
-    private bool MayGrow => oldestOfSet.Length < setsMax && (places.Length < CountDefault || count > places.Length / 2);
 
     /// <summary>False if the key is not cached. True with version 0 if the key does not exist.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out LiveKey live)
@@ -53,10 +49,9 @@ internal sealed class RecentKeys
         var place = Find(key, hash);
         if (place < 0)
         {
-            if (places[OldestOf(hash)].KeyLength > 0 && MayGrow)
+            if (places[OldestOf(hash)].KeyLength > 0 && oldestOfSet.Length < setsMax)
                 Grow();
             place = TakeOldest(hash);
-            count += places[place].KeyLength == 0 ? 1 : 0;
             key.CopyTo(keys.AsSpan(place * KeyBytesMax));
             places[place].Hash = hash;
             places[place].KeyLength = key.Length + 1;
@@ -65,11 +60,7 @@ internal sealed class RecentKeys
         places[place].Live = live;
     }
 
-    public void Clear()
-    {
-        Array.Clear(places);
-        count = 0;
-    }
+    public void Clear() => Array.Clear(places);
 
     private void Allocate(int sets)
     {
