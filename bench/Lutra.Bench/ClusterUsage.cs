@@ -13,6 +13,21 @@ internal static class ClusterUsage
     private static readonly TimeSpan QuietCpuPerSecond = TimeSpan.FromMilliseconds(30);
     private static readonly TimeSpan SettlingTimeMax = TimeSpan.FromMinutes(1);
 
+    extension(LutraProcess process)
+    {
+        /// <summary>Its resident memory without the pages of files, which the kernel can reclaim. Linux only; elsewhere zero.</summary>
+        public long AnonymousBytes
+        {
+            get
+            {
+                if (!OperatingSystem.IsLinux())
+                    return 0;
+                var line = File.ReadLines($"/proc/{process.Id}/status").First(each => each.StartsWith("RssAnon:", StringComparison.Ordinal));
+                return 1024 * long.Parse(line["RssAnon:".Length..^"kB".Length], CultureInfo.InvariantCulture);
+            }
+        }
+    }
+
     extension(RealCluster cluster)
     {
         /// <summary>CPU time of all processes since their start.</summary>

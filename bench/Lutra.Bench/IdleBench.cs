@@ -16,7 +16,8 @@ internal static class IdleBench
         foreach (var (at, usage) in cluster.Processes.Select(node => node.Usage).Index())
         {
             var share = (usage.TotalProcessorTime - before[at]) / For;
-            Console.WriteLine($"node {at + 1}: {usage.WorkingSet64 >> 20} MiB resident (limit: 90), {share:P2} of a core (limit: 1%)");
+            Console.WriteLine($"node {at + 1}: {usage.WorkingSet64 >> 20} MiB resident (limit: 90), "
+                + $"{cluster.Process(at).AnonymousBytes >> 20} MiB anonymous, {share:P2} of a core (limit: 1%)");
         }
 
         return 0;

@@ -27,8 +27,9 @@ internal static class CompareBench
             return 2;
         }
 
-        Console.WriteLine("| workload | Lutra's operations/s | operations | p99 | CPU | memory | bytes written | disk space |");
-        Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- | --- |");
+        Console.WriteLine("| workload | Lutra's operations/s | its MiB, resident and anonymous "
+            + "| operations | p99 | CPU | resident | anonymous | bytes written | disk space |");
+        Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |");
         foreach (var workload in ComparedWorkload.All.Where(workload => names.Length == 0 || names.Contains(workload.Name)))
         {
             // One node has no follower to call.
@@ -61,11 +62,14 @@ internal static class CompareBench
 
     private static void WriteRow(string name, List<Measurement> ours, List<Measurement> ratios)
     {
+        const double Mebibyte = 1024 * 1024;
+        var own = Measurement.Median(ours);
         var ratio = Measurement.Median(ratios);
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"| {name}{(ratio.OtherCores > OthersMax ? " (busy machine)" : "")} | {Measurement.Median(ours).PerSecond:0} "
+            $"| {name}{(ratio.OtherCores > OthersMax ? " (busy machine)" : "")} | {own.PerSecond:0} "
+            + $"| {own.PeakBytes / Mebibyte:0}, {own.AnonymousBytes / Mebibyte:0} "
             + $"| {ratio.PerSecond:0.00} | {ratio.P99Micros:0.00} | {ratio.CpuMicros:0.00} | {ratio.PeakBytes:0.00} "
-            + $"| {ratio.DeviceBytes:0.00} | {ratio.DiskBytes:0.00} |"));
+            + $"| {ratio.AnonymousBytes:0.00} | {ratio.DeviceBytes:0.00} | {ratio.DiskBytes:0.00} |"));
     }
 }

@@ -56,6 +56,7 @@ internal sealed record ComparedWorkload(string Name, string Flags, int Operation
         var operations = Math.Max(1, result.Figure("ops") + warmUp);
         return new Measurement(
             result.Figure("ops_s"), result.Figure("p99_us"), used.TotalMicroseconds / operations, cluster.PeakBytes,
+            cluster.Processes.Max(node => node.AnonymousBytes),
             (directory.DeviceWrittenBytes() - written) / operations, directory.AllocatedBytes(),
             (now.Busy - machine.Busy - used - (now.EndedChildren - machine.EndedChildren)) / Stopwatch.GetElapsedTime(started));
     }

@@ -42,11 +42,6 @@ internal sealed class SourceCostBench(RealCluster etcd, RealCluster? standby, Ti
 
     private static PutOperation PutOf(string key, int valueBytes) => new(Encoding.UTF8.GetBytes(key), new byte[valueBytes]);
 
-    // Without the pages of the database, which etcd maps.
-    private static long HeapKibOf(LutraProcess member) => long.Parse(
-        File.ReadLines($"/proc/{member.Id}/status").First(line => line.StartsWith("RssAnon:", StringComparison.Ordinal))[8..^2],
-        CultureInfo.InvariantCulture);
-
     private async Task RunAsync(int keys, int revisions)
     {
         var (few, many) = (new ParallelOptions { MaxDegreeOfParallelism = 8 }, new ParallelOptions { MaxDegreeOfParallelism = 200 });
@@ -98,7 +93,8 @@ internal sealed class SourceCostBench(RealCluster etcd, RealCluster? standby, Ti
         using var ticks = new PeriodicTimer(PutInterval);
         while ((clock.Elapsed < window || !settled.IsCompleted) && await ticks.WaitForNextTickAsync())
         {
-            heapKib = Math.Max(heapKib, HeapKibOf(etcd.Process(puts.Count % members.Length)));
+            // Without the pages of the database, which etcd maps.
+            heapKib = Math.Max(heapKib, etcd.Process(puts.Count % members.Length).AnonymousBytes / 1024);
             puts.Add(TimePutAsync(members[puts.Count % members.Length]));
         }
 

@@ -27,6 +27,9 @@ internal sealed class PeerCluster : IDisposable
     public long ResidentBytes => processes.Max(node => node.Usage.WorkingSet64);
 
     /// <inheritdoc cref="ResidentBytes"/>
+    public long AnonymousBytes => processes.Max(node => node.AnonymousBytes);
+
+    /// <inheritdoc cref="ResidentBytes"/>
     public long PeakBytes => processes.Max(node => node.Usage.PeakWorkingSet64);
 
     /// <summary>Returns when each node has acknowledged a write.</summary>

@@ -82,6 +82,7 @@ internal sealed class PeersBench(PeerCluster[] clusters, PeerWorkload[] workload
         await Task.Delay(TimeSpan.FromSeconds(SettleSeconds));
         var idleCores = await Task.WhenAll(clusters.Select(cluster => cluster.IdleCoresAsync(idleSeconds)));
         long[] idleBytes = [.. clusters.Select(cluster => cluster.ResidentBytes)];
+        long[] idleAnonymousBytes = [.. clusters.Select(cluster => cluster.AnonymousBytes)];
         foreach (var cluster in clusters)
             await WarmUpAsync(cluster);
         for (var round = 1; round <= rounds; round++)
@@ -98,6 +99,7 @@ internal sealed class PeersBench(PeerCluster[] clusters, PeerWorkload[] workload
         WriteRow("idle and empty: % of a core", [.. idleCores.Select(share => share * 100)], "N2");
         WriteRow("idle after the load: % of a core", [.. laterCores.Select(share => share * 100)], "N2");
         WriteRow("idle and empty: MiB", [.. idleBytes.Select(bytes => bytes >> 20)], "N0");
+        WriteRow("idle and empty: anonymous MiB", [.. idleAnonymousBytes.Select(bytes => bytes >> 20)], "N0");
         WriteRow("peak MiB", [.. clusters.Select(cluster => cluster.PeakBytes >> 20)], "N0");
     }
 
