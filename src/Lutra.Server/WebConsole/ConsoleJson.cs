@@ -24,7 +24,8 @@ internal sealed record ImportedKey(byte[] Key, long Revision, byte[]? Value = nu
 internal sealed record DifferenceView(
     IReadOnlyList<IReadOnlyList<DiffLine>> Hunks, IReadOnlyList<string> Notes, int Removed, int Added, bool IsCut);
 
-internal sealed record ReviewRequest(ReviewedKey[] Written, ReviewedKey[] Replaced, ReviewedKey[] Kept);
+/// <param name="Beside">Keys that are compared only for their spelling.</param>
+internal sealed record ReviewRequest(ReviewedKey[] Written, ReviewedKey[] Replaced, ReviewedKey[] Kept, ReviewedKey[]? Beside = null);
 
 internal sealed record SyntaxVerdict(string? Fault);
 

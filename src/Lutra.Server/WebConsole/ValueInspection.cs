@@ -41,10 +41,18 @@ internal static class ValueInspection
     public static async Task SendReviewAsync(RestCall call)
     {
         call.RequireNoQuery();
-        var (written, replaced, kept) = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.ReviewRequest);
-        if (written.Concat(replaced).Concat(kept).Any(key => key is null || (key.Secret is { } value && !SecretValue.IsMarked(value))))
+        var (written, replaced, kept, beside) = await JsonBody.ReadAsync(call, static (body, _) => body, ConsoleJson.Default.ReviewRequest);
+        ReviewedKey[] keys = [.. written, .. replaced, .. kept, .. beside ?? []];
+        if (keys.Any(key => key is null || (key.Secret is { } value && !SecretValue.IsMarked(value))))
             throw new RefusedException(Problem.Malformed("Each key must have a name, and no value other than an encrypted one."));
-        call.Reply(await InTurnAsync(call, () => ChangeReview.Of(written, replaced, kept).Notes), ConsoleJson.Default.Notes);
+        call.Reply(await InTurnAsync(call, Review), ConsoleJson.Default.Notes);
+
+        IReadOnlyList<string> Review()
+        {
+            var review = ChangeReview.Of(written, replaced, kept);
+            review.CheckSpellings(written, beside ?? []);
+            return review.Notes;
+        }
     }
 
     private static async Task<T> InspectAsync<T>(RestCall call, Func<byte[], T> inspect)

@@ -36,6 +36,17 @@ public sealed class EditingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_new_key_that_is_another_spelling_gets_a_note()
+    {
+        await ClickAsync("New key");
+        await console.Field("Key").FillAsync("shop/URL");
+        await ClickAsync("Create");
+        await Expect(console.Page.GetByText("'shop/URL' is another spelling of 'shop/url'")).ToBeVisibleAsync();
+        await ClickAsync("Save anyway");
+        await Expect(console.Link("URL")).ToBeVisibleAsync();
+    }
+
+    [Fact]
     public async Task The_history_hides_locks_and_keeps_undo_in_view()
     {
         await cluster.Client.GrantLeaseAsync(600, lease: long.MaxValue);

@@ -139,6 +139,20 @@ public sealed class EverydayCommandTests : IAsyncLifetime
         Assert.Equal(warns, (await RunAsync(0, $"edit {key}")).Contains("your text is not", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("shop/log-level", true)]
+    [InlineData("shop/LOG_LEVEL", false)]
+    [InlineData("shop/Hosts/1", false)]
+    public async Task An_edit_notes_a_new_key_that_is_another_spelling(string key, bool notes)
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows() || !Console.IsOutputRedirected, "It needs a shell, and would ask in a terminal.");
+        foreach (var stored in (string[])["shop/log_level", "shop/LOG_LEVEL", "shop/Hosts/0"])
+            await Node.PutAsync(stored, "1");
+        Environment.SetEnvironmentVariable("VISUAL", "echo 2 >");
+        Assert.Equal(notes, (await RunAsync(0, $"edit {key}")).Contains("Note:", StringComparison.Ordinal));
+        Assert.Equal("2", (await Node.GetAsync(key))!.Text());
+    }
+
     [Fact]
     public async Task Diff_of_a_file_shows_what_apply_would_change()
     {

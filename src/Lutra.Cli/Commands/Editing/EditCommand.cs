@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using Lutra.Cli.Client;
+using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;
@@ -47,7 +48,7 @@ internal sealed class EditCommand : ClientCommand
                 return Report(writer, before.ModRevision, hasChanged: false);
             var view = writer.IsTable ? DiffView.OnTerminal(ChangedLinesShown, option: null) : null;
             view?.Write("Your change:", name, before.Value.Span, after);
-            if (!await ConfirmAsync(before, after, cancellationToken))
+            if (!await ConfirmAsync(client, before, after, cancellationToken))
                 return Fail(ExitCode.Error, "Nothing was saved.");
 
             var put = new PutOperation(before.Key, after, before.Lease);
@@ -95,10 +96,14 @@ internal sealed class EditCommand : ClientCommand
     }
 
     // A script cannot answer, so it only gets the notes.
-    private static async Task<bool> ConfirmAsync(KeyValue before, byte[] after, CancellationToken cancellationToken)
+    private static async Task<bool> ConfirmAsync(ILutraClient client, KeyValue before, byte[] after, CancellationToken cancellationToken)
     {
         var edited = before with { Value = after };
-        List<string> notes = [.. ChangeReview.Of([ReviewedKey.Of(edited)], [ReviewedKey.Of(before)], kept: []).Notes];
+        ReviewedKey[] written = [ReviewedKey.Of(edited)];
+        var review = ChangeReview.Of(written, [ReviewedKey.Of(before)], kept: []);
+        if (before.Version == 0)
+            review.CheckSpellings(written, await StoredNames.BesideAsync(client, written, cancellationToken));
+        List<string> notes = [.. review.Notes];
         if (SyntaxNoteOf(before.KeyText(), before.Text().TrimStart('\ufeff'), edited.Text().TrimStart('\ufeff')) is { } syntax)
             notes.Add(syntax);
         notes.ForEach(ErrorOutput.Note);

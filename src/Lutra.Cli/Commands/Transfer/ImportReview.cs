@@ -1,4 +1,5 @@
 using System.Text;
+using Lutra.Cli.Documents;
 using Lutra.Documents;
 using Lutra.Server.Diffs;
 
@@ -49,25 +50,7 @@ internal sealed class ImportReview(ILutraClient client, bool onlyMissing)
     {
         await CheckListsAsync(cancellationToken);
         if (settings.Count is > 0 and <= StoredSettings.KeysMax)
-            await CheckSpellingsAsync(cancellationToken);
-    }
-
-    private async Task CheckSpellingsAsync(CancellationToken cancellationToken)
-    {
-        var names = settings.Select(key => key.Name).ToHashSet(StringComparer.Ordinal);
-        var common = names.Aggregate((start, name) => start[..start.AsSpan().CommonPrefixLength(name)]);
-        var folder = KeyRange.Prefix(Encoding.UTF8.GetBytes(common[..(common.LastIndexOf('/') + 1)]));
-        try
-        {
-            var stored = await new RangePager(client) { PinsRevision = false }
-                .KeysAsync(new RangeOperation(folder, StoredSettings.KeysMax, KeysOnly: true), cancellationToken)
-                .Select(ReviewedKey.Of).ToListAsync(cancellationToken);
-            review.CheckSpellings(settings, stored.Where(key => !names.Contains(key.Name)));
-        }
-        catch (LutraException)
-        {
-            // The folder that all keys share may be wider than the user's permissions.
-        }
+            review.CheckSpellings(settings, await StoredNames.BesideAsync(client, settings, cancellationToken));
     }
 
     private async Task CheckListsAsync(CancellationToken cancellationToken)

@@ -309,7 +309,7 @@ export class KeyPane {
     this.#isSaving = true;
     this.#renderButtons();
     try {
-      if (!await confirmValue({ key: this.key, before: valueOf(seen), after: value }))
+      if (!await confirmValue({ key: this.key, before: seen && valueOf(seen), after: value }))
         return;
       const put = { value_base64: toBase64(value), ignore_lease: seen && seen.lease !== '0' };
       const { succeeded, revision, body } = await writeIfAt(this.key, seen?.revision ?? 0, 'put', put);

@@ -1,18 +1,20 @@
 // Asks the node to review a change, with the same code as the command line, and shows its notes.
 
-import { call, send } from './api.js';
-import { encode, field, startsWith } from './bytes.js';
+import { call, get, send } from './api.js';
+import { encode, field, startsWith, toUrl } from './bytes.js';
 import { ask, h } from './dom.js';
 import { messageOf } from './format.js';
 import { syntaxNotes } from './syntax.js';
 
 /**
+ * @import { KeyBody } from './api.js'
  * @import { Bytes } from './bytes.js'
  * @import { Change } from './difference.js'
  * @typedef {{ key: Bytes, value: Bytes }} Pair
  */
 
 const secretMarker = encode('lutra:jwe:');
+const [slash] = encode('/');
 const lenient = new TextDecoder();
 
 /**
@@ -20,14 +22,15 @@ const lenient = new TextDecoder();
  * @param {Pair[]} written
  * @param {Pair[]} replaced The stored keys that the change sets or deletes.
  * @param {Pair[]} kept The other keys of the folder.
+ * @param {Pair[]} beside Keys that are compared only for their spelling.
  * @returns {Promise<string[]>}
  */
-export async function reviewKeys(written, replaced, kept) {
+export async function reviewKeys(written, replaced, kept, beside = []) {
   /** @param {Pair[]} pairs A review needs no plain value. */
   const describe = pairs => pairs.map(({ key, value }) =>
     ({ name: lenient.decode(key), secret: startsWith(value, secretMarker) ? lenient.decode(value) : undefined }));
-  const json = { written: describe(written), replaced: describe(replaced), kept: describe(kept) };
-  if (kept.length === 0 && ![...json.written, ...json.replaced].some(each => each.secret))
+  const json = { written: describe(written), replaced: describe(replaced), kept: describe(kept), beside: describe(beside) };
+  if (kept.length + beside.length === 0 && ![...json.written, ...json.replaced].some(each => each.secret))
     return [];
   return call('POST', 'console/review', { json, isRead: true })
     .catch(fault => [`The change was not compared with the stored secrets and lists. ${messageOf(fault)}`]);
@@ -73,11 +76,24 @@ export const confirmNotes = async notes => notes.length === 0 || await ask({
 });
 
 /**
+ * The first keys of a key's folder, without their values.
+ * @param {Bytes} key
+ * @returns {Promise<Pair[]>}
+ */
+async function readBeside(key) {
+  const folder = key.subarray(0, key.lastIndexOf(slash) + 1);
+  // The folder may be wider than the user's permissions.
+  const page = await get('keys', { prefix_base64: toUrl(folder), keys_only: true }).catch(() => ({ keys: [] }));
+  return page.keys.map((/** @type {KeyBody} */ body) => ({ key: field(body, 'key'), value: new Uint8Array() }));
+}
+
+/**
  * Reviews the new value of one key, and asks if there are notes.
  * @param {Change & { after: Bytes }} change
  */
 export async function confirmValue(change) {
   const { key, before, after } = change;
-  const notes = await reviewKeys([{ key, value: after }], before ? [{ key, value: before }] : [], []);
+  const replaced = before ? [{ key, value: before }] : [];
+  const notes = await reviewKeys([{ key, value: after }], replaced, [], before ? [] : await readBeside(key));
   return confirmNotes([...notes, ...await syntaxNotes([change])]);
 }
