@@ -67,7 +67,10 @@ internal sealed class KeyTable(TableStore tables, LeaseTable leases, KeyCounter 
         CoveragePoints.RecentKeyFound.HitIf(isRecent);
         if (isRecent)
             return live;
+        var frozenHits = tables.FrozenHits;
         live = TryFind(key, Revision, out var found, ValuePart.Head) ? found.Live : default;
+        if (tables.FrozenHits > frozenHits)
+            recent.CountCostlyMiss(key);
         recent.Set(key, live);
         return live;
     }

@@ -6,8 +6,12 @@ namespace Lutra.Keyspace;
 /// <summary>
 /// A cache of the newest versions, without values, of the keys that the applier used last. Many writes go to keys that were just written or
 /// compared, and finding those in the tables cost a quarter of a put. Sets of four slots, each for one short key; a new key replaces the
-/// oldest in its set. It starts small and grows with the number of keys.
+/// oldest in its set.
 /// </summary>
+/// <remarks>
+/// It grows with the number of keys up to <see cref="CountDefault"/>, and beyond that only if its misses cost more memory than the slots
+/// would. New keys and those in the memtable cost none, but a key in a table brings its whole block into the block cache.
+/// </remarks>
 internal sealed class RecentKeys
 {
     /// <summary>Longer keys are not cached.</summary>
@@ -19,10 +23,17 @@ internal sealed class RecentKeys
     private const int Ways = 4;
     private const int SetsAtStart = 128;
 
+    // So many slots take the memory of one block of a table.
+    private const int SlotsPerBlock = 64;
+
     private readonly int setsMax;
     private Place[] places = [];
     private byte[] keys = [];
     private byte[] oldestOfSet = [];
+    private int count;
+
+    // Since it last grew.
+    private long costlyMisses;
 
     /// <param name="countMax">The number of slots, at least 1; rounded up to four times a power of two.</param>
     public RecentKeys(int countMax)
@@ -32,12 +43,22 @@ internal sealed class RecentKeys
         Allocate(Math.Min(SetsAtStart, setsMax));
     }
 
+    // A set overflows long before the others are full, which is no reason to double a large cache.
+    private bool IsTooSmall => places.Length < CountDefault || (count > places.Length / 2 && costlyMisses >= places.Length / SlotsPerBlock);
+
     /// <summary>False if the key is not cached. True with version 0 if the key does not exist.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out LiveKey live)
     {
         var place = Find(key, Hash(key));
         live = place < 0 ? default : places[place].Live;
         return place >= 0;
+    }
+
+    /// <summary>A key that was not found here had to be read from a table.</summary>
+    public void CountCostlyMiss(ReadOnlySpan<byte> key)
+    {
+        if (key.Length <= KeyBytesMax)
+            costlyMisses++;
     }
 
     /// <param name="live">Version 0 if the key does not exist.</param>
@@ -49,9 +70,10 @@ internal sealed class RecentKeys
         var place = Find(key, hash);
         if (place < 0)
         {
-            if (places[OldestOf(hash)].KeyLength > 0 && oldestOfSet.Length < setsMax)
+            if (places[OldestOf(hash)].KeyLength > 0 && IsTooSmall && oldestOfSet.Length < setsMax)
                 Grow();
             place = TakeOldest(hash);
+            count += places[place].KeyLength == 0 ? 1 : 0;
             key.CopyTo(keys.AsSpan(place * KeyBytesMax));
             places[place].Hash = hash;
             places[place].KeyLength = key.Length + 1;
@@ -60,7 +82,11 @@ internal sealed class RecentKeys
         places[place].Live = live;
     }
 
-    public void Clear() => Array.Clear(places);
+    public void Clear()
+    {
+        Array.Clear(places);
+        count = 0;
+    }
 
     private void Allocate(int sets)
     {
@@ -74,6 +100,7 @@ internal sealed class RecentKeys
     {
         var (oldPlaces, oldKeys, firstOfSet) = (places, keys, oldestOfSet);
         Allocate(firstOfSet.Length * 2);
+        costlyMisses = 0;
         for (var i = 0; i < oldPlaces.Length; i++)
         {
             // Oldest first, so that the order stays.

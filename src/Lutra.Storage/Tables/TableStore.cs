@@ -174,6 +174,9 @@ public sealed class TableStore : IDisposable
     /// <summary>Entries were put and are not published yet. Applier only.</summary>
     internal bool HasOpenBatch => batch is not null || current.Spilled is not null;
 
+    /// <summary>How many lookups of the applier have found their version outside the active memtable. Applier only.</summary>
+    internal long FrozenHits { get; private set; }
+
     /// <summary>
     /// Copies an entry to the memtable. New views see it after <see cref="Publish"/>. The versions of one key never decrease; the same
     /// version again replaces the value. Applier only.
@@ -249,8 +252,13 @@ public sealed class TableStore : IDisposable
         var read = cache.Enter();
         try
         {
-            var exists = held.Active.TryGetAsWriter(key, versionMax, out version, out var found)
-                || held.TryGetFrozen(key, versionMax, out version, out found, part);
+            var exists = held.Active.TryGetAsWriter(key, versionMax, out version, out var found);
+            if (!exists && held.TryGetFrozen(key, versionMax, out version, out found, part))
+            {
+                exists = true;
+                FrozenHits++;
+            }
+
             value = (part == ValuePart.All ? found : found[..Math.Min(found.Length, BlobReference.HeadBytes)]).ToArray();
             return exists;
         }

@@ -27,13 +27,13 @@ public sealed class MemoryBudgetTests
     }
 
     [Theory]
-    [InlineData(256, 1)]
-    [InlineData(2048, 12)]
-    [InlineData(65_536, 32)]
-    public void The_queues_of_watches_grow_with_the_limit_but_the_key_cache_does_not(long limitMiB, long queueMiB)
+    [InlineData(256, 32_768, 1)]
+    [InlineData(2048, 262_144, 12)]
+    [InlineData(65_536, 1_048_576, 32)]
+    public void The_key_cache_and_the_queues_of_watches_grow_with_the_limit(long limitMiB, int keys, long queueMiB)
     {
         var tuning = new MemoryBudget(limitMiB * MiB).Fit(new LutraNodeOptions()).Tuning;
-        Assert.Equal((32_768, queueMiB), (tuning.RecentKeys, tuning.Watches.QueueBytesMax / MiB));
+        Assert.Equal((keys, queueMiB), (tuning.RecentKeys, tuning.Watches.QueueBytesMax / MiB));
     }
 
     [Fact]

@@ -41,6 +41,9 @@ internal readonly record struct MemoryBudget(long LimitBytes)
     /// </summary>
     public int WatchQueueBytes => (int)Math.Min(DividedBytes / 160, 32 * 1024 * 1024);
 
+    /// <summary>The number of keys that the applier caches, at 136 bytes each.</summary>
+    public int RecentKeys => 1 << (int)long.Log2(Math.Min(DividedBytes / 5120, 1 << 20));
+
     /// <summary>The given limit, or a share of the memory that the runtime finds.</summary>
     public static MemoryBudget Of(LutraNodeOptions options) =>
         new(options.MemoryLimitBytes > 0 ? options.MemoryLimitBytes : DefaultFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
@@ -65,6 +68,7 @@ internal readonly record struct MemoryBudget(long LimitBytes)
                 Raft = tuning.Raft with { UncommittedBytesMax = (int)Math.Min(tuning.Raft.UncommittedBytesMax, QueueBytes) },
                 BackupObjectBytes = (int)Math.Min(tuning.BackupObjectBytes, BackupObjectBytes),
                 ResponseBytesMax = Math.Min(tuning.ResponseBytesMax, ResponseBytes),
+                RecentKeys = tuning.RecentKeys == defaults.Tuning.RecentKeys ? RecentKeys : tuning.RecentKeys,
                 Watches = tuning.Watches == defaults.Tuning.Watches ? tuning.Watches with { QueueBytesMax = WatchQueueBytes } : tuning.Watches,
             },
         };
