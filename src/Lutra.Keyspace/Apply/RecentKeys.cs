@@ -9,8 +9,9 @@ namespace Lutra.Keyspace;
 /// oldest in its set.
 /// </summary>
 /// <remarks>
-/// It grows with the number of keys up to <see cref="CountDefault"/>, and beyond that only if its misses cost more memory than the slots
-/// would. New keys and those in the memtable cost none, but a key in a table brings its whole block into the block cache.
+/// It grows with the number of keys up to <see cref="CountDefault"/>, and further only once that many misses have read tables. A key in a
+/// table brings its whole block into the block cache, so under a lasting load such misses cost more memory than the slots. But a larger
+/// cache is filled by the same reads, so it saves nothing in a short burst, nor for new keys and those in the memtable.
 /// </remarks>
 internal sealed class RecentKeys
 {
@@ -23,16 +24,11 @@ internal sealed class RecentKeys
     private const int Ways = 4;
     private const int SetsAtStart = 128;
 
-    // So many slots take the memory of one block of a table.
-    private const int SlotsPerBlock = 64;
-
     private readonly int setsMax;
     private Place[] places = [];
     private byte[] keys = [];
     private byte[] oldestOfSet = [];
     private int count;
-
-    // Since it last grew.
     private long costlyMisses;
 
     /// <param name="countMax">The number of slots, at least 1; rounded up to four times a power of two.</param>
@@ -44,7 +40,7 @@ internal sealed class RecentKeys
     }
 
     // A set overflows long before the others are full, which is no reason to double a large cache.
-    private bool IsTooSmall => places.Length < CountDefault || (count > places.Length / 2 && costlyMisses >= places.Length / SlotsPerBlock);
+    private bool IsTooSmall => places.Length < CountDefault || (count > places.Length / 2 && costlyMisses >= CountDefault);
 
     /// <summary>False if the key is not cached. True with version 0 if the key does not exist.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out LiveKey live)
@@ -100,7 +96,6 @@ internal sealed class RecentKeys
     {
         var (oldPlaces, oldKeys, firstOfSet) = (places, keys, oldestOfSet);
         Allocate(firstOfSet.Length * 2);
-        costlyMisses = 0;
         for (var i = 0; i < oldPlaces.Length; i++)
         {
             // Oldest first, so that the order stays.

@@ -65,19 +65,16 @@ public sealed class RecentKeysTests
     }
 
     [Theory]
-    [InlineData(false, 0, RecentKeys.CountDefault)]
-    [InlineData(true, 90_000, 100_000)]
-    public void A_large_cache_grows_only_if_its_misses_read_tables(bool isCostly, int cachedMin, int cachedMax)
+    [InlineData(RecentKeys.CountDefault - 1, 0, RecentKeys.CountDefault)]
+    [InlineData(RecentKeys.CountDefault, 90_000, 100_000)]
+    public void A_large_cache_grows_only_after_many_misses_have_read_tables(int costlyMisses, int cachedMin, int cachedMax)
     {
         var recent = new RecentKeys(1 << 20);
         byte[][] keys = [.. Enumerable.Range(0, 100_000).Select(number => Encoding.UTF8.GetBytes($"key {number}"))];
-        foreach (var key in keys.Concat(keys).Where(key => !recent.TryGet(key, out _)))
-        {
-            if (isCostly)
-                recent.CountCostlyMiss(key);
+        foreach (var key in keys.Take(costlyMisses))
+            recent.CountCostlyMiss(key);
+        foreach (var key in keys)
             recent.Set(key, new LiveKey(1, 1, 1, 0));
-        }
-
         Assert.InRange(keys.Count(key => recent.TryGet(key, out _)), cachedMin, cachedMax);
     }
 
