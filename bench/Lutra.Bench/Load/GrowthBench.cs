@@ -13,7 +13,7 @@ internal sealed class GrowthBench(RealCluster cluster, int measuredNode, ILutraC
     private const int Callers = 64;
     private const int BatchKeys = 100;
     private const int PageKeys = 1000;
-    private const int KeysPerWatch = 4;
+    private const int KeysPerWatch = 10;
 
     private static readonly TimeSpan LongTtl = TimeSpan.FromDays(1);
     private static readonly KeyRange Range = Do.DeletePrefix(Prefix).Range;

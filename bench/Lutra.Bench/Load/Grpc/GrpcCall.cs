@@ -19,6 +19,9 @@ internal abstract class GrpcCall
 
     public int Stream { get; set; }
 
+    /// <summary>What it has sent, and the server has not yet returned to its window.</summary>
+    public long UnackedBytes { get; set; }
+
     /// <summary>Stops reading: the server may send what fits into the window, and no more.</summary>
     public void Hold() => Volatile.Write(ref isHeld, true);
 

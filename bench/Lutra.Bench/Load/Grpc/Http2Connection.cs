@@ -12,6 +12,7 @@ internal sealed class Http2Connection : IDisposable
 {
     private const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, Ping = 6, GoAway = 7, WindowUpdate = 8;
     private const byte EndStream = 1, Ack = 1, EndHeaders = 4;
+    private const int InitialWindowSetting = 4, SettingBytes = 6;
     private const int FrameHeaderBytes = 9;
     private const int WindowBytes = 65_535;
     private const int ReceiveBytes = 256 * 1024;
@@ -24,7 +25,7 @@ internal sealed class Http2Connection : IDisposable
     private readonly Thread reader;
     private int nextStream = 1;
 
-    // Flow control of the connection only: a call never sends more than a few hundred bytes.
+    // Its lock also guards the UnackedBytes of the calls.
     private readonly Window sendWindow = new();
     private int unackedBytes;
 
@@ -66,13 +67,14 @@ internal sealed class Http2Connection : IDisposable
         var size = GrpcCall.PrefixBytes + message.Length;
         lock (sendWindow)
         {
-            while (sendWindow.Bytes < size)
+            while (sendWindow.Bytes < size || sendWindow.BytesPerCall - call.UnackedBytes < size)
             {
                 if (!Monitor.Wait(sendWindow, TimeSpan.FromMinutes(1)))
                     throw new InvalidOperationException("The server takes nothing more on a connection.");
             }
 
             sendWindow.Bytes -= size;
+            call.UnackedBytes += size;
         }
 
         Span<byte> body = new byte[size];
@@ -179,21 +181,43 @@ internal sealed class Http2Connection : IDisposable
                 CallOf(stream).Fail($"The call was reset with {BinaryPrimitives.ReadInt32BigEndian(payload)}.");
                 break;
             case Settings when (flags & Ack) == 0:
+                TakeSettings(payload);
                 Send(Settings, Ack, 0, []);
                 break;
             case Ping when (flags & Ack) == 0:
                 Send(Ping, Ack, 0, payload);
                 break;
-            case WindowUpdate when stream == 0:
-                lock (sendWindow)
-                {
-                    sendWindow.Bytes += BinaryPrimitives.ReadInt32BigEndian(payload);
-                    Monitor.PulseAll(sendWindow);
-                }
-
+            case WindowUpdate:
+                TakeWindow(stream, BinaryPrimitives.ReadInt32BigEndian(payload));
                 break;
             case GoAway:
                 throw new IOException($"The server closed the connection with {BinaryPrimitives.ReadInt32BigEndian(payload[4..])}: {Encoding.Latin1.GetString(payload[8..])}");
+        }
+    }
+
+    private void TakeSettings(ReadOnlySpan<byte> settings)
+    {
+        lock (sendWindow)
+        {
+            for (; !settings.IsEmpty; settings = settings[SettingBytes..])
+            {
+                if (BinaryPrimitives.ReadUInt16BigEndian(settings) == InitialWindowSetting)
+                    sendWindow.BytesPerCall = BinaryPrimitives.ReadInt32BigEndian(settings[2..]);
+            }
+
+            Monitor.PulseAll(sendWindow);
+        }
+    }
+
+    private void TakeWindow(int stream, int bytes)
+    {
+        lock (sendWindow)
+        {
+            if (stream == 0)
+                sendWindow.Bytes += bytes;
+            else
+                CallOf(stream).UnackedBytes -= bytes;
+            Monitor.PulseAll(sendWindow);
         }
     }
 
@@ -206,5 +230,7 @@ internal sealed class Http2Connection : IDisposable
     private sealed class Window
     {
         public long Bytes { get; set; } = WindowBytes;
+
+        public long BytesPerCall { get; set; } = WindowBytes;
     }
 }
