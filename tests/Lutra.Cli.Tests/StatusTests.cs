@@ -85,7 +85,7 @@ public sealed class StatusTests : IAsyncLifetime
         var down = UnusedAddress();
         var doctor = await CommandRun.OfAsync(["doctor", "-s", $"{nodes[0].Address},http://{nodes[0].Address},{down}", "--timeout", "50"]);
         Assert.DoesNotMatch("different clusters|copies", doctor.Output);
-        Assert.Contains($"{down} did not say which cluster", doctor.Errors, StringComparison.Ordinal);
+        Assert.Contains($"{down} gave no status", doctor.Errors, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -70,7 +70,7 @@ internal sealed class DoctorCommand : ClientCommand
         catch (Exception failure) when (failure is LutraException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            ErrorOutput.Note($"{address} did not say which cluster it belongs to.");
+            ErrorOutput.Note($"{address} gave no status, so it was not compared with the other endpoints.");
             return new EndpointIdentity(address);
         }
     }

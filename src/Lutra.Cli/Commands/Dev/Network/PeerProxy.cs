@@ -110,7 +110,8 @@ internal sealed class PeerProxy : IDisposable
         }
         catch (Exception fault) when (fault is IOException or SocketException or ObjectDisposedException or InvalidOperationException)
         {
-            // The connection was cut, or one side closed it.
+            // The node is down, the connection was cut, or one side closed it. After an orderly close, the dialer would suspect TLS.
+            from.Client?.Close(timeout: 0);
         }
         finally
         {
