@@ -76,7 +76,7 @@ internal sealed class RangePager(Func<RangeOperation, CancellationToken, ValueTa
     private long NextPageKeys(long pageKeys, RangeResult page) =>
         page.KeyValues.Sum(found => (long)found.Key.Length + found.Value.Length) switch
         {
-            var bytes when bytes > PageBytes => Math.Max(1, pageKeys / 2),
+            var bytes when bytes > PageBytes => Math.Max(1, Math.Min(pageKeys / 2, pageKeys * PageBytes / bytes)),
             var bytes when bytes < PageBytes / 2 => Math.Min(PageKeysMax, pageKeys * 2),
             _ => pageKeys,
         };

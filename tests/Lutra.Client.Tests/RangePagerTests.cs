@@ -36,7 +36,7 @@ public sealed class RangePagerTests
     {
         var found = await ReadAsync(new RangePager(Store(key => key < 10 ? 1 << 20 : 1)) { PageKeysMax = 64 }, new(KeyRange.All));
         Assert.Equal(Enumerable.Range(0, 250), found);
-        Assert.Equal([64, 32, 16, 8, 4, 2], asked.Take(6).Select(page => page.Limit));
+        Assert.Equal([64, 32, 16, 8, 4, 1], asked.Take(6).Select(page => page.Limit));
         Assert.Equal(64, asked[^1].Limit);
     }
 

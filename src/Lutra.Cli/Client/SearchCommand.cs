@@ -10,8 +10,9 @@ namespace Lutra.Cli.Client;
 /// <summary>Reads a range page by page and prints the keys that match, so it needs nothing from the server that etcd lacks.</summary>
 internal sealed class SearchCommand : ClientCommand
 {
-    // Any value may be large, so the pages begin small.
+    // Any value may be large, also after a million small ones, and a request cannot limit the bytes of its page.
     private const int FirstPageKeys = 16;
+    private const int PageKeysMax = 64;
 
     private readonly Argument<string> text = new("text") { Description = "What to find, in any case of its ASCII letters" };
     private readonly KeySelection keys = new(KeyForms.Range);
@@ -37,7 +38,7 @@ internal sealed class SearchCommand : ClientCommand
         var search = new TextSearch(wanted);
         var options = local.Of(parsed);
         var (ranges, total) = await ReadableAsync(client, parsed, options, cancellationToken);
-        var pager = new RangePager(client, options) { FirstPageKeys = FirstPageKeys, PinsRevision = false };
+        var pager = new RangePager(client, options) { FirstPageKeys = FirstPageKeys, PageKeysMax = PageKeysMax, PinsRevision = false };
         var searched = 0L;
         var matches = 0L;
         try

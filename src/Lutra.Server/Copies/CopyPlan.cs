@@ -52,7 +52,9 @@ internal sealed class CopyPlan
         var originals = plan.Choose(await plan.ReadAsync(request.Source, "source", SettingsDocument.KeysMax, cancellationToken));
         if (originals.Count == 0)
             return plan;
-        plan.Plan(originals, await plan.ReadDestinationAsync(originals, cancellationToken));
+        var destination = await plan.ReadDestinationAsync(originals, cancellationToken);
+        var isOneNewKey = !request.IsPrefix && destination.Count == 0;
+        plan.Plan(originals, destination, isOneNewKey ? await plan.ReadNeighboursAsync(originals[0], cancellationToken) : []);
         return plan;
     }
 
@@ -84,6 +86,13 @@ internal sealed class CopyPlan
             var targets = new KeyRange(request.TargetOf(originals[0]), RangePager.KeyAfter(request.TargetOf(originals[^1])));
             return await ReadAsync(targets, "destination", StoredSettings.KeysMax, cancellationToken);
         }
+    }
+
+    /// <summary>The keys that will stand beside the copy of a single key.</summary>
+    private async Task<IEnumerable<ReviewedKey>> ReadNeighboursAsync(KeyValue original, CancellationToken cancellationToken)
+    {
+        var stored = await StoredNames.BesideAsync(store, [new ReviewedKey(Encoding.UTF8.GetString(request.To.Span))], cancellationToken);
+        return request.Moves ? stored.Where(key => key.Name != original.KeyText()) : stored;
     }
 
     private async Task<List<KeyValue>> ReadAsync(KeyRange range, string name, int keysMax, CancellationToken cancellationToken)
@@ -120,7 +129,7 @@ internal sealed class CopyPlan
         return source;
     }
 
-    private void Plan(List<KeyValue> originals, List<KeyValue> destination)
+    private void Plan(List<KeyValue> originals, List<KeyValue> destination, IEnumerable<ReviewedKey> neighbours)
     {
         var existingKeys = destination.ConvertAll(each => each.Key);
         var copies = new List<KeyValue>();
@@ -143,7 +152,7 @@ internal sealed class CopyPlan
             writes.Add(new PutOperation(copy.Key, copy.Value, copy.Lease));
         }
 
-        Review(copies, destination);
+        Review(copies, destination, neighbours);
         RefuseOrderedKeys([.. originals, .. changes.Select(change => change.Before).OfType<KeyValue>()]);
         var sizeBytes = SizeOf(changes.Select(change => change.After!)) + guards.Sum(guard => guard.Range.From.Length);
         if (request.Moves)
@@ -159,11 +168,12 @@ internal sealed class CopyPlan
             notes.Add("These values are so large that an undo would take several revisions.");
     }
 
-    private void Review(List<KeyValue> copies, List<KeyValue> destination)
+    private void Review(List<KeyValue> copies, List<KeyValue> destination, IEnumerable<ReviewedKey> neighbours)
     {
         var targets = new SortedSet<ReadOnlyMemory<byte>>(copies.Select(copy => copy.Key), StoredSettings.KeyOrder);
         var byIsTarget = destination.ToLookup(key => targets.Contains(key.Key), ReviewedKey.Of);
-        var review = ChangeReview.Of(copies.ConvertAll(ReviewedKey.Of), [.. byIsTarget[true]], [.. byIsTarget[false]], request.OnlyMissing);
+        ReviewedKey[] kept = [.. byIsTarget[false], .. neighbours];
+        var review = ChangeReview.Of(copies.ConvertAll(ReviewedKey.Of), [.. byIsTarget[true]], kept, request.OnlyMissing);
         notes.AddRange(review.Notes);
     }
 

@@ -85,6 +85,8 @@ public sealed class CopyTests : IAsyncLifetime
     [Theory]
     [InlineData("cp a/ b/ --yes --overwrite")]
     [InlineData("cp a/ b/ --yes --only-missing")]
+    [InlineData("cp a/log-level b/ --yes")]
+    [InlineData("mv a/log-level b/log-level --yes")]
     [InlineData("import FILE")]
     [InlineData("import FILE --only-missing --dry-run")]
     public async Task Another_spelling_of_a_setting_gets_a_note_but_a_proxy_in_both_cases_does_not(string line)
@@ -104,6 +106,17 @@ public sealed class CopyTests : IAsyncLifetime
         {
             File.Delete(file);
         }
+    }
+
+    [Theory]
+    [InlineData("cp a/List/1 b/List/1", "The list 'b/List' keeps its elements, and also gets 'b/List/1'.")]
+    [InlineData("cp a/List/0 b/List/0 --overwrite", null)]
+    [InlineData("mv b/y b/Y", null)]
+    public async Task One_key_gets_a_note_only_about_keys_that_stay_beside_a_new_one(string line, string? note)
+    {
+        foreach (var key in (string[])["a/List/0", "a/List/1", "b/List/0", "b/List/2"])
+            await Node.PutAsync(key, key);
+        Assert.Equal(note, (await RunAsync(0, $"{line} --yes")).Split("Note: ").ElementAtOrDefault(1)?.Split('\n')[0].TrimEnd());
     }
 
     [Fact]

@@ -4,7 +4,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using Lutra.Cli.Client;
-using Lutra.Cli.Documents;
 using Lutra.Cli.Input;
 using Lutra.Cli.Output;
 using Lutra.Cli.Settings;

@@ -119,7 +119,7 @@ internal static class HelpTopics
             "Prints the number of deleted keys."),
         ["search"] = new(
             ["lutra search db1.prod", "lutra search db1.prod --prefix shop/ --show-values"],
-            "0, also without a match; 1 stopped with Ctrl+C; 5 no server available; 6 permission denied.",
+            "0, also without a match; 5 no server available; 6 permission denied; 130 stopped with Ctrl+C.",
             "It reads every key of the range, and prints the matches as it finds them. Encrypted values never match."),
         ["keys"] = new(
             ["lutra keys", "lutra keys user/ --values --limit 10", "lutra keys --count", "lutra keys --from a --to c -o json"], Reads),

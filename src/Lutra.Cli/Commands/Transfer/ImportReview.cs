@@ -1,5 +1,4 @@
 using System.Text;
-using Lutra.Cli.Documents;
 using Lutra.Documents;
 using Lutra.Server.Diffs;
 

@@ -1,5 +1,6 @@
 // The keys as a tree of folders or as the results of a search, and beside them the selected key or folder.
 
+import { mayWriteSome } from './access.js';
 import { dataAddress, filterOf, keepFilters } from './address.js';
 import { connection } from './api.js';
 import { decode, encode, fromBase64, toUrl } from './bytes.js';
@@ -144,9 +145,11 @@ export class DataPage {
     }
   }
 
+  /** The folder of the selection, if the user may create keys in it. */
   get #folder() {
     const name = decode(this.#name) ?? '';
-    return name.slice(0, name.lastIndexOf(this.tree.delimiter || '/') + 1);
+    const folder = name.slice(0, name.lastIndexOf(this.tree.delimiter || '/') + 1);
+    return mayWriteSome(this.caller, encode(folder)) ? folder : '';
   }
 
   #createKey() {

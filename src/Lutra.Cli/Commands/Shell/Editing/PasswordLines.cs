@@ -8,7 +8,12 @@ internal static partial class PasswordLines
 {
     public static bool MayHavePassword(string line) => NameAndPassword().IsMatch(line) || SecretMask.IsMentionedIn(line);
 
-    // NAME:PASSWORD, after "user add" or an option such as --user and --from-user.
-    [GeneratedRegex(@"(\buser\b.*\badd|-user)\b.*:", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    // The mistakes count too, because their password is typed again in the right form.
+    [GeneratedRegex(
+        """
+        (\buser\b.*\badd | \buseradd | [-_]user | \s-u)\b.*:    # NAME:PASSWORD, as after --user and in LUTRA_USER
+        | \b(user\s*(add|passwd) | login)\s+[^\s-]\S*\s+[^\s-]   # a word after the name that is no option
+        """,
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex NameAndPassword();
 }

@@ -1,10 +1,9 @@
 using System.Text;
 using Lutra.Documents;
-using Lutra.Server.Diffs;
 
-namespace Lutra.Cli.Documents;
+namespace Lutra.Server.Diffs;
 
-/// <summary>Reads the keys with which a <see cref="ChangeReview"/> compares the spelling of new ones.</summary>
+/// <summary>Reads the keys with which a <see cref="ChangeReview"/> compares the names of new ones.</summary>
 internal static class StoredNames
 {
     /// <summary>The first other keys of the folder that all these keys share; none if it cannot be read.</summary>
