@@ -13,6 +13,9 @@ internal static class CatchUpCheck
     private const int KeptBytesMax = 48 * 1024;
     private const int TransferMillis = 4000;
 
+    // More than is written during a transfer.
+    private const int QueuedBytesMax = 256 * 1024;
+
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 
     /// <summary>The violation, or null.</summary>
@@ -21,6 +24,10 @@ internal static class CatchUpCheck
         var keptBytes = leader.Options.SegmentSizeBytes + leader.Options.MemtableBytes;
         // With a quota, the writes would be refused and leave the store full.
         if (keptBytes > KeptBytesMax || leader.Options.QuotaBytes > 0)
+            return null;
+
+        // Unlike a real node's, a simulated queue can be smaller than the window of appends. Over a slow link it then drops most of them.
+        if (leader.Options.Tuning.Peers.QueueBytesMax < Math.Min(leader.Options.Tuning.Raft.InflightBytesMax, QueuedBytesMax))
             return null;
         context.Note(follower, "is killed, and returns over a slow link while writes continue");
         follower.Kill();
