@@ -26,6 +26,7 @@ internal sealed class WatchHub : IStage
     // Changed by steps only.
     private readonly WatchGroup live;
     private readonly CatchUpScans behind;
+    private readonly GatheredWatches gathered;
     private long dispatched;
     private long announcedCompaction;
     private ulong clearedAt;
@@ -45,6 +46,7 @@ internal sealed class WatchHub : IStage
         live = NewGroup(default);
         live.IsLive = true;
         behind = new CatchUpScans(keyspace, tuning, live, NewGroup);
+        gathered = new GatheredWatches(tuning, scheduler, () => scheduler.Ready(this));
         RecentParts = new RecentParts(tuning.RecentPartsBytes);
 
         WatchGroup NewGroup(ChangePosition from) => new(tuning, from, ahead, () => scheduler.Ready(this));
@@ -75,6 +77,8 @@ internal sealed class WatchHub : IStage
 
     /// <summary>Open watches that are slow or have not caught up.</summary>
     public int Behind => Math.Max(0, Count - live.Count);
+
+    private bool HasWatchesToPlace => !notified.IsEmpty || gathered.AreDue;
 
     private bool MayStepLive => !isPaused && !live.IsWaiting && !behind.IsJoining;
 
@@ -151,7 +155,7 @@ internal sealed class WatchHub : IStage
 
     public bool Step()
     {
-        if (live.Count == 0 && behind.IsEmpty && notified.IsEmpty)
+        if (live.Count == 0 && behind.IsEmpty && !HasWatchesToPlace)
             return false;
         using var view = Pin();
 
@@ -170,7 +174,7 @@ internal sealed class WatchHub : IStage
         var end = new ChangePosition(view.Revision.Value + 1);
         if (live.Count == 0)
             live.Position = end;
-        if (!notified.IsEmpty)
+        if (HasWatchesToPlace)
             PlaceNotified();
         if (MayStepLive)
             StepLive(view, end);
@@ -180,7 +184,7 @@ internal sealed class WatchHub : IStage
         AnnounceCompaction();
         if (!RecentParts.IsEmpty && Behind == 0)
             RecentParts.Clear();
-        return (live.Position.IsBefore(end) && MayStepLive) || behind.CanStep || !notified.IsEmpty;
+        return (live.Position.IsBefore(end) && MayStepLive) || behind.CanStep || HasWatchesToPlace;
     }
 
     /// <summary>The node stops: ends all watches.</summary>
@@ -247,7 +251,12 @@ internal sealed class WatchHub : IStage
     {
         List<Watcher> taken = [];
         for (var left = Math.Max(NotifiedPerStepMin, notified.Count / 2); left > 0 && notified.TryDequeue(out var next); left--)
-            taken.Add(next);
+        {
+            if (!gathered.TryAdd(next, live.Position.Revision))
+                taken.Add(next);
+        }
+
+        gathered.TakeDue(taken);
         foreach (var watcher in taken.OrderBy(static watcher => watcher.Before))
             Place(watcher);
     }
@@ -255,6 +264,7 @@ internal sealed class WatchHub : IStage
     private void Place(Watcher watcher)
     {
         var from = new ChangePosition(watcher.Before + 1);
+        watcher.WasPlaced = true;
         if (watcher.IsClosed)
             watcher.Group?.Remove(watcher);
         else if (watcher.ClearedAt != clearedAt)

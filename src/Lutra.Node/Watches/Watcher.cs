@@ -76,12 +76,15 @@ internal sealed class Watcher(WatchHub hub, long number, WatchOperation watch, l
     /// <summary>The last revision that the watch no longer needs from the hub.</summary>
     public long Before => Volatile.Read(ref next) - 1;
 
-    /// <summary>The scan that serves it; null while it is suspended. Set by the hub only, like the next five members.</summary>
+    /// <summary>The scan that serves it; null while it is suspended. Set by the hub only, like the next six members.</summary>
     public WatchGroup? Group
     {
         get => group;
         set => group = value;
     }
+
+    /// <summary>False until the hub has first looked for its group.</summary>
+    public bool WasPlaced { get; set; }
 
     /// <summary>See <see cref="WatcherSet"/>.</summary>
     public Watcher? NextTwin { get; set; }

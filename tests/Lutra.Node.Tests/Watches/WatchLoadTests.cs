@@ -13,7 +13,14 @@ namespace Lutra.Node.Tests.Watches;
 /// <summary>The work and the memory of watches, on a hub that the test steps itself.</summary>
 public sealed class WatchLoadTests
 {
-    private static readonly WatchTuning small = new() { StepChanges = 4, StepBytes = 600, RevisionBytesMax = 1000, QueueBytesMax = 1000 };
+    private static readonly WatchTuning small = new()
+    {
+        StepChanges = 4,
+        StepBytes = 600,
+        RevisionBytesMax = 1000,
+        QueueBytesMax = 1000,
+        GatherMillis = 0,
+    };
 
     private readonly SimulatedCluster cluster = Started(seed: 1, nodes: 1);
     private WatchHub hub;
@@ -40,6 +47,35 @@ public sealed class WatchLoadTests
 
         Assert.InRange(RunHub(), 1, 2 * changes / small.StepChanges);
         Assert.All(resumed, watcher => Assert.Single(watcher.TryTake()!.Events));
+        Assert.Equal(0, hub.Behind);
+    }
+
+    [Fact]
+    public void Watches_that_resume_slowly_begin_together_and_a_recent_one_does_not_wait_for_them()
+    {
+        const int watches = 400;
+        var pauses = new Pauses();
+        var tuning = new WatchTuning { StepChanges = 50 };
+        hub = new WatchHub(cluster.Nodes[0].Loop!.Replica!.Keyspace, pauses, watchesMax: 1000, tuning);
+        Fill("k", watches);
+        var steps = 0;
+        List<Watcher> resumed = [];
+        for (var key = 0; key < watches; key++)
+        {
+            resumed.Add(Open(KeyRange.Single(Bytes($"k{key:D2}")), from: 2));
+            steps += RunHub();
+        }
+
+        var recent = Open(KeyRange.All, from: hub.Revision);
+        RunHub();
+        Assert.Single(recent.TryTake()!.Events);
+        Assert.Single(resumed[0].TryTake()!.Events);
+        Assert.Equal(watches - 1, hub.Behind);
+
+        resumed[1].Close();
+        pauses.End!();
+        Assert.InRange(steps + RunHub(), 1, 2 * watches / tuning.StepChanges);
+        Assert.All(resumed[2..], watcher => Assert.Single(watcher.TryTake()!.Events));
         Assert.Equal(0, hub.Behind);
     }
 

@@ -23,6 +23,9 @@ internal sealed record WatchTuning
     /// <summary>The longest of these pauses.</summary>
     public int PauseMillisMax { get; init; } = 8;
 
+    /// <summary>The interval of <see cref="GatheredWatches"/>; 0 if every watch begins its scan at once.</summary>
+    public int GatherMillis { get; init; } = 20;
+
     /// <summary>The size of the events that one step reads.</summary>
     public int StepBytes { get; init; } = 128 * 1024;
 
