@@ -25,4 +25,5 @@ function putManualFirst(worker) {
   };
 }
 
-export default {};
+// A block that names no language is a command or its output. Without candidates, highlight.js does not guess one.
+export default { configureHljs: hljs => hljs.configure({ languages: [] }) };
