@@ -92,7 +92,12 @@ internal sealed class CopyPlan
     private async Task<IEnumerable<ReviewedKey>> ReadNeighboursAsync(KeyValue original, CancellationToken cancellationToken)
     {
         var stored = await StoredNames.BesideAsync(store, [new ReviewedKey(Encoding.UTF8.GetString(request.To.Span))], cancellationToken);
-        return request.Moves ? stored.Where(key => key.Name != original.KeyText()) : stored;
+        if (!request.Moves)
+            return stored;
+
+        // A move within a list does not extend it.
+        var source = original.KeyText();
+        return stored.Where(key => key.Name != source && !ChangeReview.ListsOf(key.Name).Intersect(ChangeReview.ListsOf(source)).Any());
     }
 
     private async Task<List<KeyValue>> ReadAsync(KeyRange range, string name, int keysMax, CancellationToken cancellationToken)

@@ -112,6 +112,7 @@ public sealed class CopyTests : IAsyncLifetime
     [InlineData("cp a/List/1 b/List/1", "The list 'b/List' keeps its elements, and also gets 'b/List/1'.")]
     [InlineData("cp a/List/0 b/List/0 --overwrite", null)]
     [InlineData("mv b/y b/Y", null)]
+    [InlineData("mv b/List/2 b/List/1", null)]
     public async Task One_key_gets_a_note_only_about_keys_that_stay_beside_a_new_one(string line, string? note)
     {
         foreach (var key in (string[])["a/List/0", "a/List/1", "b/List/0", "b/List/2"])

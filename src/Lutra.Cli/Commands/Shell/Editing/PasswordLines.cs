@@ -11,8 +11,8 @@ internal static partial class PasswordLines
     // The mistakes count too, because their password is typed again in the right form.
     [GeneratedRegex(
         """
-        (\buser\b.*\badd | \buseradd | [-_]user | \s-u)\b.*:    # NAME:PASSWORD, as after --user and in LUTRA_USER
-        | \b(user\s*(add|passwd) | login)\s+[^\s-]\S*\s+[^\s-]   # a word after the name that is no option
+        (\buser\b.*\badd\b | \buseradd\b | [-_]user\b | (^|\s)-u) .*:                        # NAME:PASSWORD, also in LUTRA_USER
+        | (\buser\s*(add|passwd) | \blogin | --user) (\s+-\S+)* \s+[^\s-]\S* \s+[^\s-]    # a word after the name that is no option
         """,
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex NameAndPassword();
