@@ -218,6 +218,22 @@ public sealed class SimulatedNode : IDisposable
     /// <summary>Changes the options for the next start.</summary>
     internal void Configure(Func<LutraNodeOptions, LutraNodeOptions> change) => options = change(options);
 
+    /// <summary>
+    /// The oldest revision that a reader gets now; null without a replica. The tables have a received state before the applier knows of it.
+    /// </summary>
+    internal long? ReadFloor()
+    {
+        if (Loop?.Replica?.Keyspace is not { } keyspace)
+            return null;
+        var floor = keyspace.CompactRevision;
+        Disk.Faults.Inspect(() =>
+        {
+            using var view = keyspace.Pin();
+            floor = view.CompactRevision;
+        });
+        return floor.Value;
+    }
+
     /// <summary>Ends the run. It does not shut nodes down in order; the node's loop can do that.</summary>
     public void Dispose() => Kill();
 

@@ -196,5 +196,5 @@ internal sealed class RangeClient(WorkloadContext context, int number, Action<st
         return false;
     }
 
-    private static bool IsCompacted(SimulatedNode node, long revision) => revision < (node.Loop?.Replica?.Keyspace.CompactRevision.Value ?? long.MaxValue);
+    private static bool IsCompacted(SimulatedNode node, long revision) => revision < (node.ReadFloor() ?? long.MaxValue);
 }

@@ -87,7 +87,7 @@ internal sealed class FullWatcher(WorkloadContext context, int number, SortedDic
         }
         catch (LutraException refusal) when (refusal.Error == LutraError.Compacted)
         {
-            var floor = node!.Loop!.Replica!.Keyspace.CompactRevision.Value;
+            var floor = node!.ReadFloor() ?? 0;
             if (floor <= last + 1)
                 violated($"I11: a watch from revision {last + 1} on node {node.Label} was told that it is compacted, and the floor is {floor}");
             last = Math.Max(last, floor - 1);

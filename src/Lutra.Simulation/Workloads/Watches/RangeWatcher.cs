@@ -130,7 +130,7 @@ internal sealed class RangeWatcher(WorkloadContext context, int number, WatchHis
     {
         if (reason.Error != LutraError.Compacted)
             return;
-        var floor = session!.Floor;
+        var floor = session!.Node.ReadFloor() ?? 0;
         if (floor <= next)
             violated($"I11: part watcher {number} on node {session.Node.Label} wants {next} and was told that it is compacted, and the floor is {floor}");
         next = floor;
