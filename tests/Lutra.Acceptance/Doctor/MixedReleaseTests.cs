@@ -20,17 +20,18 @@ public sealed class MixedReleaseTests
         cluster.Start(2);
         cluster.StartWith(old, 3);
 
-        // Only a report tells the version of a member.
+        // Only a report tells the version of a member. Earlier releases list versions in the order of their text.
+        var versions = $"different versions: ({version}, .+|.+, {version})";
         foreach (var node in cluster.Nodes)
         {
-            await cluster.FindsAsync($"The nodes run different versions: {version}, ", at: node);
+            await cluster.FindsAsync($"The nodes run {versions}", at: node);
             await Poll.UntilAsync(async () => (await cluster.FindingsAsync(node)).Length == 1);
         }
 
         foreach (var (program, node) in new[] { (old, 1), (LutraProcess.Program, 3) })
         {
             var top = await LutraProcess.SucceedAsync([.. program, "top", $"--server={cluster.Address(node)}"]);
-            Assert.Matches($"(?s)leader.*different versions: {version}", top);
+            Assert.Matches($"(?s)leader.*{versions}", top);
         }
     }
 }
