@@ -127,6 +127,7 @@ public sealed class DailyWorkTests : IAsyncLifetime
     public async Task Ten_visible_tabs_save_and_follow_a_key()
     {
         await console.Link("host").ClickAsync();
+        await Value.UntilHoldsAsync("blue"); // The page's address changes only after the click has returned.
         for (var tab = 1; tab < 10; tab++)
         {
             var other = await Page.Context.NewPageAsync();
