@@ -11,16 +11,15 @@ internal sealed class SettingsFile
     private const int ErrorsMax = 20;
 
     private readonly Dictionary<string, Setting> settings = new(StringComparer.Ordinal);
+    private readonly string path;
 
-    private SettingsFile()
-    {
-    }
+    private SettingsFile(string path) => this.path = path;
 
     /// <param name="path">A dash stands for standard input.</param>
     /// <param name="names">All valid names, each with the option that it stands for.</param>
     public static SettingsFile? Read(string path, IReadOnlyDictionary<string, string> names, List<string> errors)
     {
-        var file = new SettingsFile();
+        var file = new SettingsFile(path);
         var before = errors.Count;
         try
         {
@@ -32,7 +31,7 @@ internal sealed class SettingsFile
 
             using var lines = path == "-" ? StandardInput.Lines : new TextLineReader(File.OpenRead(path), path);
             for (var number = 1; errors.Count - before < ErrorsMax && lines.ReadLine() is { } line; number++)
-                file.Add(line.Trim(), $"{path} line {number}", names, errors);
+                file.Add(line.Trim(), number, names, errors);
         }
         catch (LutraException unreadable)
         {
@@ -59,28 +58,30 @@ internal sealed class SettingsFile
     /// <summary>The value in a line that sets an option; null if it is empty or invalid.</summary>
     public static string? ValueIn(string line) => Value(line.Split('=', 2)[1].Trim()) is { Length: > 0 } value ? value : null;
 
-    private void Add(string line, string origin, IReadOnlyDictionary<string, string> names, List<string> errors)
+    private void Add(string line, int number, IReadOnlyDictionary<string, string> names, List<string> errors)
     {
         if (line.Length == 0 || line[0] == '#')
             return;
         var equals = line.IndexOf('=', StringComparison.Ordinal);
         if (equals <= 0)
         {
-            errors.Add($"{origin} is \"{line}\", but must have the form: option = value");
+            errors.Add($"{Origin()} is \"{line}\", but must have the form: option = value");
             return;
         }
 
         var given = line[..equals].Trim();
         if (!names.TryGetValue(Normalise(given), out var name))
         {
-            errors.Add($"{origin} sets \"{given}\", but there is no such option.");
+            errors.Add($"{Origin()} sets \"{given}\", but there is no such option.");
             return;
         }
 
         if (Value(line[(equals + 1)..].Trim()) is not { } value)
-            errors.Add($"{origin}: the value of \"{given}\" has a quote that is not closed, or text after the closing quote.");
-        else if (value.Length > 0 && !settings.TryAdd(name, new Setting(value, origin)))
-            errors.Add($"{origin} sets \"{given}\" again (first in {settings[name].Origin}).");
+            errors.Add($"{Origin()}: the value of \"{given}\" has a quote that is not closed, or text after the closing quote.");
+        else if (value.Length > 0 && !settings.TryAdd(name, new Setting(value, Origin())))
+            errors.Add($"{Origin()} sets \"{given}\" again (first in {settings[name].Origin}).");
+
+        string Origin() => $"{path} line {number}";
     }
 
     // Accepts --peer-addr, peer_addr and LUTRA_PEER_ADDR for peer-addr.
