@@ -98,7 +98,8 @@ public sealed class EtcdMistakeTests
 
         cluster.CommandOf = node => [.. Command(cluster, node, "https"), .. certificate];
         cluster.Start(1);
-        await cluster.RunAsPrintedAsync($"{(await cluster.FindsAsync("Node m1 has lost its data", at: 2)).Command} -s {cluster.Url(2)}");
+        var finding = await cluster.FindsAsync("Node m1 has lost its data", advice: "run this command", at: 2);
+        await cluster.RunAsPrintedAsync($"{finding.Command} -s {cluster.Url(2)}");
         await cluster.HealthyAsync();
     }
 

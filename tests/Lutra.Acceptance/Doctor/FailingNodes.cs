@@ -78,7 +78,7 @@ internal static class FailingNodes
         cluster[3].Kill();
         Directory.Delete(cluster.DirectoryOf(3), recursive: true);
         cluster.Start(3);
-        var finding = await cluster.FindsAsync("Node 3 has lost its data");
+        var finding = await cluster.FindsAsync("Node 3 has lost its data", advice: "run this command");
         await cluster[3].ExitedAsync(ExitTimeout);
 
         await cluster.RunAsPrintedAsync(finding.Command);
