@@ -99,6 +99,7 @@ public sealed class ConsoleTests
         await console.Page.GetByRole(Microsoft.Playwright.AriaRole.Link, new() { Name = HostileKey }).ClickAsync();
         await console.Field("The value").UntilHoldsAsync(HostileValue);
         await console.Page.GetByRole(Microsoft.Playwright.AriaRole.Link, new() { Name = "Changes" }).ClickAsync();
+        await Expect(console.Field("The value")).ToHaveCountAsync(0); // The previous page shows the value too.
         await Expect(console.Text(HostileValue)).ToBeVisibleAsync();
         await console.Page.GetByRole(Microsoft.Playwright.AriaRole.Link, new() { Name = "History" }).ClickAsync();
         await console.Button("Undo revision 2").ClickAsync();
