@@ -67,6 +67,12 @@ public sealed class RaftNode
     public LogIndex ConfigurationIndex => state.Configurations.ActiveIndex;
 
     /// <summary>
+    /// The newest configuration that this node knows to be committed, with the index of its entry or of the state that contained it. The
+    /// index may be above <see cref="Commit"/>, because a configuration in the log proves that the one before it was committed.
+    /// </summary>
+    public (LogIndex Index, Configuration Configuration) CommittedConfiguration => state.Configurations.Committed;
+
+    /// <summary>
     /// Whether <paramref name="node"/>, which is not a member now, was one after <paramref name="index"/>. Also true if this process has
     /// not seen the log from there on.
     /// </summary>

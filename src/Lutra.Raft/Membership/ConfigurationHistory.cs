@@ -30,6 +30,12 @@ internal sealed class ConfigurationHistory
     /// <summary>The index of its entry, or of the state that contained it.</summary>
     public LogIndex ActiveIndex => known[^1].Index;
 
+    /// <summary>
+    /// The newest configuration that is certainly committed. A leader appends one only after the one before was committed, so this holds
+    /// for all but the last, also after a restart, when the commit index is behind.
+    /// </summary>
+    public (LogIndex Index, Configuration Configuration) Committed => known[Math.Max(known.Count - 2, 0)];
+
     public void Append(LogIndex index, Configuration configuration)
     {
         Invariant.Holds(index > ActiveIndex, "Configurations are appended in the order of the log.");

@@ -145,6 +145,32 @@ public sealed class ChangingTests
     }
 
     [Fact]
+    public void A_node_that_moved_learns_of_a_new_voter_from_a_node_that_has_restarted_without_a_leader()
+    {
+        var cluster = MemberWorld.Cluster(208, voters: 3, standby: 1);
+        var (lost, newcomer) = (cluster.Leader!, cluster.Nodes[3]);
+        var (moved, restarted) = (cluster.Nodes.First(node => node != lost), cluster.Nodes.Take(3).Last(node => node != lost));
+        newcomer.Start();
+        cluster.Network.Isolate(moved.Host);
+        cluster.Becomes("1 2 3 4");
+        cluster.MustChange(lost, new MoveLeader(newcomer.Label));
+        restarted.Kill();
+        lost.Kill();
+        // With the longest log, only the newcomer can be elected, and it needs the vote of the node that moves.
+        cluster.Put(newcomer, "name", "otter");
+        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Leader is null, Long), cluster.Story());
+
+        moved.Kill();
+        moved.MoveTo("n9:2379");
+        cluster.Network.HealAll();
+        moved.Start();
+        restarted.Start();
+
+        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Leader == newcomer, Long), cluster.Story());
+        Assert.Equal("otter", cluster.Get(moved, "name"));
+    }
+
+    [Fact]
     public void A_node_that_moved_finds_the_leader_that_began_anew_at_the_address_of_another_member()
     {
         // Found by seed 23200182: the leader keeps looking there for the old node.

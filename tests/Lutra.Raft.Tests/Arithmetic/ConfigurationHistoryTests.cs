@@ -30,6 +30,18 @@ public sealed class ConfigurationHistoryTests
         Assert.Equal((new LogIndex(7), 2), (history.ActiveIndex, history.Active.Voters.Count));
     }
 
+    [Fact]
+    public void A_configuration_proves_that_the_one_before_it_was_committed()
+    {
+        Assert.Equal(new LogIndex(3), history.Committed.Index);
+        history.Append(new LogIndex(7), Voters(1, 2));
+        Assert.Equal(new LogIndex(3), history.Committed.Index);
+        history.Append(new LogIndex(9), Voters(1));
+        Assert.Equal((new LogIndex(7), 2), (history.Committed.Index, history.Committed.Configuration.Voters.Count));
+        history.Commit(new LogIndex(9));
+        Assert.Equal(new LogIndex(9), history.Committed.Index);
+    }
+
     [Theory]
     [InlineData(8, true, new[] { 1UL })] // the entry at 9 follows the state
     [InlineData(9, true, new[] { 5UL })]

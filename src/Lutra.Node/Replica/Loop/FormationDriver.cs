@@ -191,8 +191,8 @@ internal sealed class FormationDriver : IDisposable
     /// <summary>Called after each batch of inputs: takes over members and leader from consensus.</summary>
     public void Follow(RaftNode raft, PeerConnections peers)
     {
-        if (raft.ConfigurationIndex <= raft.Commit)
-            formation.Committed(raft.ConfigurationIndex, raft.Configuration);
+        var committed = raft.CommittedConfiguration;
+        formation.Committed(committed.Index, committed.Configuration);
 
         // Until the log names the leader as a member, the only connection to it may be one that the search for a leader has opened.
         var isLeaderMember = raft.Leader is { } leader && raft.Configuration.MemberOf(leader) is not null;

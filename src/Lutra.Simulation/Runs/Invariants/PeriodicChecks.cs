@@ -34,6 +34,8 @@ internal static class PeriodicChecks
             cluster.Fail("I9 the configuration in force is the log's last", $"the configuration of node {node.Label} differs from the one in its log");
         if (uncommitted > 1)
             cluster.Fail("I9 at most one uncommitted configuration", $"the log of node {node.Label} holds {uncommitted} that are not committed");
+        if (raft.CommittedConfiguration.Index is var announced && announced > cluster.CommittedLog.Last)
+            cluster.Fail("I9 only committed members are announced", $"node {node.Label} announces those at {announced}");
     }
 
     /// <summary>I14: what is in flight to a follower, dead or slow, is bounded in appends and in bytes (pitfall F03).</summary>
