@@ -73,6 +73,9 @@ public sealed class SimulatedNode : IDisposable
     /// <summary>Called before a client hears that its write was applied.</summary>
     internal Action<ProposalId>? Acknowledged { get; set; }
 
+    /// <summary>Called before a client hears that its write has failed and changed nothing.</summary>
+    internal Action<ProposalId>? Refused { get; set; }
+
     /// <summary>Called when a linearizable read arrives. The result is called with the applied index at which the read is served.</summary>
     internal Func<Action<LogIndex>>? ReadBegins { get; set; }
 

@@ -176,7 +176,12 @@ internal sealed class SimulatedRequests(
             End(new Response(entry.Result, entry.Refusal?.Error, entry.Refusal?.Message));
         }
 
-        public override void Failed(LutraError error, string message) => End(new Response(null, error, message));
+        public override void Failed(LutraError error, string message)
+        {
+            if (error != LutraError.OutcomeUnknown)
+                node.Refused?.Invoke(CommandCodec.ReadProposal(Command.Span));
+            End(new Response(null, error, message));
+        }
 
         private void End(Response response)
         {

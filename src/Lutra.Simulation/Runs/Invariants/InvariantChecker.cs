@@ -21,6 +21,9 @@ internal sealed class InvariantChecker
     private readonly SortedDictionary<ulong, long> revisions = [];
     private readonly List<SimulatedNode> rolledBack = [];
 
+    // Only for lookups.
+    private readonly HashSet<ProposalId> refused = [];
+
     public InvariantChecker(SimulatedCluster cluster, Supervisor supervisor, Action<SimulatedNode?, string> note)
     {
         (this.cluster, this.supervisor, this.note) = (cluster, supervisor, note);
@@ -47,6 +50,7 @@ internal sealed class InvariantChecker
         var watch = new NodeObserver(this, node);
         node.AfterEvent = watch.Check;
         node.Acknowledged = proposal => Acknowledged(node, proposal);
+        node.Refused = proposal => Refused(node, proposal);
         node.ReadBegins = () => ReadBegins(node);
         node.DiskReplaced = () =>
         {
@@ -130,10 +134,22 @@ internal sealed class InvariantChecker
         bool IsDurableIn(Configuration? members) => members is not null && IsQuorum(members, id => HoldsDurably(id, entry));
         if (!IsDurableIn(before) && !IsDurableIn(raft.Configuration) && !IsDurableIn(offeredIn))
             Fail("I10 only what is durable on a quorum is committed", $"node {node.Label} commits {entry.Position} ({entry.Kind}), which is not durable on a quorum");
+        if (entry.Kind == EntryKind.Command)
+            CommandCommitted(node, entry);
         CommittedLog.Add(entry, raft.Term);
         supervisor.Membership.CommittedUpTo(entry.Position);
         if (entry.Kind == EntryKind.Configuration)
             MembersChanged(node, entry);
+    }
+
+    // A client would notice a second effect only if its write is not idempotent, and it reads the key before the next write.
+    private void CommandCommitted(SimulatedNode node, in Entry entry)
+    {
+        var proposal = CommandCodec.ReadProposal(entry.Payload.Span);
+        if (CommittedLog.Holds(proposal))
+            Fail("I13 a write is committed once", $"node {node.Label} commits {entry.Position}, which repeats an earlier entry");
+        if (refused.Contains(proposal))
+            Fail("I13 what is refused is not committed", $"node {node.Label} commits {entry.Position}, which a client was told had failed");
     }
 
     // I9: every majority of a configuration must overlap with every majority of the next one.
@@ -175,6 +191,13 @@ internal sealed class InvariantChecker
     {
         if (!CommittedLog.Holds(proposal))
             Fail("I8 what is acknowledged is committed", $"node {node.Label} acknowledged a write that no committed entry holds");
+    }
+
+    private void Refused(SimulatedNode node, ProposalId proposal)
+    {
+        refused.Add(proposal);
+        if (CommittedLog.Holds(proposal))
+            Fail("I13 what is refused is not committed", $"node {node.Label} refused a write that a committed entry holds");
     }
 
     // A client would notice a stale state only if it happened to read a key that the missing entries have changed.
