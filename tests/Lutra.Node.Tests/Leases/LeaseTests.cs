@@ -299,6 +299,30 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void A_renewal_at_any_step_of_a_checkpoint_is_known_to_every_possible_leader()
+    {
+        var cluster = AtCurrentLevel(seed: 15, nodes: 3);
+        var leader = cluster.Leader!;
+        var raft = leader.Loop!.Replica!.Raft;
+        Grant(cluster, lease: 7, ttlSeconds: 600);
+        for (var steps = 0; steps < 30; steps++)
+        {
+            var last = raft.Last;
+            Assert.True(cluster.Scheduler.RunUntil(() => raft.Last != last, TimeSpan.FromMinutes(2)), "No checkpoint was proposed.");
+            var remaining = steps;
+            cluster.Scheduler.RunUntil(() => remaining-- == 0, Long);
+
+            Assert.Equal(LeaseAnswer.Left(600, 600), Ask(cluster, leader, 7, renews: true));
+            cluster.Scheduler.RunFor(TimeSpan.FromSeconds(1));
+            foreach (var replica in cluster.Nodes.Select(node => node.Loop!.Replica!))
+            {
+                using var view = replica.Keyspace.Pin();
+                Assert.InRange(replica.State.Leases.InheritedMillisOf(view.Lease(7)!.Value), 598_000, 600_000);
+            }
+        }
+    }
+
+    [Fact]
     public void Large_leases_expire_in_turn_while_puts_and_a_small_expiry_pass_them()
     {
         var cluster = WithLargeLeases();

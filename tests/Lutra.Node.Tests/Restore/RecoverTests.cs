@@ -155,6 +155,36 @@ public sealed class RecoverTests
     }
 
     [Fact]
+    public void A_folder_with_an_acknowledged_write_is_preferred_to_one_with_a_longer_log_or_a_later_term()
+    {
+        var cluster = Started(seed: 7, nodes: 5);
+        var longer = cluster.Leader!;
+        cluster.Network.Isolate(longer.Host);
+        cluster.KeepWriting(longer, seconds: 1);
+        longer.Kill();
+        Assert.True(cluster.ElectLeader(Long));
+
+        var leader = cluster.Leader!;
+        var later = cluster.Nodes.First(node => node.IsUp && node != leader);
+        later.Kill();
+        cluster.MustPut(leader, "acknowledged", "1");
+        leader.Kill();
+
+        // The next leader needs its vote, and has no time to send it any entry.
+        later.Start();
+        Assert.True(cluster.Scheduler.RunUntil(() => cluster.Leader is not null, Long));
+        foreach (var node in cluster.Nodes)
+            node.Kill();
+
+        foreach (var holder in cluster.Nodes.Except([longer, later]))
+        {
+            using var recovery = Open(cluster, longer, holder, later);
+            Assert.Equal(holder.Label, recovery.Best!.Label);
+            Assert.True(recovery.Folders[0].Last.Index > recovery.Best.Last.Index);
+        }
+    }
+
+    [Fact]
     public void Looking_and_recovering_leave_the_old_folder_as_a_start_finds_it()
     {
         var cluster = Furnished(6);

@@ -2,7 +2,9 @@ using Lutra.Keyspace.Auth;
 using Lutra.Keyspace.Commands;
 using Lutra.Node.Leases;
 using Lutra.Node.Loop;
+using Lutra.Node.Peers;
 using Lutra.Node.Tests.Cluster;
+using Lutra.Node.Tests.Members;
 using Lutra.Simulation.Cluster;
 using static Lutra.Node.Tests.Cluster.Requests;
 
@@ -20,6 +22,7 @@ public sealed class SkippedEntriesTests
     {
         SegmentSizeBytes = 8 * 1024,
         MemtableBytes = 4 * 1024,
+        RequestTimeoutMillis = 20_000,
         Tuning = options.Tuning with { Leases = new LeaseTuning { CheckpointedAboveMillis = 1000, CheckpointEveryMillis = 1000 } },
     });
 
@@ -82,6 +85,29 @@ public sealed class SkippedEntriesTests
         Skip(() => cluster.MustPut(cluster.Leader!, "watched", "1"));
         Assert.True(cluster.Scheduler.RunUntil(() => isSignalled, Long));
         Assert.Equal(Bytes("1"), Assert.Single(watcher.TryTake()!.Events).Current.Value.ToArray());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_forwarded_write_that_was_committed_meanwhile_has_an_unknown_outcome_and_is_not_repeated(bool leaderChanges)
+    {
+        var leader = cluster.Leader!;
+        var raft = leader.Loop!.Replica!.Raft;
+        var last = raft.Last;
+        Response? response = null;
+        follower.Requests.Write(new WriteCommand(new PutOperation(Bytes("name"), Bytes("earlier"))), null, ended => response = ended);
+        Assert.True(cluster.Scheduler.RunUntil(() => raft.Last != last, Long));
+
+        Skip(() =>
+        {
+            cluster.MustPut(leader, "name", "later");
+            if (leaderChanges)
+                cluster.MustChange(leader, new MoveLeader(cluster.Nodes.First(node => node != leader && node != follower).Label));
+        });
+        Assert.Contains("installed a snapshot", response?.Message, StringComparison.Ordinal);
+        Assert.True(response!.IsUnknown);
+        Assert.Equal("later", cluster.Get(follower, "name"));
     }
 
     private void Skip(Action writes)
