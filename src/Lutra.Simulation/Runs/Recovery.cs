@@ -118,10 +118,11 @@ internal sealed class Recovery
                 $"the core has not converged on one applied index within {EqualWithin} of reading back after {after}: {Describe()}");
         if (!until(() => Leftover is null, EqualWithin))
             return Fail($"I14: {EqualWithin} after {after} {Leftover}");
-        foreach (var node in Core)
-            watch.RequireAll(node);
         if (!until(() => !Core.Any(context.Supervisor.HasDamagedTable) && IsEqual(Leader), EqualWithin))
             return Fail($"the core has wrong values {EqualWithin} after {after}: {Describe()}");
+        // Only now is no entry in flight: a leader also proposes entries of its own, for example when a lease expires.
+        foreach (var node in Core)
+            watch.RequireAll(node);
         return StatesAgree(after);
     }
 
