@@ -15,7 +15,6 @@ public static class ProblemCodes
     public const string MemberExists = "member_exists";
     public const string ChangeRefused = "change_refused";
     public const string IdempotencyKeyReused = "idempotency_key_reused";
-    public const string SessionExpired = "session_expired";
     public const string Unavailable = "unavailable";
     public const string Overloaded = "overloaded";
     public const string NoSpace = "no_space";

@@ -53,7 +53,6 @@ internal static class StoreMetrics
         text.One("lutra_compact_revision", MetricKind.Gauge, "The oldest readable revision, or 0 before the first compaction.", state?.CompactRevision);
         text.One("lutra_keys", MetricKind.Gauge, "Keys.", state?.Keys);
         text.One("lutra_leases", MetricKind.Gauge, "Leases.", state?.Leases);
-        text.One("lutra_sessions", MetricKind.Gauge, "Open client sessions.", state?.Sessions);
         text.One("lutra_watchers", MetricKind.Gauge, "Watches on this node.", state?.Watches);
         text.One("lutra_watchers_behind", MetricKind.Gauge, "Watches that are behind the current revision.", state?.WatchesBehind);
     }

@@ -115,7 +115,6 @@ public sealed class RestEndpointTests
     [InlineData("404 Not Found", "lease_not_found", LutraError.LeaseNotFound)]
     [InlineData("409 Conflict", "compacted", LutraError.Compacted)]
     [InlineData("409 Conflict", "future_revision", LutraError.FutureRevision)]
-    [InlineData("409 Conflict", "session_expired", LutraError.SessionExpired)]
     [InlineData("413 Too Large", "too_large", LutraError.TooLarge)]
     [InlineData("422 Unprocessable", "idempotency_key_reused", LutraError.IdempotencyKeyReused)]
     [InlineData("503 Unavailable", "unavailable", LutraError.Unavailable)]

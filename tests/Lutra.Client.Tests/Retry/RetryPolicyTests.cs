@@ -18,7 +18,6 @@ public sealed class RetryPolicyTests
     [InlineData(LutraError.FutureRevision, false, false, false)]
     [InlineData(LutraError.LeaseNotFound, false, false, false)]
     [InlineData(LutraError.IdempotencyKeyReused, false, false, false)]
-    [InlineData(LutraError.SessionExpired, false, false, false)]
     [InlineData(LutraError.NoSpace, false, false, false)]
     [InlineData(LutraError.Corrupt, false, false, false)]
     [InlineData(LutraError.ReadOnly, false, false, false)]

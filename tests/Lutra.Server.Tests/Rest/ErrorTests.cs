@@ -11,7 +11,6 @@ public sealed class ErrorTests
     [InlineData(LutraError.LeaseNotFound, 404, "lease_not_found")]
     [InlineData(LutraError.Compacted, 409, "compacted")]
     [InlineData(LutraError.FutureRevision, 409, "future_revision")]
-    [InlineData(LutraError.SessionExpired, 409, "session_expired")]
     [InlineData(LutraError.TooLarge, 413, "too_large")]
     [InlineData(LutraError.IdempotencyKeyReused, 422, "idempotency_key_reused")]
     [InlineData(LutraError.Unavailable, 503, "unavailable")]

@@ -93,7 +93,7 @@ internal static class NodeReporter
         var keyspace = replica.Keyspace;
         var (keys, leases) = keyspace.Counts;
         return new StateReport(
-            keyspace.Applied.Index.Value, keyspace.Revision.Value, keyspace.CompactRevision.Value, keys, leases, Sessions: 0, replica.Watches.Count,
+            keyspace.Applied.Index.Value, keyspace.Revision.Value, keyspace.CompactRevision.Value, keys, leases, replica.Watches.Count,
             replica.Watches.Behind, replica.State.BacklogBytes, replica.Log.Start.Index.Value, replica.Log.Sizes, replica.Tables.Sizes)
         {
             Done = Counts(keyspace.Measures),

@@ -149,7 +149,7 @@ internal sealed record TransferReport(long ReceivedBytes, long TotalBytes, TimeS
 /// <param name="WatchesBehind">Watches with slow readers, which read changes from the tables.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StateReport(
-    ulong AppliedIndex, long Revision, long CompactRevision, long Keys, long Leases, long Sessions, int Watches, int WatchesBehind, long ApplyBacklogBytes,
+    ulong AppliedIndex, long Revision, long CompactRevision, long Keys, long Leases, int Watches, int WatchesBehind, long ApplyBacklogBytes,
     ulong LogStartIndex, LogSizes Log, TableSizes Tables)
 {
     /// <summary>Operations since the store was opened.</summary>

@@ -22,7 +22,6 @@ internal static class ErrorMap
         LutraError.ChangeRefused => new(StatusCodes.Status409Conflict, ProblemCodes.ChangeRefused, "Change refused"),
         LutraError.IdempotencyKeyReused => new(
             StatusCodes.Status422UnprocessableEntity, ProblemCodes.IdempotencyKeyReused, "Idempotency key reused"),
-        LutraError.SessionExpired => new(StatusCodes.Status409Conflict, ProblemCodes.SessionExpired, "Session expired"),
         LutraError.Unavailable => new(StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "Unavailable"),
         LutraError.Overloaded => new(StatusCodes.Status503ServiceUnavailable, ProblemCodes.Overloaded, "Overloaded"),
         LutraError.NoSpace => new(StatusCodes.Status507InsufficientStorage, ProblemCodes.NoSpace, "No space"),
