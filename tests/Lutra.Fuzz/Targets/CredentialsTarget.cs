@@ -60,7 +60,7 @@ internal sealed class CredentialsTarget : FuzzTarget
                 break;
             case (byte)'j':
                 var line = text.Split('\n', 2);
-                JwtOptions.Parse(line[0], _ => Encoding.UTF8.GetBytes(line[^1]));
+                JwtFlag.Parse(line[0], _ => Encoding.UTF8.GetBytes(line[^1]));
                 break;
             default:
                 Require(!GoDuration.TryParse(text, out var span) || span >= TimeSpan.Zero, "a span of time below none");

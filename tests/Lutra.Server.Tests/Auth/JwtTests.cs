@@ -175,7 +175,7 @@ public sealed class JwtTests
     [InlineData("jwt,sign-method=HS256,priv-key=k,colour=red", "not a token option")]
     [InlineData("oauth", "not a token type")]
     public void An_invalid_token_option_is_explained(string option, string words) =>
-        Assert.Contains(words, Assert.Throws<FormatException>(() => JwtOptions.Parse(option, _ => "k"u8.ToArray())).Message, StringComparison.Ordinal);
+        Assert.Contains(words, Assert.Throws<FormatException>(() => JwtFlag.Parse(option, _ => "k"u8.ToArray())).Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("RS256")]
@@ -195,9 +195,9 @@ public sealed class JwtTests
     [Fact]
     public void Token_options_use_etcds_syntax()
     {
-        Assert.Null(JwtOptions.Parse("simple", _ => []));
-        Assert.Equal(TimeSpan.FromMinutes(90), JwtOptions.Parse("jwt,sign-method=HS256,priv-key=file,ttl=1h30m", _ => new byte[32])!.Ttl);
-        Assert.Equal(TimeSpan.FromMinutes(5), JwtOptions.Parse("jwt,sign-method=RS256,priv-key=file", _ => Bytes(RsaPrivate).ToArray())!.Ttl);
+        Assert.Null(JwtFlag.Parse("simple", _ => []));
+        Assert.Equal(TimeSpan.FromMinutes(90), JwtFlag.Parse("jwt,sign-method=HS256,priv-key=file,ttl=1h30m", _ => new byte[32])!.Ttl);
+        Assert.Equal(TimeSpan.FromMinutes(5), JwtFlag.Parse("jwt,sign-method=RS256,priv-key=file", _ => Bytes(RsaPrivate).ToArray())!.Ttl);
     }
 
     private static (ReadOnlyMemory<byte> Own, ReadOnlyMemory<byte>? Shown) Keys(string method)

@@ -1,3 +1,4 @@
+using Lutra.Server.Options;
 using Lutra.Cli.Settings;
 using Lutra.Node;
 using Lutra.Server;
@@ -22,7 +23,7 @@ internal static class ServeApi
     {
         try
         {
-            return JwtOptions.Parse(values.Get(OptionTable.AuthToken)!, File.ReadAllBytes);
+            return JwtFlag.Parse(values.Get(OptionTable.AuthToken)!, File.ReadAllBytes);
         }
         catch (Exception fault) when (fault is FormatException or IOException or UnauthorizedAccessException)
         {
