@@ -18,7 +18,7 @@ public sealed partial class FindingCodeTests
     /// <summary>The code of each finding that the source creates, and the source after it.</summary>
     internal static IEnumerable<(string Code, string After)> Creations() =>
         from file in Directory.EnumerateFiles(Path.Combine(Repository.Root(), "src/Lutra.Server/Doctor/Checks"))
-            .Append(Path.Combine(Repository.Root(), "src/Lutra.Cli/Client/SeparateClusters.cs"))
+            .Append(Path.Combine(Repository.Root(), "src/Lutra.Cli/Commands/Status/SeparateClusters.cs"))
         let source = File.ReadAllText(file)
         from found in Creation().Matches(source)
         select (found.Groups[1].Value, source[(found.Index + found.Length)..]);
