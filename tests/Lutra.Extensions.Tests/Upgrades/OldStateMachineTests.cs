@@ -13,6 +13,7 @@ public sealed class OldStateMachineTests
     [InlineData("0.7.0")]
     [InlineData("0.8.0")]
     [InlineData("0.9.0")]
+    [InlineData("0.10.0")]
     public async Task The_keys_of_a_release_are_read(string release) =>
         await AssertReadAsync(await File.ReadAllTextAsync(FileOf(release)));
 

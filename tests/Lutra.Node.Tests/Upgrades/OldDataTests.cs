@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Formats.Tar;
-using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
 using Lutra.Node.Backup;
@@ -26,18 +24,15 @@ public sealed class OldDataTests : IDisposable
     /// <summary>Null before 0.4.0.</summary>
     private string? Blob => Path.Combine(folder, "blob") is var path && File.Exists(path) ? File.ReadAllText(path) : null;
 
+    public static TheoryData<string> Since(string first) => [.. RecordedReleases.Since(first)];
+
+    public static IEnumerable<object[]> PairsSince(string first, object one, object other) =>
+        RecordedReleases.Since(first).SelectMany(release => new object[][] { [release, one], [release, other] });
+
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
     [Theory]
-    [InlineData("0.1.0")]
-    [InlineData("0.2.0")]
-    [InlineData("0.3.0")]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
-    [InlineData("0.6.0")]
-    [InlineData("0.7.0")]
-    [InlineData("0.8.0")]
-    [InlineData("0.9.0")]
+    [MemberData(nameof(Since), "0.1.0")]
     public async Task The_directory_of_a_killed_node_opens_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -45,14 +40,7 @@ public sealed class OldDataTests : IDisposable
     }
 
     [Theory]
-    [InlineData("0.2.0")]
-    [InlineData("0.3.0")]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
-    [InlineData("0.6.0")]
-    [InlineData("0.7.0")]
-    [InlineData("0.8.0")]
-    [InlineData("0.9.0")]
+    [MemberData(nameof(Since), "0.2.0")]
     public async Task History_roles_and_idempotency_keys_are_kept(string release)
     {
         await ExtractAsync(release);
@@ -92,13 +80,7 @@ public sealed class OldDataTests : IDisposable
 
     [Theory]
     [CheckTier]
-    [InlineData("0.3.0")]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
-    [InlineData("0.6.0")]
-    [InlineData("0.7.0")]
-    [InlineData("0.8.0")]
-    [InlineData("0.9.0")]
+    [MemberData(nameof(Since), "0.3.0")]
     public async Task Revisions_keep_their_times(string release)
     {
         await ExtractAsync(release);
@@ -110,14 +92,7 @@ public sealed class OldDataTests : IDisposable
     }
 
     [Theory]
-    [InlineData("0.2.0")]
-    [InlineData("0.3.0")]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
-    [InlineData("0.6.0")]
-    [InlineData("0.7.0")]
-    [InlineData("0.8.0")]
-    [InlineData("0.9.0")]
+    [MemberData(nameof(Since), "0.2.0")]
     public async Task A_snapshot_is_restored_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -128,14 +103,7 @@ public sealed class OldDataTests : IDisposable
 
     [Theory]
     [CheckTier]
-    [InlineData("0.2.0")]
-    [InlineData("0.3.0")]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
-    [InlineData("0.6.0")]
-    [InlineData("0.7.0")]
-    [InlineData("0.8.0")]
-    [InlineData("0.9.0")]
+    [MemberData(nameof(Since), "0.2.0")]
     public async Task A_killed_cluster_is_recovered_with_all_its_data(string release)
     {
         await ExtractAsync(release);
@@ -146,13 +114,7 @@ public sealed class OldDataTests : IDisposable
     }
 
     [Theory]
-    [InlineData("0.3.0")]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
-    [InlineData("0.6.0")]
-    [InlineData("0.7.0")]
-    [InlineData("0.8.0")]
-    [InlineData("0.9.0")]
+    [MemberData(nameof(Since), "0.3.0")]
     public async Task An_encrypted_backup_is_restored_with_all_its_data_but_only_with_its_key(string release)
     {
         await ExtractAsync(release);
@@ -167,20 +129,7 @@ public sealed class OldDataTests : IDisposable
 
     [Theory]
     [CheckTier]
-    [InlineData("0.3.0", 0.01)]
-    [InlineData("0.3.0", 1000)]
-    [InlineData("0.4.0", 0.01)]
-    [InlineData("0.4.0", 1000)]
-    [InlineData("0.5.0", 0.01)]
-    [InlineData("0.5.0", 1000)]
-    [InlineData("0.6.0", 0.01)]
-    [InlineData("0.6.0", 1000)]
-    [InlineData("0.7.0", 0.01)]
-    [InlineData("0.7.0", 1000)]
-    [InlineData("0.8.0", 0.01)]
-    [InlineData("0.8.0", 1000)]
-    [InlineData("0.9.0", 0.01)]
-    [InlineData("0.9.0", 1000)]
+    [MemberData(nameof(PairsSince), "0.3.0", 0.01, 1000.0)]
     public async Task A_node_continues_its_encrypted_backup(string release, double daysLater)
     {
         await ExtractAsync(release);
@@ -217,18 +166,7 @@ public sealed class OldDataTests : IDisposable
 
     [Theory]
     [CheckTier]
-    [InlineData("0.4.0", "unstarted")]
-    [InlineData("0.4.0", "restored")]
-    [InlineData("0.5.0", "unstarted")]
-    [InlineData("0.5.0", "restored")]
-    [InlineData("0.6.0", "unstarted")]
-    [InlineData("0.6.0", "restored")]
-    [InlineData("0.7.0", "unstarted")]
-    [InlineData("0.7.0", "restored")]
-    [InlineData("0.8.0", "unstarted")]
-    [InlineData("0.8.0", "restored")]
-    [InlineData("0.9.0", "unstarted")]
-    [InlineData("0.9.0", "restored")]
+    [MemberData(nameof(PairsSince), "0.4.0", "unstarted", "restored")]
     public async Task A_restored_node_has_all_its_data_and_its_revision_jumps_once(string release, string name)
     {
         await ExtractAsync(release);
@@ -247,12 +185,7 @@ public sealed class OldDataTests : IDisposable
 
     [Theory]
     [CheckTier]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
-    [InlineData("0.6.0")]
-    [InlineData("0.7.0")]
-    [InlineData("0.8.0")]
-    [InlineData("0.9.0")]
+    [MemberData(nameof(Since), "0.4.0")]
     public async Task A_member_keeps_its_attributes(string release)
     {
         await ExtractAsync(release);
@@ -265,12 +198,7 @@ public sealed class OldDataTests : IDisposable
 
     [Theory]
     [CheckTier]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
-    [InlineData("0.6.0")]
-    [InlineData("0.7.0")]
-    [InlineData("0.8.0")]
-    [InlineData("0.9.0")]
+    [MemberData(nameof(Since), "0.4.0")]
     public async Task A_standby_keeps_its_second_copy_and_stays_read_only(string release)
     {
         await ExtractAsync(release);
@@ -293,16 +221,7 @@ public sealed class OldDataTests : IDisposable
 
     [Theory]
     [CheckTier]
-    [InlineData("0.5.0", "")]
-    [InlineData("0.5.0", "unstarted")]
-    [InlineData("0.6.0", "")]
-    [InlineData("0.6.0", "unstarted")]
-    [InlineData("0.7.0", "")]
-    [InlineData("0.7.0", "unstarted")]
-    [InlineData("0.8.0", "")]
-    [InlineData("0.8.0", "unstarted")]
-    [InlineData("0.9.0", "")]
-    [InlineData("0.9.0", "unstarted")]
+    [MemberData(nameof(PairsSince), "0.5.0", "", "unstarted")]
     public async Task An_issuer_keeps_its_settings_and_bindings(string release, string name)
     {
         await ExtractAsync(release);
@@ -315,14 +234,7 @@ public sealed class OldDataTests : IDisposable
 
     [Theory]
     [CheckTier]
-    [InlineData("0.6.0", "")]
-    [InlineData("0.6.0", "unstarted")]
-    [InlineData("0.7.0", "")]
-    [InlineData("0.7.0", "unstarted")]
-    [InlineData("0.8.0", "")]
-    [InlineData("0.8.0", "unstarted")]
-    [InlineData("0.9.0", "")]
-    [InlineData("0.9.0", "unstarted")]
+    [MemberData(nameof(PairsSince), "0.6.0", "", "unstarted")]
     public async Task A_quota_and_a_subject_claim_are_kept(string release, string name)
     {
         await ExtractAsync(release);
@@ -335,12 +247,7 @@ public sealed class OldDataTests : IDisposable
     // A node starts even if it cannot read these two files, so the other tests would not notice.
     [Theory]
     [CheckTier]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
-    [InlineData("0.6.0")]
-    [InlineData("0.7.0")]
-    [InlineData("0.8.0")]
-    [InlineData("0.9.0")]
+    [MemberData(nameof(Since), "0.4.0")]
     public async Task The_evidence_and_the_state_of_the_backup_are_read(string release)
     {
         await ExtractAsync(release);
@@ -356,16 +263,28 @@ public sealed class OldDataTests : IDisposable
         await Poll.UntilAsync(() => events.Any(each => each.Message.Contains("destination has changed", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [CheckTier]
+    [MemberData(nameof(Since), "0.10.0")]
+    public async Task The_record_of_an_empty_start_is_read(string release)
+    {
+        await ExtractAsync(release);
+        var emptied = Path.Combine(folder, "emptied");
+
+        // The state would show that the node has moved, and it would start another timeline.
+        File.Delete(Path.Combine(emptied, "1", "backup-state"));
+        var backup = new BackupOptions(Path.Combine(emptied, "backup")) { KeyFile = KeyFile };
+        await using var node = await LutraNode.StartAsync(new LutraNodeOptions { Directory = emptied, Backup = backup });
+        await node.WaitUntilReadyAsync();
+        await Poll.UntilAsync(async () => (await node.ReportAsync(TimeSpan.FromSeconds(30))).Backup?.StartedEmptyOver is not null);
+    }
+
     private BackupTools Backup(string? keyFile) => new(DirectoryDestination.Existing(BackupDirectory), keyFile, CancellationToken.None);
 
     /// <summary>A clock that does not depend on the date of the test run.</summary>
     private NodeTuning DaysAfterRecording(double days) => new() { Time = new ShiftedTime(Recorded.AddDays(days) - DateTimeOffset.UtcNow) };
 
-    private async Task ExtractAsync(string release)
-    {
-        await using var archive = new GZipStream(File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Upgrades", $"release-{release}.tar.gz")), CompressionMode.Decompress);
-        await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
-    }
+    private Task ExtractAsync(string release) => RecordedReleases.ExtractAsync(release, folder);
 
     private async Task AssertAllDataAsync(string directory, string label = "1")
     {
