@@ -29,19 +29,14 @@ public static class CancellationExtensions
     public static ValueTask<HeldLock> AcquireAsync(this LutraLocks locks, string name, CancellationToken cancellationToken) =>
         locks.AcquireAsync(name, null, cancellationToken);
 
-    /// <inheritdoc cref="LutraLocks.TryAcquireAsync"/>
+    /// <inheritdoc cref="LutraLocks.TryAcquireAsync(string, HoldOptions?, CancellationToken)"/>
     public static ValueTask<HeldLock?> TryAcquireAsync(this LutraLocks locks, string name, CancellationToken cancellationToken) =>
         locks.TryAcquireAsync(name, null, cancellationToken);
 
-    /// <inheritdoc cref="LutraLocks.TryAcquireWithinAsync"/>
-    public static ValueTask<HeldLock?> TryAcquireWithinAsync(
-        this LutraLocks locks, string name, TimeSpan timeout, CancellationToken cancellationToken) =>
-        locks.TryAcquireWithinAsync(name, timeout, null, cancellationToken);
-
-    /// <inheritdoc cref="LutraLocks.TryAcquireWithinAsync"/>
+    /// <inheritdoc cref="LutraLocks.TryAcquireAsync(string, TimeSpan, HoldOptions?, CancellationToken)"/>
     public static ValueTask<HeldLock?> TryAcquireAsync(
-        this LutraLocks locks, string name, TimeSpan timeout, CancellationToken cancellationToken = default) =>
-        locks.TryAcquireWithinAsync(name, timeout, null, cancellationToken);
+        this LutraLocks locks, string name, TimeSpan timeout, CancellationToken cancellationToken) =>
+        locks.TryAcquireAsync(name, timeout, null, cancellationToken);
 
     /// <inheritdoc cref="LutraElections.CampaignAsync"/>
     public static ValueTask<Leadership> CampaignAsync(

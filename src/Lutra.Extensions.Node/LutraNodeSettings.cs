@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Lutra.Node;
 using Lutra.Tls;
 using NodeAddress = Lutra.Node.PeerAddress;
@@ -104,23 +103,11 @@ public sealed class LutraNodeSettings
     /// <inheritdoc cref="LutraNodeOptions.AvoidSlowNodes"/>
     public bool AvoidSlowNodes { get => node.AvoidSlowNodes; set => node = node with { AvoidSlowNodes = value }; }
 
-    /// <inheritdoc cref="LutraNodeOptions.HeartbeatIntervalMillis"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public int HeartbeatIntervalMillis { get => node.HeartbeatIntervalMillis; set => node = node with { HeartbeatIntervalMillis = value }; }
-
     /// <inheritdoc cref="LutraNodeOptions.HeartbeatInterval"/>
     public TimeSpan HeartbeatInterval { get => node.HeartbeatInterval; set => node = node with { HeartbeatInterval = value }; }
 
-    /// <inheritdoc cref="LutraNodeOptions.ElectionTimeoutMillis"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public int ElectionTimeoutMillis { get => node.ElectionTimeoutMillis; set => node = node with { ElectionTimeoutMillis = value }; }
-
     /// <inheritdoc cref="LutraNodeOptions.ElectionTimeout"/>
     public TimeSpan ElectionTimeout { get => node.ElectionTimeout; set => node = node with { ElectionTimeout = value }; }
-
-    /// <inheritdoc cref="LutraNodeOptions.RequestTimeoutMillis"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public int RequestTimeoutMillis { get => node.RequestTimeoutMillis; set => node = node with { RequestTimeoutMillis = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.RequestTimeout"/>
     public TimeSpan RequestTimeout { get => node.RequestTimeout; set => node = node with { RequestTimeout = value }; }
@@ -189,10 +176,6 @@ public sealed class LutraNodeSettings
 
     /// <inheritdoc cref="LutraNodeOptions.AccessLogMaxFiles"/>
     public int AccessLogMaxFiles { get => node.AccessLogMaxFiles; set => node = node with { AccessLogMaxFiles = value }; }
-
-    /// <inheritdoc cref="LutraNodeOptions.TokenTtlSeconds"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public int TokenTtlSeconds { get => node.TokenTtlSeconds; set => node = node with { TokenTtlSeconds = value }; }
 
     /// <inheritdoc cref="LutraNodeOptions.TokenTtl"/>
     public TimeSpan TokenTtl { get => node.TokenTtl; set => node = node with { TokenTtl = value }; }

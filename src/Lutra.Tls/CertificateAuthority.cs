@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Lutra.Tls;
 
 /// <summary>Creates a CA and issues certificates. The keys that it creates are on the elliptic curve P-256.</summary>
-public sealed class CertificateAuthority : IDisposable
+internal sealed class CertificateAuthority : IDisposable
 {
     private const string ServerUse = "1.3.6.1.5.5.7.3.1";
     private const string ClientUse = "1.3.6.1.5.5.7.3.2";

@@ -9,7 +9,7 @@ namespace Lutra.Tls;
 /// Decides whether the other side's certificate is trusted. Every certificate of a trust file is an anchor, whether it is a root or not, as
 /// in programs written in Go.
 /// </summary>
-public static class CertificateTrust
+internal static class CertificateTrust
 {
     private const string ServerUse = "1.3.6.1.5.5.7.3.1";
     private const string ClientUse = "1.3.6.1.5.5.7.3.2";

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Lutra.Tls;
 
 /// <summary>Reads the common name of a certificate's subject, which identifies its holder.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CommonName
+internal static class CommonName
 {
     private const string Id = "2.5.4.3";
 

@@ -3,7 +3,7 @@ namespace Lutra.Tls;
 /// <summary>
 /// Certificates, keys and CAs that are reloaded when their files change. Thread-safe.
 /// </summary>
-public sealed class Credentials
+internal sealed class Credentials
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 

@@ -7,7 +7,7 @@ namespace Lutra.Tls;
 /// <summary>The parsed content of the files.</summary>
 /// <param name="Own">This side's certificate; null: none.</param>
 /// <param name="Trusted">The trusted CAs; null: the machine's.</param>
-public sealed record LoadedCredentials(SslStreamCertificateContext? Own, X509Certificate2Collection? Trusted)
+internal sealed record LoadedCredentials(SslStreamCertificateContext? Own, X509Certificate2Collection? Trusted)
 {
     /// <summary>The maximum number of certificates in a file.</summary>
     private const int CertificatesMax = 1000;

@@ -3,7 +3,7 @@ namespace Lutra.Tls;
 /// <summary>The result of checking a peer's certificate.</summary>
 /// <param name="Fault">Why the peer is refused; null if it is accepted.</param>
 /// <param name="Proves">Whether the certificate covers a host; null: any host is accepted.</param>
-public sealed record PeerProof(string? Fault, Func<string, bool>? Proves)
+internal sealed record PeerProof(string? Fault, Func<string, bool>? Proves)
 {
     /// <summary>Accepts a peer without any certificate check.</summary>
     public static PeerProof Anybody { get; } = new(null, null);

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Lutra.Tls;
 
 /// <summary>Mutual TLS between peers: their own CA, and certificates that must cover the peer's host. Thread-safe.</summary>
-public sealed class PeerTls : IPeerTls
+internal sealed class PeerTls : IPeerTls
 {
     private readonly PeerTlsOptions options;
     private readonly Credentials own;

@@ -8,7 +8,7 @@ namespace Lutra.Tls;
 /// The certificates that revocation lists (RFC 5280, section 5) name, by issuer and serial number. A list's signature and age do not count,
 /// as in etcd: whoever can write the file could replace the trusted CAs as well.
 /// </summary>
-public sealed class RevokedCertificates
+internal sealed class RevokedCertificates
 {
     internal const string Label = "X509 CRL";
 

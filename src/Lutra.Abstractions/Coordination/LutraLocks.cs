@@ -14,12 +14,12 @@ public sealed class LutraLocks
     /// <summary>Waits for the lock. Cancelling leaves the queue.</summary>
     /// <exception cref="LutraException">The name or time to live is invalid, the store is unavailable, or the lease was lost.</exception>
     public async ValueTask<HeldLock> AcquireAsync(string name, HoldOptions? options = null, CancellationToken cancellationToken = default) =>
-        (await TryAcquireWithinAsync(name, Timeout.InfiniteTimeSpan, options, cancellationToken).ConfigureAwait(false))!;
+        (await TryAcquireAsync(name, Timeout.InfiniteTimeSpan, options, cancellationToken).ConfigureAwait(false))!;
 
     /// <summary>Takes the lock if it is free. Returns null if another program holds it or waits for it.</summary>
     /// <inheritdoc cref="AcquireAsync" path="/exception"/>
     public ValueTask<HeldLock?> TryAcquireAsync(string name, HoldOptions? options = null, CancellationToken cancellationToken = default) =>
-        TryAcquireWithinAsync(name, TimeSpan.Zero, options, cancellationToken);
+        TryAcquireAsync(name, TimeSpan.Zero, options, cancellationToken);
 
     /// <summary>Lists the holder and the waiters of a lock, or the leader and the other candidates of an election.</summary>
     /// <exception cref="LutraException">The name is empty, or the store is unavailable or denies the read.</exception>
@@ -36,7 +36,8 @@ public sealed class LutraLocks
     /// <param name="timeout">From zero to 49 days, or <see cref="Timeout.InfiniteTimeSpan"/>. Requests to the store have their own timeout.</param>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>
     /// <inheritdoc cref="AcquireAsync" path="/exception"/>
-    public async ValueTask<HeldLock?> TryAcquireWithinAsync(string name, TimeSpan timeout, HoldOptions? options = null, CancellationToken cancellationToken = default)
+    public async ValueTask<HeldLock?> TryAcquireAsync(
+        string name, TimeSpan timeout, HoldOptions? options = null, CancellationToken cancellationToken = default)
     {
         if ((timeout < TimeSpan.Zero && timeout != Timeout.InfiniteTimeSpan) || timeout.TotalMilliseconds >= uint.MaxValue)
             throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "Must be from zero to 49 days, or infinite.");

@@ -17,7 +17,7 @@ public sealed record GrantLeaseResult(Revision Revision, long Lease, long TtlSec
 public sealed record RevokeLeaseResult(Revision Revision) : OperationResult(Revision);
 
 /// <summary>The leader saved the remaining times of leases.</summary>
-public sealed record CheckpointLeasesResult(Revision Revision) : OperationResult(Revision);
+internal sealed record CheckpointLeasesResult(Revision Revision) : OperationResult(Revision);
 
 /// <summary>The state of a lease on the leader.</summary>
 /// <param name="Lease">The lease's id.</param>

@@ -43,7 +43,7 @@ public sealed record AuthChangeResult(Revision Revision) : OperationResult(Revis
 
 /// <summary>An access token for a user.</summary>
 /// <param name="Token">The secret that requests carry.</param>
-public sealed record GrantTokenResult(Revision Revision, string Token) : OperationResult(Revision)
+internal sealed record GrantTokenResult(Revision Revision, string Token) : OperationResult(Revision)
 {
     /// <summary>Omits the token.</summary>
     public override string ToString() => nameof(GrantTokenResult);

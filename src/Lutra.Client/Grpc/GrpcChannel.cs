@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 using System.Net;
 using System.Net.Http.Headers;
 using Google.Protobuf;
@@ -10,8 +9,7 @@ using Lutra.Tls;
 namespace Lutra.Client.Grpc;
 
 /// <summary>A gRPC client of one server, over HTTP/2 with or without TLS. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrpcChannel : IDisposable
+internal sealed class GrpcChannel : IDisposable
 {
     private static readonly MediaTypeHeaderValue MediaType = new("application/grpc");
 

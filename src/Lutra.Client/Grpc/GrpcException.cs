@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 namespace Lutra.Client.Grpc;
 
 /// <summary>A gRPC call that failed.</summary>
 /// <param name="status">The gRPC status code; 14 (unavailable) if the connection broke.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrpcException(int status, string message, Exception? inner = null) : Exception(message, inner)
+internal sealed class GrpcException(int status, string message, Exception? inner = null) : Exception(message, inner)
 {
     public const int Unavailable = 14;
 

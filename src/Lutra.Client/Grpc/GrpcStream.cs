@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Google.Protobuf;
 
 namespace Lutra.Client.Grpc;
 
 /// <summary>A bidirectional streaming call. Supports one reader and one writer at a time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrpcStream<TReply> : IAsyncDisposable
+internal sealed class GrpcStream<TReply> : IAsyncDisposable
     where TReply : class, IMessage<TReply>
 {
     private readonly MessageContent outgoing = new();

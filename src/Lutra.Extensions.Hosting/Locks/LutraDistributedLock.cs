@@ -22,14 +22,14 @@ public sealed class LutraDistributedLock : IDistributedLock
 
     /// <summary>Waits for the lock, at most for <paramref name="timeout"/>. Returns null if it did not get it.</summary>
     /// <param name="timeout">Zero: do not wait. <see cref="Timeout.InfiniteTimeSpan"/>: no limit.</param>
-    /// <inheritdoc cref="LutraLocks.TryAcquireWithinAsync" path="/exception"/>
+    /// <inheritdoc cref="LutraLocks.TryAcquireAsync(string, TimeSpan, HoldOptions?, CancellationToken)" path="/exception"/>
     public async ValueTask<LutraDistributedLockHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        await store.Locks.TryAcquireWithinAsync(Name, timeout, options, cancellationToken).ConfigureAwait(false) is { } held ? new(held) : null;
+        await store.Locks.TryAcquireAsync(Name, timeout, options, cancellationToken).ConfigureAwait(false) is { } held ? new(held) : null;
 
     /// <summary>Waits for the lock.</summary>
     /// <param name="timeout">Null: no limit.</param>
     /// <exception cref="TimeoutException">Others still have the lock after the timeout.</exception>
-    /// <inheritdoc cref="LutraLocks.TryAcquireWithinAsync" path="/exception"/>
+    /// <inheritdoc cref="LutraLocks.TryAcquireAsync(string, TimeSpan, HoldOptions?, CancellationToken)" path="/exception"/>
     public async ValueTask<LutraDistributedLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
             ?? throw new TimeoutException($"Timed out after {timeout} waiting for the lock '{Name}'.");

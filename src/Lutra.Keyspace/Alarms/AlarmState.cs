@@ -4,8 +4,7 @@ using Lutra.Keyspace.Commands;
 namespace Lutra.Keyspace.Alarms;
 
 /// <summary>The raised alarms, and which commands they refuse when an entry is applied, so every node decides alike. Immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AlarmState
+internal sealed class AlarmState
 {
     public static readonly AlarmState None = new([]);
 

@@ -3,11 +3,9 @@ using Lutra.Keyspace.Commands;
 namespace Lutra.Keyspace.Auth;
 
 /// <summary>A change that concerns tokens. Tokens are not part of the stored state.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record AuthEvent;
+internal abstract record AuthEvent;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TokenIssued(string User, string Token) : AuthEvent
+internal sealed record TokenIssued(string User, string Token) : AuthEvent
 {
     /// <summary>When and through which process the user logged in.</summary>
     internal CommandEnvelope Login { get; init; }
@@ -17,8 +15,6 @@ public sealed record TokenIssued(string User, string Token) : AuthEvent
 }
 
 /// <summary>The user was deleted or has a new password, so its tokens are invalid.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record UserTokensRevoked(string User) : AuthEvent;
+internal sealed record UserTokensRevoked(string User) : AuthEvent;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AllTokensRevoked : AuthEvent;
+internal sealed record AllTokensRevoked : AuthEvent;

@@ -5,8 +5,7 @@ using Lutra.Storage.Tables;
 namespace Lutra.Keyspace.Auth;
 
 /// <summary>Users, roles, issuers, quotas, and whether authentication is enabled. Immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AuthState
+internal sealed class AuthState
 {
     /// <summary>The role that allows everything, and the user that must have it.</summary>
     public const string Root = AccountRules.Root;

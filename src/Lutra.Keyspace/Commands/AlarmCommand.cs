@@ -3,9 +3,7 @@ using Lutra.Keyspace.Commands;
 namespace Lutra.Keyspace.Alarms;
 
 /// <summary>Raises or disarms an alarm. Raising a raised alarm changes nothing.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AlarmCommand(Alarm Alarm, bool Raises) : Command;
+internal sealed record AlarmCommand(Alarm Alarm, bool Raises) : Command;
 
 /// <param name="Exists">The alarm is now raised, or was disarmed by this command; false if there was none to disarm.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AlarmResult(Revision Revision, bool Exists) : OperationResult(Revision);
+internal sealed record AlarmResult(Revision Revision, bool Exists) : OperationResult(Revision);

@@ -4,43 +4,31 @@ using Lutra.Keyspace.Commands;
 namespace Lutra.Keyspace.Auth;
 
 /// <summary>A change of users and roles. The log contains only bcrypt hashes, never passwords.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record AuthCommand : Command;
+internal abstract record AuthCommand : Command;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EnableAuthCommand : AuthCommand;
+internal sealed record EnableAuthCommand : AuthCommand;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DisableAuthCommand : AuthCommand;
+internal sealed record DisableAuthCommand : AuthCommand;
 
 /// <param name="PasswordHash">Empty if the user has no password.</param>
 /// <param name="NoPassword">The user cannot log in with a password.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AddUserCommand(string Name, string PasswordHash, bool NoPassword) : AuthCommand;
+internal sealed record AddUserCommand(string Name, string PasswordHash, bool NoPassword) : AuthCommand;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteUserCommand(string Name) : AuthCommand;
+internal sealed record DeleteUserCommand(string Name) : AuthCommand;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SetPasswordCommand(string Name, string PasswordHash) : AuthCommand;
+internal sealed record SetPasswordCommand(string Name, string PasswordHash) : AuthCommand;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrantRoleCommand(string User, string Role) : AuthCommand;
+internal sealed record GrantRoleCommand(string User, string Role) : AuthCommand;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RevokeRoleCommand(string User, string Role) : AuthCommand;
+internal sealed record RevokeRoleCommand(string User, string Role) : AuthCommand;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AddRoleCommand(string Name) : AuthCommand;
+internal sealed record AddRoleCommand(string Name) : AuthCommand;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteRoleCommand(string Name) : AuthCommand;
+internal sealed record DeleteRoleCommand(string Name) : AuthCommand;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrantPermissionCommand(string Role, Permission Permission) : AuthCommand;
+internal sealed record GrantPermissionCommand(string Role, Permission Permission) : AuthCommand;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RevokePermissionCommand(string Role, KeyRange Range) : AuthCommand;
+internal sealed record RevokePermissionCommand(string Role, KeyRange Range) : AuthCommand;
 
 /// <summary>Stores or deletes (null) all these accounts, or none. Refused unless the auth revision is still the given one.</summary>
 internal sealed record ReplaceAccountsCommand(
@@ -62,8 +50,7 @@ internal sealed record ReplaceAccountsCommand(
 /// users or roles changed since <paramref name="AuthRevision"/>, because the password may have changed.
 /// </summary>
 /// <param name="RandomPart">Random letters and digits.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrantTokenCommand(string User, string RandomPart, ulong AuthRevision) : AuthCommand
+internal sealed record GrantTokenCommand(string User, string RandomPart, ulong AuthRevision) : AuthCommand
 {
     /// <summary>Whether <see cref="RandomPart"/> is only the hash of that part, as it then is in the result and the event.</summary>
     internal bool IsHashed { get; init; }

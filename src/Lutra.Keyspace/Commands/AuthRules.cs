@@ -5,8 +5,7 @@ using static Lutra.Keyspace.Auth.AccountRules;
 namespace Lutra.Keyspace.Auth;
 
 /// <summary>Checks of auth commands that need no state.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AuthRules
+internal static class AuthRules
 {
     /// <summary>Null if the command is valid.</summary>
     public static Refusal? Check(AuthCommand command) => command switch

@@ -3,24 +3,19 @@ using System.Collections.Immutable;
 namespace Lutra.Keyspace.Commands;
 
 /// <summary>A command in a log entry. Every API of the server translates its requests to these.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Command;
+internal abstract record Command;
 
 /// <summary>A put, a delete or a transaction.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WriteCommand(Operation Operation) : Command;
+internal sealed record WriteCommand(Operation Operation) : Command;
 
 /// <summary>Makes revisions below <paramref name="Revision"/> unreadable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CompactCommand(Revision Revision) : Command;
+internal sealed record CompactCommand(Revision Revision) : Command;
 
 /// <summary>Later entries may use the features of <paramref name="Level"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SetFeatureLevelCommand(uint Level) : Command;
+internal sealed record SetFeatureLevelCommand(uint Level) : Command;
 
 /// <summary>Grants a lease; the proposer chooses its number.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrantLeaseCommand(long Lease, long TtlSeconds) : Command
+internal sealed record GrantLeaseCommand(long Lease, long TtlSeconds) : Command
 {
     /// <summary>A bound lease also ends when a write detaches its last key. Puts with a time to live use these.</summary>
     public bool IsBound { get; init; }
@@ -29,12 +24,10 @@ public sealed record GrantLeaseCommand(long Lease, long TtlSeconds) : Command
 /// <summary>Ends a lease and deletes its keys in one revision.</summary>
 /// <param name="Term">Set if the leader of this term found the lease expired. Refused in an entry of another term, because a new leader
 /// restarts the countdown.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RevokeLeaseCommand(long Lease, ulong? Term = null) : Command;
+internal sealed record RevokeLeaseCommand(long Lease, ulong? Term = null) : Command;
 
 /// <summary>Stores the remaining time of leases for the next leader. Refused in an entry of another term.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckpointLeasesCommand(ulong Term, ImmutableArray<LeaseRemaining> Leases) : Command
+internal sealed record CheckpointLeasesCommand(ulong Term, ImmutableArray<LeaseRemaining> Leases) : Command
 {
     public bool Equals(CheckpointLeasesCommand? other) => other is not null && Term == other.Term && Leases.SequenceEqual(other.Leases);
 
@@ -42,9 +35,7 @@ public sealed record CheckpointLeasesCommand(ulong Term, ImmutableArray<LeaseRem
 }
 
 /// <param name="Seconds">The remaining time; 0 means all of it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaseRemaining(long Lease, long Seconds);
+internal readonly record struct LeaseRemaining(long Lease, long Seconds);
 
 /// <summary>Opened or closed a session, which no release has offered to clients. Logs of 0.1.0 could hold it; it has no effect.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RetiredCommand : Command;
+internal sealed record RetiredCommand : Command;

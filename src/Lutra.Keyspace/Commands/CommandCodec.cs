@@ -10,8 +10,7 @@ namespace Lutra.Keyspace.Commands;
 /// The encoding of a command in the log: a header with fixed offsets, optional parts of the envelope, the command. See
 /// <c>docs/formats.md</c>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CommandCodec
+internal static class CommandCodec
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 

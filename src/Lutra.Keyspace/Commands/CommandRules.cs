@@ -9,8 +9,7 @@ namespace Lutra.Keyspace.Commands;
 /// Checks of commands that need no state. A node checks before it proposes, and again when it applies, because log entries may come from
 /// anywhere. Deterministic.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CommandRules
+internal static class CommandRules
 {
     /// <summary>Null if the command is valid.</summary>
     public static Refusal? Check(in CommandEnvelope envelope, Command command) => Check(envelope, command, KeyspaceLimits.OperationsMax);

@@ -4,8 +4,7 @@ namespace Lutra.Keyspace.Commands;
 /// Commands that may enlarge the store permanently, as in etcd: puts (also in any branch of a transaction) and new leases. All others free
 /// at least as much space as they take once the store is compacted.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Growth
+internal static class Growth
 {
     public static bool Needs(Command command) => CommandTraits.Of(command).Grows;
 }

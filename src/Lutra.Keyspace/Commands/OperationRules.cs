@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace Lutra.Keyspace.Commands;
 
 /// <summary>Checks of operations that need no state: the same that etcd makes before it replicates a request.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class OperationRules
+internal static class OperationRules
 {
     /// <summary>Null if the operation is valid.</summary>
     public static Refusal? Check(Operation operation) => Check(operation, KeyspaceLimits.OperationsMax);

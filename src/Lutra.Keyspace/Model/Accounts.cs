@@ -5,8 +5,7 @@ namespace Lutra.Keyspace.Auth;
 /// <param name="PasswordHash">A bcrypt hash, like in etcd; empty if there is none.</param>
 /// <param name="NoPassword">The user cannot log in with a password.</param>
 /// <param name="Roles">Sorted by <see cref="NameOrder"/>. May contain <c>root</c> although no such role was added.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record UserAccount(string Name, string PasswordHash, bool NoPassword, ImmutableArray<string> Roles)
+internal sealed record UserAccount(string Name, string PasswordHash, bool NoPassword, ImmutableArray<string> Roles)
 {
     public bool IsRoot => Has(AccountRules.Root);
 
@@ -18,5 +17,4 @@ public sealed record UserAccount(string Name, string PasswordHash, bool NoPasswo
 
 /// <param name="Permissions">Sorted by key, then by end (a single key first, the end of the store as one zero byte); no range
 /// twice.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RoleAccount(string Name, ImmutableArray<Permission> Permissions);
+internal sealed record RoleAccount(string Name, ImmutableArray<Permission> Permissions);

@@ -6,12 +6,10 @@ namespace Lutra.Keyspace;
 /// <param name="Proposal">Default for entries without a client.</param>
 /// <param name="Result">Null if the command was refused, has no result, or none was requested.</param>
 /// <param name="Refusal">Why the command changed nothing; null if it succeeded.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AppliedEntry(ProposalId Proposal, OperationResult? Result, Refusal? Refusal);
+internal readonly record struct AppliedEntry(ProposalId Proposal, OperationResult? Result, Refusal? Refusal);
 
 /// <summary>A refusal that follows from the state, so it is the same on every node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Refusal(LutraError Error, string Message)
+internal sealed record Refusal(LutraError Error, string Message)
 {
     internal static void ThrowIf(Refusal? refusal)
     {

@@ -1,7 +1,6 @@
 namespace Lutra.Keyspace.Auth;
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CallerKind : byte
+internal enum CallerKind : byte
 {
     /// <summary>A client that has not authenticated.</summary>
     Nobody = 0,
@@ -20,8 +19,7 @@ public enum CallerKind : byte
 /// <param name="Name">Null unless the caller is a user or an external identity.</param>
 /// <param name="AuthRevision">The auth revision at which the user authenticated. Commands with an older revision than the current one are
 /// refused. The node itself may put a stamp of the password here, which only a change of that password outdates.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Caller(CallerKind Kind, string? Name, ulong AuthRevision)
+internal readonly record struct Caller(CallerKind Kind, string? Name, ulong AuthRevision)
 {
     public static readonly Caller Nobody;
 

@@ -1,8 +1,7 @@
 namespace Lutra.Keyspace;
 
 /// <summary>Takes the keys of a range one by one, as they lie in the tables, so that a large answer needs no object for each.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IKeyReceiver
+internal interface IKeyReceiver
 {
     /// <summary>A reading begins. What an earlier one gave is void.</summary>
     void Begin();
@@ -12,8 +11,7 @@ public interface IKeyReceiver
 }
 
 /// <summary>The same as <see cref="KeyValue"/>, whose key and value still lie in the tables.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct FoundKey
+internal readonly ref struct FoundKey
 {
     public required ReadOnlySpan<byte> Key { get; init; }
 

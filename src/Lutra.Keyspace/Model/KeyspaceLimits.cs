@@ -3,8 +3,7 @@ namespace Lutra.Keyspace;
 /// <summary>
 /// Limits of the keyspace. Every node must decide alike, so they are constants and change only together with the feature level.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KeyspaceLimits
+internal static class KeyspaceLimits
 {
     /// <summary>The highest feature level that this build knows. A log entry that needs a higher one stops the node.</summary>
     public const uint FeatureLevel = 7;

@@ -3,8 +3,7 @@ using Lutra.Storage.Measures;
 namespace Lutra.Keyspace;
 
 /// <summary>Operations since the store was opened, counted like etcd does. Thread-safe; nothing that is applied depends on them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyspaceMeasures
+internal sealed class KeyspaceMeasures
 {
     /// <summary>Includes puts in transactions; the other counters likewise.</summary>
     public Counter Puts { get; } = new();

@@ -1,8 +1,7 @@
 namespace Lutra.Keyspace.Auth;
 
 /// <summary>The order of the names' UTF-8 bytes, as in etcd, which is the order of code points.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NameOrder : IComparer<string>
+internal sealed class NameOrder : IComparer<string>
 {
     public static readonly NameOrder Instance = new();
 

@@ -4,5 +4,4 @@ namespace Lutra.Keyspace.Commands;
 /// Identifies a proposal uniquely: the random number of the proposing process and a counter. Requests are completed by this id, because
 /// another entry may take the index.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ProposalId(ulong Origin, ulong Number);
+internal readonly record struct ProposalId(ulong Origin, ulong Number);

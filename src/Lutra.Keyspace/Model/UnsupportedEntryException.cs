@@ -5,8 +5,7 @@ namespace Lutra.Keyspace;
 /// <summary>
 /// A committed entry that this build cannot apply. Skipping it would make this node differ from the others, so the node stops.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class UnsupportedEntryException(LogPosition position, FormatException reason)
+internal sealed class UnsupportedEntryException(LogPosition position, FormatException reason)
     : Exception($"Entry {position} of the log cannot be applied: {reason.Message}", reason)
 {
     public LogPosition Position { get; } = position;
@@ -16,8 +15,7 @@ public sealed class UnsupportedEntryException(LogPosition position, FormatExcept
 }
 
 /// <summary>The bytes need a build with a higher feature level.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FeatureLevelException(uint required)
+internal sealed class FeatureLevelException(uint required)
     : FormatException(
         $"it requires feature level {required}, but this version supports up to {KeyspaceLimits.FeatureLevel}; upgrade Lutra on this node")
 {

@@ -6,8 +6,7 @@ namespace Lutra.Keyspace;
 /// Reads the changes of a view in the order of their revisions, using the index from revision to key. It must begin at or above the
 /// compacted revision.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ChangeReader : IDisposable
+internal sealed class ChangeReader : IDisposable
 {
     private readonly TableView tables;
     private readonly TableCursor cursor;

@@ -79,10 +79,8 @@ internal static class LeaseReader
 /// <param name="Now">Null if the lease has ended, unless <paramref name="ExpiryRefusedInTerm"/> is set.</param>
 /// <param name="ExpiryRefusedInTerm">Not 0: an alarm refused the expiry that the leader of this term requested, and it must be requested
 /// again later.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaseChange(long Lease, GrantedLease? Now, ulong ExpiryRefusedInTerm = 0);
+internal readonly record struct LeaseChange(long Lease, GrantedLease? Now, ulong ExpiryRefusedInTerm = 0);
 
 /// <param name="TtlSeconds">The granted time.</param>
 /// <param name="RemainingSeconds">The remaining time that a leader stored; 0 means all of it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GrantedLease(long Lease, long TtlSeconds, long RemainingSeconds);
+internal readonly record struct GrantedLease(long Lease, long TtlSeconds, long RemainingSeconds);

@@ -78,5 +78,4 @@ internal sealed class PrefixSizes(int prefixLength, List<NamedUsage> versions)
 
 /// <summary>What the keys with a prefix take of the store.</summary>
 /// <param name="Share">From 0 to 1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PrefixSize(ReadOnlyMemory<byte> Prefix, double Share);
+internal sealed record PrefixSize(ReadOnlyMemory<byte> Prefix, double Share);

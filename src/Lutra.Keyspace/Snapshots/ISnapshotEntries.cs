@@ -4,8 +4,7 @@ namespace Lutra.Keyspace.Snapshots;
 /// A state of the keyspace as sorted table entries: the state record first, then the newest version of each key. No history and no deleted
 /// keys. Read from a running store or from a file.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISnapshotEntries
+internal interface ISnapshotEntries
 {
     SnapshotHeader Header { get; }
 

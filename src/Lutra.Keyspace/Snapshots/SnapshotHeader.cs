@@ -11,8 +11,7 @@ namespace Lutra.Keyspace.Snapshots;
 /// </summary>
 /// <param name="Position">The last log entry that the snapshot contains.</param>
 /// <param name="EstimatedBytes">For progress bars: the size of the tables that were read, which may be larger than the snapshot.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotHeader(ClusterId Cluster, LogPosition Position, Revision Revision, long CreatedMillis, long EstimatedBytes)
+internal sealed record SnapshotHeader(ClusterId Cluster, LogPosition Position, Revision Revision, long CreatedMillis, long EstimatedBytes)
 {
     public const int SizeBytes = 72;
     public const uint FormatVersion = 1;

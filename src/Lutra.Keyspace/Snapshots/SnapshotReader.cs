@@ -11,8 +11,7 @@ namespace Lutra.Keyspace.Snapshots;
 /// Reads a snapshot once from beginning to end in bounded memory. Any byte may be hostile: a <see cref="DamagedFileException"/> names the
 /// offset. The file is known to be complete only when <see cref="Next"/> has returned false.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotReader : ISnapshotEntries, IDisposable
+internal sealed class SnapshotReader : ISnapshotEntries, IDisposable
 {
     private readonly IFile file;
     private readonly IncrementalHash hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

@@ -8,8 +8,7 @@ namespace Lutra.Keyspace.Snapshots;
 /// The entries of a view for a snapshot, without history: a restored cluster begins at a new revision with everything before it compacted.
 /// Reads everything once in bounded memory and blocks nobody.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotSource : ISnapshotEntries, IDisposable
+internal sealed class SnapshotSource : ISnapshotEntries, IDisposable
 {
     private readonly KeyspaceMergePass alive = new(includesOldest: true);
     private readonly TableCursor cursor;

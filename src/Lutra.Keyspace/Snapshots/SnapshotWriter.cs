@@ -10,8 +10,7 @@ namespace Lutra.Keyspace.Snapshots;
 /// as u64, the length and the body; entries as bytes key, varint version, bytes value); the end (u32 0, u32 checksum as for a block, u64
 /// entries, u64 clients' keys, 32 bytes SHA-256 of everything before).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotWriter(ISnapshotEntries entries) : IDisposable
+internal sealed class SnapshotWriter(ISnapshotEntries entries) : IDisposable
 {
     /// <summary>The largest block, which holds the longest entry: a reader never allocates more because a file says so.</summary>
     internal const int BlockBytesMax = 16 * 1024 * 1024;

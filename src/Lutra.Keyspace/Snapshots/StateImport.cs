@@ -10,8 +10,7 @@ namespace Lutra.Keyspace.Snapshots;
 /// revision jumps ahead and everything before it is compacted, so that no revision means two things: a client that saw a later revision of
 /// the old cluster gets an error instead of missing changes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StateImport
+internal static class StateImport
 {
     /// <summary>The jump if no clock can be used: more than a cluster writes between a backup and its loss, by etcd's advice.</summary>
     public const long RevisionJumpDefault = RevisionClock.JumpDefault;

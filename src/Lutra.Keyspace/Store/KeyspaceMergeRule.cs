@@ -7,8 +7,7 @@ namespace Lutra.Keyspace;
 /// first entry is the state record, and never uses a newer one from memory: after a power cut the log is replayed on these tables and may
 /// still need the versions.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyspaceMergeRule : IMergeRule
+internal sealed class KeyspaceMergeRule : IMergeRule
 {
     internal HeldHistory Held { get; } = new();
 

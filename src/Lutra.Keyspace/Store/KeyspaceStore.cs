@@ -13,8 +13,7 @@ namespace Lutra.Keyspace;
 /// The state machine: the versioned map, and leases, users, alarms and other small states, all stored in a <see cref="TableStore"/>. Apply
 /// is deterministic: it uses no clock, no random numbers, no hash order and no option.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyspaceStore : IDisposable
+internal sealed class KeyspaceStore : IDisposable
 {
     private readonly TableStore tables;
     private readonly HeldHistory held;

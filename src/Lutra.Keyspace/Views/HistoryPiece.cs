@@ -10,13 +10,11 @@ namespace Lutra.Keyspace;
 /// <param name="End">The first entry after it; <see cref="HistoryPlace.End"/>: there is none.</param>
 /// <param name="Revision">Later changes are left out.</param>
 /// <param name="Floor">The compacted revision; -1 if nothing was compacted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HistoryPiece(HistoryPlace From, HistoryPlace End, LogIndex Applied, long Revision, long Floor);
+internal sealed record HistoryPiece(HistoryPlace From, HistoryPlace End, LogIndex Applied, long Revision, long Floor);
 
 /// <summary>A position in the tables, which are sorted by key, and the versions of a key from new to old.</summary>
 /// <param name="Key">As in the tables; empty: after all entries.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HistoryPlace(ReadOnlyMemory<byte> Key, ulong Version)
+internal readonly record struct HistoryPlace(ReadOnlyMemory<byte> Key, ulong Version)
 {
     public const int KeyBytesMax = TableStore.KeyBytesMax;
 

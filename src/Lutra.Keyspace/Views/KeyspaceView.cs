@@ -8,8 +8,7 @@ using Lutra.Storage.Tables;
 namespace Lutra.Keyspace;
 
 /// <summary>A consistent view of the keyspace, for one thread at a time. Long reads block nobody.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyspaceView : IDisposable
+internal sealed class KeyspaceView : IDisposable
 {
     private readonly TableView tables;
     private readonly KeyCounter counter;

@@ -3,8 +3,7 @@ using Lutra.Storage.Tables;
 namespace Lutra.Keyspace;
 
 /// <summary>Hashes one piece of the history in short steps. Used by one thread at a time. Disposes its view.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PieceHasher : IDisposable
+internal sealed class PieceHasher : IDisposable
 {
     private readonly KeyspaceView view;
     private readonly TableCursor cursor;

@@ -47,7 +47,7 @@ public sealed class BackupRestoreOptions
         };
         var (restored, timeline, point) = tools.Restore(
             request,
-            new() { Directory = node.Directory, Label = node.Label, ClusterName = node.ClusterName, GivenRevisionJump = RevisionJump });
+            new() { Directory = node.Directory, Label = node.Label, ClusterName = node.ClusterName, RevisionJump = RevisionJump });
         return new RestoredBackup(restored, timeline, point, warnings);
     }
 }

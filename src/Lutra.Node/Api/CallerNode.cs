@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
@@ -20,8 +19,7 @@ namespace Lutra;
 /// against this node's state. With authentication disabled everything is allowed. Thread-safe. Created by <see cref="LutraNode.As"/>;
 /// disposing of it does nothing.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CallerNode : ILutraClient
+internal sealed class CallerNode : ILutraClient
 {
     private static readonly RequestKind Report = new(StartupStage.Running, Access.User);
     private static readonly RequestKind Membership = new(StartupStage.Member, Access.Root);

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Lutra.Keyspace;
 using Lutra.Keyspace.Auth;
 using Lutra.Node;
@@ -48,12 +47,10 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     public LutraNodeOptions Options => Lifecycle.Options;
 
     /// <summary>The node's role, term and leader; null before there is a cluster.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public NodeStanding? Standing => Lifecycle.Standing;
+    internal NodeStanding? Standing => Lifecycle.Standing;
 
     /// <summary>The leader, if it is another node and this node knows it. Does not contact other nodes.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public LeaderHint? LeaderElsewhere => Running?.LeaderElsewhere;
+    internal LeaderHint? LeaderElsewhere => Running?.LeaderElsewhere;
 
     /// <inheritdoc cref="Node.Latency.LatencyMonitor.IsDegraded"/>
     internal bool IsDegraded => Running is { IsDegraded: true };
@@ -62,8 +59,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     public TimeSpan TimeWithoutLeader => Lifecycle.TimeWithoutLeader;
 
     /// <summary>Users, roles and whether authentication is enabled, as this node has applied them.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public AuthState Auth => Lifecycle.Auth;
+    internal AuthState Auth => Lifecycle.Auth;
 
     /// <summary>Alarms that are raised, as this node has applied them, ordered by kind and member.</summary>
     public ImmutableArray<Alarm> Alarms => Lifecycle.Alarms;
@@ -84,13 +80,13 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// Opens the data folder and starts the node. Returns before there is a cluster or a leader; use <see cref="WaitUntilReadyAsync"/> to
     /// wait for them.
     /// </summary>
-    /// <param name="tell">Receives the log, a line at a time, on a thread of its own. If it throws or lags, lines are dropped.</param>
+    /// <param name="log">Receives the log, a line at a time, on a thread of its own. If it throws or lags, lines are dropped.</param>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     /// <exception cref="IOException">The folder cannot be used.</exception>
     public static Task<LutraNode> StartAsync(
-        LutraNodeOptions options, Action<NodeEvent>? tell = null, CancellationToken cancellationToken = default)
+        LutraNodeOptions options, Action<NodeEvent>? log = null, CancellationToken cancellationToken = default)
     {
-        var node = Create(options, tell);
+        var node = Create(options, log);
         return StartedAsync();
 
         async Task<LutraNode> StartedAsync()
@@ -115,12 +111,12 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// <summary>
     /// Creates a node that <see cref="StartAsync(CancellationToken)"/> starts later, for programs that hand out the object before they run.
     /// </summary>
-    /// <param name="tell">Receives the log, a line at a time, on a thread of its own. If it throws or lags, lines are dropped.</param>
+    /// <param name="log">Receives the log, a line at a time, on a thread of its own. If it throws or lags, lines are dropped.</param>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
-    public static LutraNode Create(LutraNodeOptions options, Action<NodeEvent>? tell = null) =>
+    public static LutraNode Create(LutraNodeOptions options, Action<NodeEvent>? log = null) =>
         options.Errors() is { Count: > 0 } errors
             ? throw new ArgumentException(string.Join(Environment.NewLine, errors), nameof(options))
-            : new LutraNode(options, tell);
+            : new LutraNode(options, log);
 
     /// <summary>
     /// Creates the data folder of a node of a new cluster from the continuous backup in <see cref="LutraNodeOptions.Backup"/>. Call it for
@@ -215,23 +211,20 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// cref="LutraException"/> if the watch cannot start.
     /// </summary>
     /// <param name="signal">Called when there may be something to take, from any thread and under a lock: it must return at once.</param>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public NodeWatch OpenWatch(WatchOperation watch, Action signal) => inside.OpenWatch(watch, signal);
+    internal NodeWatch OpenWatch(WatchOperation watch, Action signal) => inside.OpenWatch(watch, signal);
 
     /// <summary>
     /// etcd's hash of all versions up to <paramref name="revision"/> (none: the newest) as this node stores them. Nodes with the same
     /// revision and the same compact revision have the same hash. Reads all versions on the caller's thread. Throws
     /// <see cref="LutraException"/>: compacted, future revision.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public RevisionHashResult HashOfRevisions(Revision revision) => inside.HashOfRevisions(revision);
+    internal RevisionHashResult HashOfRevisions(Revision revision) => inside.HashOfRevisions(revision);
 
     /// <summary>
     /// The prefixes that take the most space on this node, history included, the largest first. Estimated from a sample, which is read on
     /// the caller's thread.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public IReadOnlyList<PrefixSize> LargestPrefixes(int countMax)
+    internal IReadOnlyList<PrefixSize> LargestPrefixes(int countMax)
     {
         using var view = Host.PinDetached();
         return Host.Damage.Read((view, countMax), static asked => asked.view.LargestPrefixes(asked.countMax));
@@ -247,8 +240,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// the first piece. Does not block writes.
     /// </summary>
     /// <exception cref="LutraException">The node is overloaded or unavailable.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public IAsyncEnumerable<EtcdSnapshotPiece> EtcdSnapshotAsync(
+    internal IAsyncEnumerable<EtcdSnapshotPiece> EtcdSnapshotAsync(
         ReadOptions options = default, CancellationToken cancellationToken = default) =>
         inside.EtcdSnapshotAsync(options, cancellationToken);
 
@@ -256,8 +248,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     public DateTimeOffset? LastSnapshot => Host.Snapshots.Record.Whole;
 
     /// <summary>When a snapshot of this node last ended before it was whole; null: none since the last whole one.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public DateTimeOffset? LastUnfinishedSnapshot => Host.Snapshots.Record.CutOff;
+    internal DateTimeOffset? LastUnfinishedSnapshot => Host.Snapshots.Record.CutOff;
 
     /// <inheritdoc/>
     public ValueTask<NodeStatus> StatusAsync(CancellationToken cancellationToken = default) => inside.StatusAsync(cancellationToken);
@@ -297,12 +288,11 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
         inside.MoveLeaderAsync(to, cancellationToken);
 
     /// <summary>
-    /// The node's metrics. Answers within <paramref name="patience"/> even if the node's loop hangs, then without the values that only the
+    /// The node's metrics. Answers within <paramref name="timeout"/> even if the node's loop hangs, then without the values that only the
     /// loop knows. Throws <see cref="LutraException"/> (stopped) once the node has stopped.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public ValueTask<NodeReport> ReportAsync(TimeSpan patience, CancellationToken cancellationToken = default) =>
-        inside.ReportAsync(patience, cancellationToken);
+    internal ValueTask<NodeReport> ReportAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        inside.ReportAsync(timeout, cancellationToken);
 
     /// <summary>Takes over a connection that a peer opened and the web server upgraded. Completes when the connection has ended.</summary>
     /// <remarks>
@@ -312,12 +302,10 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// <param name="connection">The upgraded stream, which carries frames.</param>
     /// <param name="remote">The other end's address, for messages.</param>
     /// <param name="proof">What the client certificate proved; <see cref="PeerProof.Anybody"/> without TLS.</param>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task AcceptPeerAsync(Stream connection, string remote, PeerProof proof) => Host.AcceptPeerAsync(connection, remote, proof);
+    internal Task AcceptPeerAsync(Stream connection, string remote, PeerProof proof) => Host.AcceptPeerAsync(connection, remote, proof);
 
     /// <summary>Closes all peer connections. A web server that shuts down would otherwise wait for those that it upgraded.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public void HangUpPeers() => Running?.HangUpPeers();
+    internal void HangUpPeers() => Running?.HangUpPeers();
 
     /// <summary>Hands leadership over, lets running requests finish and closes the folder, within 5 seconds.</summary>
     public Task StopAsync() => StopAsync(NodeHost.DrainMillis);
@@ -344,8 +332,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// Authenticates the caller again if users changed during a request; throws if that fails. Null: the request fails and the client must
     /// retry.
     /// </param>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public CallerNode As(in Caller caller, Func<Caller>? again = null) =>
+    internal CallerNode As(in Caller caller, Func<Caller>? again = null) =>
         caller.Kind == CallerKind.Nobody ? anonymous : CreateCaller(caller, again);
 
     /// <summary>Returns once this node has applied everything that was committed at the time of the call.</summary>
@@ -353,8 +340,7 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     public ValueTask UpToDateAsync(CancellationToken cancellationToken = default) => inside.UpToDateAsync(cancellationToken);
 
     /// <summary>Whether this node has caught up with its cluster since it started.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool HasCaughtUp => Running?.CatchUp.IsDone ?? false;
+    internal bool HasCaughtUp => Running?.CatchUp.IsDone ?? false;
 
     /// <summary>
     /// Waits for <see cref="HasCaughtUp"/>. Until then the node would show clients an older state and check them against outdated
@@ -362,28 +348,24 @@ public sealed class LutraNode : ILutraClient, IEmbeddedStore, IDisposable
     /// users that are not applied yet. Throws <see cref="LutraException"/>: unavailable.
     /// </summary>
     /// <param name="showsData">False for requests that only report about the node: they wait for changes of users alone.</param>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public ValueTask CatchUpAsync(bool showsData, CancellationToken cancellationToken = default) =>
+    internal ValueTask CatchUpAsync(bool showsData, CancellationToken cancellationToken = default) =>
         showsData ? Host.CatchUp.WaitAsync(cancellationToken) : Host.CatchUp.WaitForUsersAsync(cancellationToken);
 
     /// <summary>
     /// Checks a password and returns the auth revision at which it was valid. Slow on purpose. Throws <see cref="LutraException"/>: login
     /// failed, overloaded.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public async ValueTask<ulong> CheckPasswordAsync(string name, string password, CancellationToken cancellationToken = default) =>
+    internal async ValueTask<ulong> CheckPasswordAsync(string name, string password, CancellationToken cancellationToken = default) =>
         (await Host.Users.CheckPasswordAsync(name, password, Clients.Embedded, cancellationToken).ConfigureAwait(false)).Revision;
 
     /// <summary>
     /// The user of a token, or null if the token is unknown or expired. Waits until this node has applied the entry that granted it. Renews
     /// the token's time to live.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public ValueTask<string?> UserOfTokenAsync(string token, CancellationToken cancellationToken = default) => Host.Users.UserOfTokenAsync(token, cancellationToken);
+    internal ValueTask<string?> UserOfTokenAsync(string token, CancellationToken cancellationToken = default) => Host.Users.UserOfTokenAsync(token, cancellationToken);
 
     /// <summary>The same without waiting.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public string? UserOfToken(string token) => Host.Users.UserOfToken(token);
+    internal string? UserOfToken(string token) => Host.Users.UserOfToken(token);
 
     CancellationToken IEmbeddedStore.Ending => processLeases.Ending;
 

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Lutra.Node.Api;
 
 namespace Lutra;
 
 /// <summary>A watch for callers that poll many watches without a task for each. Not thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeWatch : IDisposable
+internal sealed class NodeWatch : IDisposable
 {
     private readonly WatchReader reader;
 

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Lutra.Node;
 
 /// <summary>A monotonic clock for all waits, and the wall clock, which only stamps commands because it may jump.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeClock(TimeProvider time)
+internal sealed class NodeClock(TimeProvider time)
 {
     private readonly long startTimestamp = time.GetTimestamp();
 

@@ -3,10 +3,10 @@ namespace Lutra.Protocol;
 /// <summary>A raised alarm.</summary>
 /// <param name="MemberId">In hexadecimal.</param>
 /// <param name="Alarm">One of <see cref="AlarmNames"/>.</param>
-public sealed record AlarmReply(string MemberId, string Alarm);
+internal sealed record AlarmReply(string MemberId, string Alarm);
 
 /// <summary>etcd's names of alarms.</summary>
-public static class AlarmNames
+internal static class AlarmNames
 {
     public const string NoSpace = "NOSPACE";
     public const string Corrupt = "CORRUPT";

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Lutra.Protocol;
 
 /// <summary>A member to add or to replace another. The address may be in any one of three fields, the label in either of two.</summary>
-public sealed record MemberBody
+internal sealed record MemberBody
 {
     /// <summary>The label of the new node; without it, the one that the node reports.</summary>
     [JsonConverter(typeof(LabelConverter))]
@@ -30,7 +30,7 @@ public sealed record MemberBody
 }
 
 /// <summary>A member to remove.</summary>
-public sealed record LeaveBody
+internal sealed record LeaveBody
 {
     /// <summary>The member's label, id or address.</summary>
     [JsonConverter(typeof(LabelConverter))]
@@ -38,7 +38,7 @@ public sealed record LeaveBody
 }
 
 /// <summary>A request to transfer leadership.</summary>
-public sealed record MoveLeaderBody
+internal sealed record MoveLeaderBody
 {
     /// <summary>A voter's label, id or address; without it, the most up-to-date one.</summary>
     [JsonConverter(typeof(LabelConverter))]
@@ -49,13 +49,13 @@ public sealed record MoveLeaderBody
 /// <param name="Status">"ok".</param>
 /// <param name="MemberId">The changed member, in hexadecimal.</param>
 /// <param name="Changed">False if there was nothing to change.</param>
-public sealed record MemberChangeReply(string Status, string MemberId, bool Changed, string Cluster, IReadOnlyList<MemberReply> Members);
+internal sealed record MemberChangeReply(string Status, string MemberId, bool Changed, string Cluster, IReadOnlyList<MemberReply> Members);
 
 /// <param name="LeaderId">The leader's label.</param>
-public sealed record LeaderChangeReply(string Status, [property: JsonConverter(typeof(LabelConverter))] string LeaderId);
+internal sealed record LeaderChangeReply(string Status, [property: JsonConverter(typeof(LabelConverter))] string LeaderId);
 
 /// <summary>The values of <c>promotion</c>.</summary>
-public static class PromotionNames
+internal static class PromotionNames
 {
     public const string Automatic = "automatic";
     public const string Manual = "manual";

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Lutra.Protocol;
 
 /// <summary>The state of a node. Some values appear under several names, for different clients.</summary>
-public sealed record StatusReply
+internal sealed record StatusReply
 {
     /// <summary>The label; a number if it is an integer.</summary>
     [JsonConverter(typeof(LabelConverter))]
@@ -73,10 +73,10 @@ public sealed record StatusReply
 }
 
 /// <param name="ClientUrl">Null if this node does not know it.</param>
-public sealed record LeaderReply([property: JsonConverter(typeof(LabelConverter))] string Id, string Name, string? ClientUrl);
+internal sealed record LeaderReply([property: JsonConverter(typeof(LabelConverter))] string Id, string Name, string? ClientUrl);
 
 /// <summary>The values of <c>role</c>.</summary>
-public static class RoleNames
+internal static class RoleNames
 {
     public const string Waiting = "waiting";
     public const string Follower = "follower";

@@ -3,8 +3,8 @@ namespace Lutra.Protocol;
 /// <summary>etcd's version reply, with Lutra's own version added.</summary>
 /// <param name="Etcdserver">The etcd release whose API is implemented.</param>
 /// <param name="Etcdcluster">The same; "not_decided" while there is no cluster.</param>
-public sealed record VersionReply(string Etcdserver, string Etcdcluster, string Storage, string Lutra);
+internal sealed record VersionReply(string Etcdserver, string Etcdcluster, string Storage, string Lutra);
 
 /// <param name="Health">"true" or "false", a string as in etcd.</param>
 /// <param name="Reason">The fault; empty if healthy.</param>
-public sealed record HealthReply(string Health, string Reason);
+internal sealed record HealthReply(string Health, string Reason);

@@ -4,13 +4,13 @@ namespace Lutra.Protocol;
 /// <param name="Revision">The last revision that the request covers; of an undo, the store's revision after it.</param>
 /// <param name="CompactRevision">The oldest retained revision; 0 if nothing was compacted.</param>
 /// <param name="Next">The parameter <c>page</c> of the next request; absent at the end.</param>
-public sealed record HistoryReply(long Revision, long CompactRevision, IReadOnlyList<ChangeReply> Changes, string? Next = null);
+internal sealed record HistoryReply(long Revision, long CompactRevision, IReadOnlyList<ChangeReply> Changes, string? Next = null);
 
 /// <param name="Type">One of <see cref="HistoryNames.Types"/>.</param>
 /// <param name="Kv">The key after the change; for a deletion only its name and revision.</param>
 /// <param name="Time">In UTC.</param>
 /// <param name="Undo">In the response to an undo, one of <see cref="HistoryNames.UndoActions"/>.</param>
-public sealed record ChangeReply(
+internal sealed record ChangeReply(
     long Revision, string Type, KeyValueBody Kv, KeyValueBody? Previous = null, DateTime? Time = null, string? User = null,
     string? Undo = null)
 {
@@ -19,10 +19,10 @@ public sealed record ChangeReply(
 }
 
 /// <summary>A page of keys that differ between <paramref name="FromRevision"/> and <paramref name="Revision"/>.</summary>
-public sealed record DiffReply(long FromRevision, long Revision, long CompactRevision, IReadOnlyList<DifferenceReply> Differences, string? Next = null);
+internal sealed record DiffReply(long FromRevision, long Revision, long CompactRevision, IReadOnlyList<DifferenceReply> Differences, string? Next = null);
 
 /// <summary>A key at both revisions; absent where it did not exist.</summary>
-public sealed record DifferenceReply(KeyValueBody? Before = null, KeyValueBody? After = null)
+internal sealed record DifferenceReply(KeyValueBody? Before = null, KeyValueBody? After = null)
 {
     /// <summary>In the response to a revert, one of <see cref="HistoryNames.UndoActions"/>.</summary>
     public string? Action { get; init; }
@@ -32,10 +32,10 @@ public sealed record DifferenceReply(KeyValueBody? Before = null, KeyValueBody? 
 }
 
 /// <summary>The revision that was current at a time.</summary>
-public sealed record RevisionReply(long Revision);
+internal sealed record RevisionReply(long Revision);
 
 /// <summary>The names of the members of two enums, in their order.</summary>
-public static class HistoryNames
+internal static class HistoryNames
 {
     /// <summary>Of <c>ChangeKind</c>.</summary>
     public static IReadOnlyList<string> Types { get; } = ["put", "delete", "lease_revoked", "lease_expired"];

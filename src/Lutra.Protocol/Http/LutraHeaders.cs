@@ -1,7 +1,7 @@
 namespace Lutra.Protocol;
 
 /// <summary>Lutra's own headers, and the protocol name for peers.</summary>
-public static class LutraHeaders
+internal static class LutraHeaders
 {
     /// <summary>Response header: the revision of the store that was read or written.</summary>
     public const string Revision = "Lutra-Revision";

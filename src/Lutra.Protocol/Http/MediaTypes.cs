@@ -1,6 +1,6 @@
 namespace Lutra.Protocol;
 
-public static class MediaTypes
+internal static class MediaTypes
 {
     public const string Json = "application/json";
 

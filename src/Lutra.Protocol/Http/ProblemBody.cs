@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Lutra.Protocol;
 
 /// <summary>An error: the members of RFC 9457, and <c>error</c>, <c>code</c> and <c>leader_id</c> for clients that expect those.</summary>
-public sealed record ProblemBody
+internal sealed record ProblemBody
 {
     public required string Type { get; init; }
 

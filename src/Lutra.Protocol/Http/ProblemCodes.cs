@@ -1,7 +1,7 @@
 namespace Lutra.Protocol;
 
 /// <summary>The values of <c>code</c> in errors. They do not change; the texts beside them may.</summary>
-public static class ProblemCodes
+internal static class ProblemCodes
 {
     public const string InvalidArgument = "invalid_argument";
     public const string TooLarge = "too_large";

@@ -8,7 +8,7 @@ namespace Lutra.Protocol;
 /// Encodes bytes in JSON: valid UTF-8 as a string (<c>"key":"otter"</c>), anything else as base64 under the name with the suffix
 /// <c>_base64</c> (<c>"key_base64":"/w=="</c>). Readers accept both for any bytes.
 /// </summary>
-public static class BytesJson
+internal static class BytesJson
 {
     /// <summary>Whether the bytes are written as a string.</summary>
     public static bool IsText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes);

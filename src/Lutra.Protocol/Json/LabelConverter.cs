@@ -5,7 +5,7 @@ using System.Text.Json.Serialization;
 namespace Lutra.Protocol;
 
 /// <summary>Writes a node's label as a number if it is a positive integer, otherwise as a string. Reads both.</summary>
-public sealed class LabelConverter : JsonConverter<string>
+internal sealed class LabelConverter : JsonConverter<string>
 {
     public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.TokenType switch
     {

@@ -49,7 +49,7 @@ namespace Lutra.Protocol;
 [JsonSerializable(typeof(AuthChangeReply))]
 [JsonSerializable(typeof(VersionReply))]
 [JsonSerializable(typeof(HealthReply))]
-public sealed partial class LutraJson : JsonSerializerContext
+internal sealed partial class LutraJson : JsonSerializerContext
 {
     /// <summary>The maximum nesting depth of a body.</summary>
     public const int DepthMax = 64;

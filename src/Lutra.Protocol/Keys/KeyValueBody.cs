@@ -8,7 +8,7 @@ namespace Lutra.Protocol;
 /// <c>key_base64</c> or <c>value_base64</c> for bytes that are not UTF-8. <c>revision</c> is the one that wrote this version.
 /// </summary>
 [JsonConverter(typeof(Converter))]
-public readonly record struct KeyValueBody(
+internal readonly record struct KeyValueBody(
     ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, long Revision, long CreateRevision, long Version, long Lease)
 {
     private static readonly JsonEncodedText KeyName = JsonEncodedText.Encode("key");

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Lutra.Protocol;
 
-public sealed record GrantBody
+internal sealed record GrantBody
 {
     /// <summary>In seconds.</summary>
     public required long Ttl { get; init; }
@@ -12,9 +12,9 @@ public sealed record GrantBody
 }
 
 /// <param name="Ttl">In seconds. The server raises a TTL that is too short.</param>
-public sealed record GrantReply(long Lease, long Ttl, long Revision);
+internal sealed record GrantReply(long Lease, long Ttl, long Revision);
 
-public sealed record RevokeReply(long Revision)
+internal sealed record RevokeReply(long Revision)
 {
     /// <summary>For clients that only check success.</summary>
     public bool Success { get; init; } = true;
@@ -22,12 +22,12 @@ public sealed record RevokeReply(long Revision)
 
 /// <param name="Ttl">The remaining seconds.</param>
 /// <param name="Keys">The attached keys, if requested.</param>
-public sealed record LeaseReply(long Lease, long GrantedTtl, long Ttl, IReadOnlyList<KeyName>? Keys = null);
+internal sealed record LeaseReply(long Lease, long GrantedTtl, long Ttl, IReadOnlyList<KeyName>? Keys = null);
 
-public sealed record LeasesReply(IReadOnlyList<long> Leases);
+internal sealed record LeasesReply(IReadOnlyList<long> Leases);
 
 /// <summary>A key as text, or as base64 if it is not UTF-8.</summary>
-public sealed record KeyName
+internal sealed record KeyName
 {
     public string? Key { get; init; }
 

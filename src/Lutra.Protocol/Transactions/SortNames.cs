@@ -1,7 +1,7 @@
 namespace Lutra.Protocol;
 
 /// <summary>The values of <c>sort</c>.</summary>
-public static class SortNames
+internal static class SortNames
 {
     public const string Key = "key";
     public const string Version = "version";

@@ -10,7 +10,7 @@ namespace Lutra.Protocol;
 ///  "else":[{"get":{"key":"name"}},{"txn":{"then":[{"delete":{"key":"lock"}}]}}]}
 /// </code>
 /// </summary>
-public sealed record TransactionBody
+internal sealed record TransactionBody
 {
     // Settable, because the generated reader would assign null to absent init-only members.
     public IReadOnlyList<CompareBody> Compare { get; set; } = [];
@@ -24,7 +24,7 @@ public sealed record TransactionBody
 /// The keys of a compare or an operation: exactly one of a key, a prefix, or a range. A range starts at <c>from</c> and ends before
 /// <c>to</c>, or at the end of the store. Each bound is text, or base64 under the name with the suffix <c>_base64</c>.
 /// </summary>
-public abstract record RangeBody
+internal abstract record RangeBody
 {
     public string? Key { get; init; }
 
@@ -47,7 +47,7 @@ public abstract record RangeBody
 /// Compares one property of a key with the given value by the operator <c>is</c> (<c>"="</c>, <c>"!="</c>, <c>"&gt;"</c>, <c>"&lt;"</c>; by
 /// default <c>"="</c>). All numbers of an absent key are 0, so <c>{"key":"a","version":0}</c> requires that it does not exist.
 /// </summary>
-public sealed record CompareBody : RangeBody
+internal sealed record CompareBody : RangeBody
 {
     public string Is { get; set; } = "=";
 
@@ -65,7 +65,7 @@ public sealed record CompareBody : RangeBody
 }
 
 /// <summary>One operation: exactly one member is set.</summary>
-public sealed record OperationBody
+internal sealed record OperationBody
 {
     public PutBody? Put { get; init; }
 
@@ -76,7 +76,7 @@ public sealed record OperationBody
     public TransactionBody? Txn { get; init; }
 }
 
-public sealed record PutBody
+internal sealed record PutBody
 {
     public string? Key { get; init; }
 
@@ -97,7 +97,7 @@ public sealed record PutBody
     public bool IgnoreLease { get; init; }
 }
 
-public sealed record GetBody : RangeBody
+internal sealed record GetBody : RangeBody
 {
     /// <summary>The maximum number of keys; 0: all.</summary>
     public long Limit { get; init; }
@@ -123,7 +123,7 @@ public sealed record GetBody : RangeBody
     public long MaxCreateRevision { get; init; }
 }
 
-public sealed record DeleteBody : RangeBody
+internal sealed record DeleteBody : RangeBody
 {
     public bool ReturnPrevious { get; init; }
 }
@@ -131,10 +131,10 @@ public sealed record DeleteBody : RangeBody
 /// <summary>The result of a transaction.</summary>
 /// <param name="Succeeded">Whether every compare held, so that <c>then</c> ran.</param>
 /// <param name="Results">One for each operation that ran, in order.</param>
-public sealed record TransactionReply(long Revision, bool Succeeded, IReadOnlyList<OperationReply> Results);
+internal sealed record TransactionReply(long Revision, bool Succeeded, IReadOnlyList<OperationReply> Results);
 
 /// <summary>The result of one operation, under the operation's name.</summary>
-public sealed record OperationReply
+internal sealed record OperationReply
 {
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PutReply? Put { get; init; }

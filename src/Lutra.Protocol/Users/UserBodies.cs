@@ -2,9 +2,9 @@ namespace Lutra.Protocol;
 
 /// <param name="Enabled">Whether authentication is enabled.</param>
 /// <param name="AuthRevision">Counts the changes of users and roles, from 1.</param>
-public sealed record AuthReply(bool Enabled, ulong AuthRevision);
+internal sealed record AuthReply(bool Enabled, ulong AuthRevision);
 
-public sealed record LoginBody
+internal sealed record LoginBody
 {
     public required string Name { get; init; }
 
@@ -12,10 +12,10 @@ public sealed record LoginBody
 }
 
 /// <summary>A token for <c>Authorization: Bearer …</c>.</summary>
-public sealed record TokenReply(string Token);
+internal sealed record TokenReply(string Token);
 
 /// <summary>A user to add, with a password or with <c>no_password</c>.</summary>
-public sealed record UserBody
+internal sealed record UserBody
 {
     public required string Name { get; init; }
 
@@ -25,32 +25,32 @@ public sealed record UserBody
     public bool NoPassword { get; init; }
 }
 
-public sealed record PasswordBody
+internal sealed record PasswordBody
 {
     public required string Password { get; init; }
 }
 
-public sealed record UserReply(string Name, IReadOnlyList<string> Roles);
+internal sealed record UserReply(string Name, IReadOnlyList<string> Roles);
 
-public sealed record UsersReply(IReadOnlyList<string> Users);
+internal sealed record UsersReply(IReadOnlyList<string> Users);
 
-public sealed record RoleBody
+internal sealed record RoleBody
 {
     public required string Name { get; init; }
 }
 
-public sealed record RoleReply(string Name, IReadOnlyList<PermissionBody> Permissions);
+internal sealed record RoleReply(string Name, IReadOnlyList<PermissionBody> Permissions);
 
-public sealed record RolesReply(IReadOnlyList<string> Roles);
+internal sealed record RolesReply(IReadOnlyList<string> Roles);
 
 /// <summary>Access (<c>"read"</c>, <c>"write"</c> or <c>"readwrite"</c>) to a range of keys.</summary>
-public sealed record PermissionBody : RangeBody
+internal sealed record PermissionBody : RangeBody
 {
     public required string Kind { get; init; }
 }
 
 /// <summary>The values of <c>kind</c>.</summary>
-public static class PermissionNames
+internal static class PermissionNames
 {
     public const string Read = "read";
     public const string Write = "write";
@@ -58,7 +58,7 @@ public static class PermissionNames
 }
 
 /// <param name="Revision">The store's revision, which changes of users do not increase.</param>
-public sealed record AuthChangeReply(long Revision)
+internal sealed record AuthChangeReply(long Revision)
 {
     /// <summary>For clients that only check success.</summary>
     public bool Success { get; init; } = true;

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Lutra.Server.Etcd;
 
 /// <summary>
 /// The etcd release whose API and semantics are implemented. etcd's clients choose features by these numbers and expect plain x.y.z.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EtcdVersions
+internal static class EtcdVersions
 {
     public const string Server = "3.6.14";
     public const string Cluster = "3.6.0";

@@ -10,7 +10,7 @@ namespace Lutra.Server.Compaction;
 /// Compacts a node that is already running. The period begins again with each start: prefer <see cref="LutraNodeOptions.HistoryRetention"/>,
 /// which continues across restarts.
 /// </summary>
-public sealed class AutoCompaction : IAsyncDisposable
+internal sealed class AutoCompaction : IAsyncDisposable
 {
     private readonly Compactor compactor;
 

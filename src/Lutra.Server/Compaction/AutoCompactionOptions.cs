@@ -1,7 +1,7 @@
 namespace Lutra.Server.Compaction;
 
 /// <summary>How much history automatic compaction keeps: either a period or a number of revisions.</summary>
-public sealed record AutoCompactionOptions
+internal sealed record AutoCompactionOptions
 {
     public TimeSpan? Period { get; init; }
 

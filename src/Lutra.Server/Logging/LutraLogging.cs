@@ -17,7 +17,7 @@ public enum LogFormat
 }
 
 /// <summary>Logs one line per event to standard error, so that standard output stays free for results.</summary>
-public static class LutraLogging
+internal static class LutraLogging
 {
     private const string Timestamp = "yyyy-MM-dd'T'HH:mm:ss.fff'Z '";
 

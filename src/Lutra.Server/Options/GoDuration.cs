@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Lutra.Server.Etcd;
 
 /// <summary>
 /// Parses durations as Go does: numbers with units, such as <c>1h30m</c>, <c>5s</c> or <c>100ms</c>, up to a hundred years.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GoDuration
+internal static class GoDuration
 {
     public static bool TryParse(string text, out TimeSpan duration)
     {

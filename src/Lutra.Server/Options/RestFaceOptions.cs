@@ -29,12 +29,12 @@ public sealed record RestFaceOptions
     /// Takes over the connection of a peer that has requested <c>GET /raft/stream</c>, given the stream, the remote address (for messages)
     /// and the result of checking its certificate. The connection is closed when the task ends. Null: peers do not connect here.
     /// </summary>
-    public Func<Stream, string, PeerProof, Task>? PeerDoor { get; init; }
+    internal Func<Stream, string, PeerProof, Task>? PeerDoor { get; init; }
 
     /// <summary>
     /// Returns the node's metrics within the given time. Null: those of the served store, if it is a node of this process.
     /// </summary>
-    public Func<TimeSpan, CancellationToken, ValueTask<NodeReport>>? Report { get; init; }
+    internal Func<TimeSpan, CancellationToken, ValueTask<NodeReport>>? Report { get; init; }
 
     /// <summary>The clock for timeouts.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;

@@ -3,7 +3,7 @@ namespace Lutra.Simulation.Checking;
 /// <summary>A model of a store that executes one operation at a time.</summary>
 /// <typeparam name="TState">A value type: equal states behave the same.</typeparam>
 /// <typeparam name="TOperation">A request and its response.</typeparam>
-public interface ISequentialModel<TState, TOperation>
+internal interface ISequentialModel<TState, TOperation>
     where TState : IEquatable<TState>
 {
     TState Initial { get; }

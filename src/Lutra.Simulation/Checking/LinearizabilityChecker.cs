@@ -6,7 +6,7 @@ namespace Lutra.Simulation.Checking;
 /// twice.
 /// </summary>
 /// <param name="stepsMax">The search gives up after this many operations.</param>
-public sealed class LinearizabilityChecker<TState, TOperation>(ISequentialModel<TState, TOperation> model, long stepsMax = 50_000_000)
+internal sealed class LinearizabilityChecker<TState, TOperation>(ISequentialModel<TState, TOperation> model, long stepsMax = 50_000_000)
     where TState : IEquatable<TState>
 {
     public Verdict Check(IReadOnlyList<TimedOperation<TOperation>> history)

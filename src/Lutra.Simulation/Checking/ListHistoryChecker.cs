@@ -5,7 +5,7 @@ namespace Lutra.Simulation.Checking;
 /// Anomalies from Experimental Observations"). Reads return whole lists, so they show the order of writes and reads. That order must have
 /// no cycle, together with real time.
 /// </summary>
-public static class ListHistoryChecker
+internal static class ListHistoryChecker
 {
     /// <summary>Describes the violation; null if there is none.</summary>
     public static string? Check(IReadOnlyList<ListTransaction> history)

@@ -8,7 +8,7 @@ namespace Lutra.Simulation.Checking;
 /// <param name="Client">The client, for reports.</param>
 /// <param name="Invoked">The time of the request, in any unit.</param>
 /// <param name="Returned">The time of the response; <see cref="TimedOperation{TOperation}.Never"/> if the outcome is unknown.</param>
-public sealed record ListTransaction(int Client, long Invoked, long Returned, ImmutableArray<ListAppend> Appends, ImmutableArray<ListRead> Reads)
+internal sealed record ListTransaction(int Client, long Invoked, long Returned, ImmutableArray<ListAppend> Appends, ImmutableArray<ListRead> Reads)
 {
     public bool IsUnknown => Returned == long.MaxValue;
 
@@ -17,7 +17,7 @@ public sealed record ListTransaction(int Client, long Invoked, long Returned, Im
 }
 
 /// <param name="Element">Unique in a history.</param>
-public readonly record struct ListAppend(int List, int Element);
+internal readonly record struct ListAppend(int List, int Element);
 
 /// <param name="Elements">The whole list.</param>
-public readonly record struct ListRead(int List, ImmutableArray<int> Elements);
+internal readonly record struct ListRead(int List, ImmutableArray<int> Elements);

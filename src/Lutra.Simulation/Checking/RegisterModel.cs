@@ -1,6 +1,6 @@
 namespace Lutra.Simulation.Checking;
 
-public enum RegisterCall
+internal enum RegisterCall
 {
     Put,
     Get,
@@ -14,14 +14,14 @@ public enum RegisterCall
 /// <param name="Value">Put and compare-and-set: the new value. Get: the value that was read; null if there was none.</param>
 /// <param name="Expected">Compare-and-set: the expected value; null for an empty register.</param>
 /// <param name="Succeeded">Compare-and-set: whether the value was as expected. Delete: whether there was a value.</param>
-public readonly record struct RegisterOperation(RegisterCall Call, string? Value = null, string? Expected = null, bool Succeeded = true);
+internal readonly record struct RegisterOperation(RegisterCall Call, string? Value = null, string? Expected = null, bool Succeeded = true);
 
 /// <summary>The state of a register.</summary>
 /// <param name="Value">Null if the register is empty.</param>
-public readonly record struct RegisterState(string? Value);
+internal readonly record struct RegisterState(string? Value);
 
 /// <summary>A model of one key: a register that may be empty.</summary>
-public sealed class RegisterModel : ISequentialModel<RegisterState, RegisterOperation>
+internal sealed class RegisterModel : ISequentialModel<RegisterState, RegisterOperation>
 {
     public RegisterState Initial => default;
 

@@ -1,6 +1,6 @@
 namespace Lutra.Simulation.Checking;
 
-public enum VerdictKind
+internal enum VerdictKind
 {
     /// <summary>Some order explains every response and agrees with real time.</summary>
     Linearizable,
@@ -14,4 +14,4 @@ public enum VerdictKind
 
 /// <param name="LongestOrder">The longest order that was found, as indexes into the history.</param>
 /// <param name="Unexplained">If there is no order: the index of the first operation that fits nowhere after the longest one.</param>
-public sealed record Verdict(VerdictKind Kind, IReadOnlyList<int> LongestOrder, int? Unexplained);
+internal sealed record Verdict(VerdictKind Kind, IReadOnlyList<int> LongestOrder, int? Unexplained);

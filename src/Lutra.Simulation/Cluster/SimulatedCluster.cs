@@ -5,7 +5,7 @@ using Lutra.Simulation.Scheduling;
 namespace Lutra.Simulation.Cluster;
 
 /// <summary>A cluster of whole nodes on one thread and virtual time. The same seed and the same calls give exactly the same run.</summary>
-public sealed class SimulatedCluster
+internal sealed class SimulatedCluster
 {
     /// <param name="standby">Machines beside those that create the cluster. They are not started; once started, they ask to join.</param>
     public SimulatedCluster(ulong seed, int nodes, Func<LutraNodeOptions, LutraNodeOptions>? adjust = null, int standby = 0)

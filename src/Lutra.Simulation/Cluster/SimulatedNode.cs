@@ -16,7 +16,7 @@ namespace Lutra.Simulation.Cluster;
 /// One whole node in the simulator: the production code of loop, log, tables, keyspace and peer frames on a simulated disk, network and
 /// clock. The disk outlives the process; <see cref="Start"/> starts a new process on it.
 /// </summary>
-public sealed class SimulatedNode : IDisposable
+internal sealed class SimulatedNode : IDisposable
 {
     private readonly SimulatedScheduler scheduler;
     private readonly NetworkFabric fabric;

@@ -16,7 +16,7 @@ using Lutra.Storage.Files;
 namespace Lutra.Simulation.Cluster;
 
 /// <summary>The response to a client's request.</summary>
-public sealed record Response(OperationResult? Result, LutraError? Error, string? Message)
+internal sealed record Response(OperationResult? Result, LutraError? Error, string? Message)
 {
     public bool IsDone => Result is not null;
 

@@ -6,10 +6,10 @@ using Lutra.Raft;
 namespace Lutra.Simulation.Coverage;
 
 /// <summary>A coverage point with a readable name: "raft: check quorum steps down".</summary>
-public sealed record NamedCoveragePoint(string Name, Mark Mark);
+internal sealed record NamedCoveragePoint(string Name, Mark Mark);
 
 /// <summary>All coverage points: the fields of each project's class <c>CoveragePoints</c>, and those of takeovers.</summary>
-public static class CoverageCatalogue
+internal static class CoverageCatalogue
 {
     /// <summary>Sorted by name.</summary>
     public static IReadOnlyList<NamedCoveragePoint> All { get; } =

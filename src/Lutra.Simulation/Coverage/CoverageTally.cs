@@ -3,7 +3,7 @@ using Lutra.Raft;
 namespace Lutra.Simulation.Coverage;
 
 /// <summary>In how many runs each coverage point was hit.</summary>
-public sealed class CoverageTally
+internal sealed class CoverageTally
 {
     private readonly int[] runsThatHit = new int[CoverageCatalogue.All.Count];
 

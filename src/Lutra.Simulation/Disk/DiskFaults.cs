@@ -5,7 +5,7 @@ namespace Lutra.Simulation.Disk;
 /// <summary>
 /// Errors that a test injects into one disk. Each number counts operations from now on, 1 for the next one; each error happens once.
 /// </summary>
-public sealed class DiskFaults
+internal sealed class DiskFaults
 {
     private readonly List<Action> stalled = [];
     private bool stallSyncs;

@@ -7,7 +7,7 @@ namespace Lutra.Simulation.Disk;
 /// The disk of one machine. It outlives the processes that mount it. <see cref="Kill"/> keeps everything they wrote, <see cref="PowerCut"/>
 /// only what they synced and any part of the rest. After either, files of earlier mounts no longer work.
 /// </summary>
-public sealed class SimulatedDisk(SimulatedScheduler scheduler, string name)
+internal sealed class SimulatedDisk(SimulatedScheduler scheduler, string name)
 {
     private readonly Random latency = scheduler.RandomFor($"latency of {name}");
     private DiskImage image = new();
@@ -148,7 +148,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, string name)
 }
 
 /// <summary>A copy of a disk, including what is not synced. Immutable.</summary>
-public sealed class SavedDisk
+internal sealed class SavedDisk
 {
     internal SavedDisk(DiskImage image) => Image = image;
 

@@ -6,7 +6,7 @@ namespace Lutra.Simulation.Network;
 /// All machines of a simulation and the links between them. Each direction of a link can be cut or blocked. Bytes in transit are then held
 /// in order, as TCP does, and continue once the link is restored. The same seed gives the same order of events.
 /// </summary>
-public sealed class NetworkFabric
+internal sealed class NetworkFabric
 {
     /// <summary>How long an unanswered connection attempt takes to fail.</summary>
     internal static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(5);

@@ -10,7 +10,7 @@ namespace Lutra.Simulation.Network;
 /// <param name="StallMax">The longest such wait.</param>
 /// <param name="SplitReads">Whether bytes arrive in random pieces instead of as they were sent.</param>
 /// <param name="BytesPerMillisecond">The bandwidth of one direction of a connection; 0: no limit.</param>
-public sealed record NetworkFaults(
+internal sealed record NetworkFaults(
     TimeSpan DelayMin, TimeSpan DelayMax, double Reset, double Stall, TimeSpan StallMax, bool SplitReads, long BytesPerMillisecond)
 {
     /// <summary>The share of sends that take 10 to 50 times as long.</summary>

@@ -4,7 +4,7 @@ using Lutra.Simulation.Scheduling;
 namespace Lutra.Simulation.Network;
 
 /// <summary>The network as one process sees it. Its handlers are no longer called once the process has ended.</summary>
-public sealed class SimulatedNetwork : INetwork
+internal sealed class SimulatedNetwork : INetwork
 {
     private readonly NetworkFabric fabric;
     private readonly SortedDictionary<string, Func<IConnectionHandler>> listeners = new(StringComparer.Ordinal);

@@ -5,7 +5,7 @@ using Lutra.Simulation.Runs;
 namespace Lutra.Simulation.Reports;
 
 /// <summary>The report of a failing run. It repeats the run and records it.</summary>
-public sealed class FailureReport
+internal sealed class FailureReport
 {
     private const int EventsMax = 200;
 

@@ -8,7 +8,7 @@ namespace Lutra.Simulation.Runs;
 /// </summary>
 /// <param name="run">Runs a scenario and returns its violation, or null.</param>
 /// <param name="runsMax">The maximum number of runs. Then the smallest scenario so far is returned.</param>
-public sealed class Minimiser(Func<Scenario, string?> run, int runsMax)
+internal sealed class Minimiser(Func<Scenario, string?> run, int runsMax)
 {
     private static readonly TimeSpan shortest = TimeSpan.FromSeconds(1);
 

@@ -9,7 +9,7 @@ namespace Lutra.Simulation.Runs;
 /// <summary>
 /// Draws a scenario from its seed. Each kind of fault is on or off, so that faults do not hide each other (swarm testing).
 /// </summary>
-public static class RandomScenario
+internal static class RandomScenario
 {
     private const double FaultOff = 0.4;
     private const double MistakeOff = 0.8;

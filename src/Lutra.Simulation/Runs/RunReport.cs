@@ -11,7 +11,7 @@ namespace Lutra.Simulation.Runs;
 /// <param name="Timeline">The faults and what happened then, in order.</param>
 /// <param name="LogLines">The log lines of all nodes, in the order of each node.</param>
 /// <param name="Coverage">The coverage points that were hit; empty unless the process counts them.</param>
-public sealed record RunReport(
+internal sealed record RunReport(
     Scenario Scenario, string? Violation, long RequestsDone, long RequestsUnknown, TimeSpan Virtual, ulong Fingerprint, IReadOnlyList<TimelineEntry> Timeline,
     IReadOnlyList<TimelineEntry> LogLines, MarkSheet Coverage)
 {

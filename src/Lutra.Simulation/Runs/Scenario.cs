@@ -15,7 +15,7 @@ namespace Lutra.Simulation.Runs;
 /// <param name="Workloads">Names from the list of workloads.</param>
 /// <param name="BareMajority">After the faults only a majority of the voters remains. The others never return.</param>
 /// <param name="BeyondBudget">More disks may be damaged than the cluster tolerates. It may stop, but must not lie.</param>
-public sealed record Scenario(
+internal sealed record Scenario(
     ulong Seed, int Voters, int Clients, TimeSpan FaultsFor, ImmutableArray<string> Faults, ImmutableArray<string> Workloads, bool BareMajority,
     bool BeyondBudget)
 {

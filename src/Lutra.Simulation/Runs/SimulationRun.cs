@@ -12,7 +12,7 @@ namespace Lutra.Simulation.Runs;
 /// One run: a cluster forms, clients work, and faults occur. Then all faults end, and the remaining core must make progress. After a power
 /// cut of the whole core, everything acknowledged must still be there.
 /// </summary>
-public sealed class SimulationRun
+internal sealed class SimulationRun
 {
     private static readonly TimeSpan forming = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan checkInterval = TimeSpan.FromMilliseconds(100);

@@ -5,7 +5,7 @@ namespace Lutra.Simulation.Scheduling;
 /// <summary>
 /// One process on one machine, with its stages, timers and clocks. After <see cref="Kill"/> nothing of it runs, even if it was queued.
 /// </summary>
-public sealed class SimulatedProcess : IScheduler
+internal sealed class SimulatedProcess : IScheduler
 {
     private readonly SimulatedScheduler scheduler;
     private readonly Action<Exception>? crashed;

@@ -6,7 +6,7 @@ namespace Lutra.Simulation.Scheduling;
 /// The simulator's only thread: an event queue ordered by virtual time, then by a random number from the seed, then by insertion. The same
 /// seed and the same calls give the same order of events. Not thread-safe.
 /// </summary>
-public sealed class SimulatedScheduler : IScheduler
+internal sealed class SimulatedScheduler : IScheduler
 {
     // A step takes some virtual time, so that time passes even if a stage always has work, and stages that are ready together alternate.
     private const int StepMicrosecondsMax = 10;

@@ -7,8 +7,7 @@ namespace Lutra.Storage.Bolt;
 /// Walks a tree of a bbolt file from its first key to its last, with one page of each level in memory. Throws
 /// <see cref="DamagedFileException"/> for keys out of order, cycles, and offsets outside the page.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BoltCursor
+internal sealed class BoltCursor
 {
     /// <summary>The limit of bbolt.</summary>
     public const int KeyBytesMax = 32_768;

@@ -6,8 +6,7 @@ namespace Lutra.Storage.Bolt;
 /// A bbolt file opened for reading. Any byte may be hostile: a <see cref="DamagedFileException"/> names the offset. Free lists, free pages
 /// and bytes after the last page are ignored. No other process may write the file meanwhile.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BoltFile
+internal sealed class BoltFile
 {
     /// <summary>The largest page with its overflow pages. Hostile files cannot make the reader allocate more.</summary>
     internal const int PageBytesMax = 128 * 1024 * 1024;

@@ -7,8 +7,7 @@ namespace Lutra.Storage.Bolt;
 /// front to back is built twice: the first time only to measure it.
 /// </summary>
 /// <param name="target">Receives the bytes; null to measure only.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BoltPages(IBufferWriter<byte>? target)
+internal sealed class BoltPages(IBufferWriter<byte>? target)
 {
     public const int PageSizeBytes = 4096;
 

@@ -3,8 +3,7 @@ using System.Buffers.Binary;
 namespace Lutra.Storage.Bolt;
 
 /// <summary>A tree of a bbolt file: its root page, or the single page that is stored inline.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BoltTree
+internal readonly record struct BoltTree
 {
     private const int HeaderBytes = 2 * sizeof(ulong);
 

@@ -5,8 +5,7 @@ namespace Lutra.Storage.Bolt;
 /// <summary>
 /// Writes one tree of a bbolt file from sorted keys. Only one page of each level is in memory, however large the tree is.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BoltTreeWriter(BoltPages pages)
+internal sealed class BoltTreeWriter(BoltPages pages)
 {
     private const int BucketHeaderBytes = 2 * sizeof(ulong);
 

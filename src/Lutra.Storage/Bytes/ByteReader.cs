@@ -7,8 +7,7 @@ namespace Lutra.Storage.Bytes;
 /// Reads fields that <see cref="ByteWriter"/> wrote. The bytes may be hostile: whatever does not fit is a <see cref="FormatException"/>,
 /// thrown before anything is allocated for it. Byte strings are slices of the source, not copies.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct ByteReader(ReadOnlyMemory<byte> source)
+internal ref struct ByteReader(ReadOnlyMemory<byte> source)
 {
     public const int VarintBytesMax = 10;
 

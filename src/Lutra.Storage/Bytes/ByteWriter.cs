@@ -8,8 +8,7 @@ namespace Lutra.Storage.Bytes;
 /// Writes fields one after another into a buffer that grows: little-endian numbers, and varints (7 bits a byte, lowest first).
 /// </summary>
 /// <param name="isPooled">The buffer comes from the shared pool, unless it is large; <see cref="Release"/> returns it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ByteWriter(int capacityBytes = 256, bool isPooled = false) : IBufferWriter<byte>
+internal sealed class ByteWriter(int capacityBytes = 256, bool isPooled = false) : IBufferWriter<byte>
 {
     // The shared pool keeps dozens of arrays of each size for each processor, which the memory limit has no share for.
     private const int PooledBytesMax = 256 * 1024;

@@ -6,8 +6,7 @@ using System.Runtime.Intrinsics.X86;
 namespace Lutra.Storage.Checksums;
 
 /// <summary>CRC-32C (Castagnoli; RFC 3720, appendix B.4). All files and peer frames use it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Crc32C
+internal static class Crc32C
 {
     // x64 processors begin a checksum instruction in each cycle and end it three cycles later. Three parts at a time keep them busy.
     private const int PartWords = 32;

@@ -8,8 +8,7 @@ namespace Lutra.Storage.Files;
 /// A name (created, renamed, deleted) is durable only after <see cref="SyncDirectory"/> of its folder; the bytes and the length of a file
 /// only after a sync of the file.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IFiles
+internal interface IFiles
 {
     /// <summary>The location of the folder, for messages.</summary>
     string Location { get; }
@@ -52,8 +51,7 @@ public interface IFiles
 }
 
 /// <summary>An open file. A crash may leave a write half done; concurrent calls do not.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IFile : IDisposable
+internal interface IFile : IDisposable
 {
     string Path { get; }
 
@@ -81,8 +79,7 @@ public interface IFile : IDisposable
 
 /// <param name="Bytes">Empty to sync only.</param>
 /// <param name="Completed">Called once, maybe on another thread; null means success.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DiskRequest(IFile File, ReadOnlyMemory<byte> Bytes, long Offset, bool Sync, Action<DiskException?> Completed)
+internal sealed record DiskRequest(IFile File, ReadOnlyMemory<byte> Bytes, long Offset, bool Sync, Action<DiskException?> Completed)
 {
     /// <summary>
     /// New tables and log segments are synced after this many bytes. With more in the page cache, a sync of the log would wait for them.
@@ -92,8 +89,7 @@ public sealed record DiskRequest(IFile File, ReadOnlyMemory<byte> Bytes, long Of
 
 /// <param name="FreeBytes">What this process may still write.</param>
 /// <param name="TotalBytes">The size of the disk.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DiskRoom(long FreeBytes, long TotalBytes)
+internal readonly record struct DiskRoom(long FreeBytes, long TotalBytes)
 {
     public static readonly DiskRoom Unknown = new(long.MaxValue, long.MaxValue);
 }

@@ -4,8 +4,7 @@ namespace Lutra.Storage.Files;
 /// A data folder on this machine. On Unix only its owner can read the files (0600) and folders (0700). Syncs call the operating system directly,
 /// because the base library hides their errors.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OsFiles : IFiles
+internal sealed class OsFiles : IFiles
 {
     private readonly string root;
 

@@ -8,6 +8,5 @@ namespace Lutra.Storage.Log;
 /// <param name="Persisted">The log is durable up to this position.</param>
 /// <param name="Failed">A write or sync failed: the node must stop, because nothing later can be acknowledged.</param>
 /// <param name="StartMoved">The log was cut or reset and now begins after this position.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogEvents(
+internal sealed record LogEvents(
     Action<HardState> HardStatePersisted, Action<LogPosition> Persisted, Action<DiskException> Failed, Action<LogPosition> StartMoved);

@@ -5,8 +5,7 @@ using Lutra.Storage.Checksums;
 namespace Lutra.Storage.Log;
 
 /// <summary>The owner of a log: written into every segment and checked when it is opened.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LogIdentity(ClusterId Cluster, NodeId Node)
+internal readonly record struct LogIdentity(ClusterId Cluster, NodeId Node)
 {
     /// <summary>
     /// The checksum seed of segment <paramref name="number"/> (slot files use 0). It makes records of another cluster, node or segment

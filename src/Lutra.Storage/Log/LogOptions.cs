@@ -6,8 +6,7 @@ namespace Lutra.Storage.Log;
 /// </param>
 /// <param name="SpareSegments">Zero-filled segments beyond the current one. With them a full disk never makes a sync fail.</param>
 /// <param name="WriteBytesMax">The most bytes of one write, unless a single entry is larger.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogOptions(int SegmentSizeBytes = 64 * 1024 * 1024, int SpareSegments = 1, int WriteBytesMax = 4 * 1024 * 1024)
+internal sealed record LogOptions(int SegmentSizeBytes = 64 * 1024 * 1024, int SpareSegments = 1, int WriteBytesMax = 4 * 1024 * 1024)
 {
     internal const int SegmentSizeBytesMin = 4096;
     internal const int SegmentSizeStepBytes = Format.Sectors.SizeBytes;

@@ -18,8 +18,7 @@ namespace Lutra.Storage.Log;
 /// On disk the log is an append-only stream of records over numbered segments: a record at or below the last index replaces that entry and
 /// all after it. So the sync that makes the new entry durable also removes the old ones. docs/formats.md has the layout.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReplicatedLog : IStage, IDisposable
+internal sealed class ReplicatedLog : IStage, IDisposable
 {
     private readonly Lock gate = new();
     private readonly IScheduler scheduler;

@@ -1,8 +1,7 @@
 namespace Lutra.Storage.Measures;
 
 /// <summary>A thread-safe counter that only grows, without locks or allocations.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Counter
+internal sealed class Counter
 {
     private long value;
 

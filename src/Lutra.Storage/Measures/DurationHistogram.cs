@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace Lutra.Storage.Measures;
 
 /// <summary>Durations in fixed buckets. Thread-safe; recording takes two interlocked additions and allocates nothing.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DurationHistogram(TimeProvider time)
+internal sealed class DurationHistogram(TimeProvider time)
 {
     // From the sync of a fast disk to the longest request timeout.
     private static readonly long[] BoundsMicros =
@@ -53,8 +52,7 @@ public sealed class DurationHistogram(TimeProvider time)
 
 /// <param name="Counts">The count of each bucket of <see cref="DurationHistogram.BoundsSeconds"/>, then of durations above the last
 /// bound.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DurationCounts(ImmutableArray<long> Counts, double SumSeconds)
+internal sealed record DurationCounts(ImmutableArray<long> Counts, double SumSeconds)
 {
     public long Count => Counts.Sum();
 }

@@ -1,8 +1,7 @@
 namespace Lutra.Storage.Measures;
 
 /// <summary>Metrics of the replicated log since the node's start.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogMeasures(TimeProvider time)
+internal sealed class LogMeasures(TimeProvider time)
 {
     /// <summary>The duration of writing and syncing one batch of entries.</summary>
     public DurationHistogram Sync { get; } = new(time);

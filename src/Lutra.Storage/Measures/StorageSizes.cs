@@ -4,14 +4,12 @@ namespace Lutra.Storage.Measures;
 /// <param name="FileBytes">Their files, including zero-filled space but not the spares.</param>
 /// <param name="WaitingBytes">Records that wait to be written.</param>
 /// <param name="RoomBytes">Zero-filled bytes that appends can use.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogSizes(int Segments, long FileBytes, long WaitingBytes, long RoomBytes);
+internal sealed record LogSizes(int Segments, long FileBytes, long WaitingBytes, long RoomBytes);
 
 /// <param name="Tables">Sorted tables in the manifest.</param>
 /// <param name="TableBytes">Their files.</param>
 /// <param name="MemtableBytes">Entries that are not in a table yet.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TableSizes(int Tables, long TableBytes, long MemtableBytes)
+internal sealed record TableSizes(int Tables, long TableBytes, long MemtableBytes)
 {
     /// <summary>The estimated size of older versions and tombstones in the tables.</summary>
     public long OldBytes { get; init; }

@@ -1,8 +1,7 @@
 namespace Lutra.Storage.Scheduling;
 
 /// <summary>The kind of thread that a stage needs.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StageKind
+internal enum StageKind
 {
     /// <summary>Never blocks, and shares the thread pool with client requests.</summary>
     Prompt,
@@ -18,8 +17,7 @@ public enum StageKind
 }
 
 /// <summary>A part of the node that works in bounded steps, on one thread at a time, and never waits for another stage.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStage
+internal interface IStage
 {
     string Name { get; }
 
@@ -30,8 +28,7 @@ public interface IStage
 }
 
 /// <summary>Decides when and on which thread a stage steps: threads and the pool in a server, an event queue in the simulator.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IScheduler
+internal interface IScheduler
 {
     /// <summary>Steps <paramref name="stage"/> until it returns false. Thread-safe; a call during a step causes one more step.</summary>
     void Ready(IStage stage);

@@ -1,8 +1,7 @@
 namespace Lutra.Storage.Tables;
 
 /// <summary>Decides which entries a merge may drop. The tables themselves know only bytes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMergeRule
+internal interface IMergeRule
 {
     /// <summary>
     /// Begins a merge. With <paramref name="includesOldest"/> no older table remains, so a dropped tombstone cannot uncover an older entry.
@@ -32,8 +31,7 @@ public interface IMergeRule
 /// Receives the entries of a merge in order (key ascending, newest version first) and decides which to keep. The first is always the first
 /// of the store, also if the merge goes on at a later key.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMergePass
+internal interface IMergePass
 {
     bool Keep(ReadOnlySpan<byte> key, ulong version, ReadOnlySpan<byte> value);
 }

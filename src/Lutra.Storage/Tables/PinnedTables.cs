@@ -3,8 +3,7 @@ using Lutra.Raft;
 namespace Lutra.Storage.Tables;
 
 /// <summary>Tables that stay on disk for a transfer until this is disposed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PinnedTables : IDisposable
+internal sealed class PinnedTables : IDisposable
 {
     private readonly SortedDictionary<ulong, Table> tables = [];
     private int isDisposed;

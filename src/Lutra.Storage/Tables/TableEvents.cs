@@ -8,8 +8,7 @@ namespace Lutra.Storage.Tables;
 /// <param name="RoomAgain">The applier may continue.</param>
 /// <param name="Failed">The manifest or its folder could not be synced: the node stops.</param>
 /// <param name="OutOfSpace">True: the disk has no space for a table. False: it has space again.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TableEvents(Action<LogPosition> Flushed, Action RoomAgain, Action<DiskException> Failed, Action<bool> OutOfSpace)
+internal sealed record TableEvents(Action<LogPosition> Flushed, Action RoomAgain, Action<DiskException> Failed, Action<bool> OutOfSpace)
 {
     /// <summary>
     /// A merge or the scrubber found damage in a table that is in use. From then on nothing is merged; flushes and reads of other blocks go

@@ -1,8 +1,7 @@
 namespace Lutra.Storage.Tables;
 
 /// <summary>The format versions of tables that this build reads and writes. Tables are sent to other members as they are.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TableFormat
+internal enum TableFormat
 {
     /// <summary>Read by every release.</summary>
     Version2 = 2,

@@ -7,8 +7,7 @@ namespace Lutra.Storage.Tables;
 /// Creates the tables of a folder from sorted entries: one run and its manifest. They exist only once <see cref="Finish"/> has returned.
 /// For tools: it blocks on the disk.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableImport : IDisposable
+internal sealed class TableImport : IDisposable
 {
     private const ulong BlobGroup = 1;
 

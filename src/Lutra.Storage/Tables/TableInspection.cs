@@ -3,8 +3,7 @@ using Lutra.Storage.Files;
 namespace Lutra.Storage.Tables;
 
 /// <summary>Verifies the tables of a folder completely. Changes nothing.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TableInspection
+internal static class TableInspection
 {
     /// <summary>Reads every table in the manifest, newest first.</summary>
     /// <exception cref="DiskException">The manifest is missing or damaged, so the tables of the state are unknown.</exception>
@@ -35,5 +34,4 @@ public static class TableInspection
 }
 
 /// <param name="Fault">The reason why it is damaged; null if it is not.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InspectedTable(string Path, long LengthBytes, string? Fault);
+internal sealed record InspectedTable(string Path, long LengthBytes, string? Fault);

@@ -8,8 +8,7 @@ namespace Lutra.Storage.Tables;
 /// <param name="TableBytes">The minimum size of a table, after which a merge starts another one.</param>
 /// <param name="BlockCacheBytes">The size of the block cache, shared by all tables.</param>
 /// <param name="StepBytes">The approximate size of one read and write of a flush or merge. Between two, others have their turn.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TableOptions(
+internal sealed record TableOptions(
     int MemtableBytes = 16 * 1024 * 1024, int BlockBytes = 8 * 1024, int TablesMax = 6, long BlockCacheBytes = 8 * 1024 * 1024,
     int MoreBytesWhenFull = 64 * 1024 * 1024, int TableBytes = 16 * 1024 * 1024, int StepBytes = 1024 * 1024)
 {

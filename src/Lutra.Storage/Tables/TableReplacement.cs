@@ -9,8 +9,7 @@ namespace Lutra.Storage.Tables;
 /// </summary>
 /// <param name="received">Complete, synced and newest first.</param>
 /// <param name="applied">The log position that they contain.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableReplacement(IFiles files, IReadOnlyList<string> received, LogPosition applied) : IDisposable
+internal sealed class TableReplacement(IFiles files, IReadOnlyList<string> received, LogPosition applied) : IDisposable
 {
     private readonly ReceivedTables incoming = new(files, received);
 

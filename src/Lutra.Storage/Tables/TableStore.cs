@@ -11,8 +11,7 @@ namespace Lutra.Storage.Tables;
 /// writes to a memtable; memtables are flushed to immutable sorted tables; one atomic edit of the manifest names the tables and the log
 /// position that they contain.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableStore : IDisposable
+internal sealed class TableStore : IDisposable
 {
     /// <summary>Longer keys and values are refused, so a reader can tell a damaged length from a long entry.</summary>
     public const int KeyBytesMax = 1 << 20;

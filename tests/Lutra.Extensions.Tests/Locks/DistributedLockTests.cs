@@ -47,7 +47,7 @@ public sealed class DistributedLockTests(RunningStore store)
     {
         var held = await new FailingRevocations(store.Node, error).Locks.AcquireAsync($"locks/{error}", new() { TimeToLive = TimeSpan.FromHours(1) });
         await held.DisposeAsync();
-        await using var next = await store.Node.Locks.TryAcquireWithinAsync($"locks/{error}", TimeSpan.FromSeconds(20));
+        await using var next = await store.Node.Locks.TryAcquireAsync($"locks/{error}", TimeSpan.FromSeconds(20));
         Assert.NotNull(next);
     }
 

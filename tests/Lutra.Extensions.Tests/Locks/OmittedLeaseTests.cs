@@ -14,7 +14,7 @@ public sealed class OmittedLeaseTests(RunningStore store)
             await store.Node.PutAsync($"{name}/{number}", "data");
         var holder = await client.Locks.AcquireAsync(name);
         Assert.Null(await client.Locks.TryAcquireAsync(name));
-        Assert.Null(await client.Locks.TryAcquireWithinAsync(name, TimeSpan.FromMilliseconds(1)));
+        Assert.Null(await client.Locks.TryAcquireAsync(name, TimeSpan.FromMilliseconds(1)));
 
         var waiting = client.Locks.AcquireAsync(name).AsTask();
         await holder.DisposeAsync();

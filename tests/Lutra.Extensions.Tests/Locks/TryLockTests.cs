@@ -22,7 +22,7 @@ public sealed class TryLockTests(RunningStore store)
                 next = await store.Node.Locks.TryAcquireAsync(name);
             },
         };
-        Assert.Null(await slow.Locks.TryAcquireWithinAsync(name, TimeSpan.FromMilliseconds(timeoutMillis)));
+        Assert.Null(await slow.Locks.TryAcquireAsync(name, TimeSpan.FromMilliseconds(timeoutMillis)));
         Assert.NotNull(next);
         await next.DisposeAsync();
     }
@@ -32,7 +32,7 @@ public sealed class TryLockTests(RunningStore store)
     {
         var holder = await store.Node.Locks.AcquireAsync(name);
         await using var slow = new Interrupted(store.Node) { BeforeTransaction = number => number == 2 ? holder.DisposeAsync() : default };
-        await using var held = await slow.Locks.TryAcquireWithinAsync(name, TimeSpan.FromMilliseconds(1));
+        await using var held = await slow.Locks.TryAcquireAsync(name, TimeSpan.FromMilliseconds(1));
         Assert.NotNull(held);
         Assert.Equal(held.FencingToken, (await store.Node.Elections.LeaderAsync(name))!.CreateRevision.Value);
     }

@@ -82,7 +82,7 @@ public sealed class HostedNodeTests : IDisposable
 
     [Theory]
     [InlineData("Lutra:Address", "nowhere", "Address is \"nowhere\"")]
-    [InlineData("Lutra:HeartbeatIntervalMillis", "1", "HeartbeatIntervalMillis is 1")]
+    [InlineData("Lutra:HeartbeatInterval", "00:00:00.001", "HeartbeatInterval is 1")]
     [InlineData("Lutra:HistoryRetention", "10", "10 days")]
     [InlineData("Lutra:HistoryRetention", "24:00:00", "24 days")]
     [InlineData("Lutra:Backup:Destination", "s3://bucket", "add the package Lutra.Backup.S3")]
@@ -131,7 +131,7 @@ public sealed class HostedNodeTests : IDisposable
         using var host = builder.Build();
 
         var node = host.Services.GetRequiredService<IOptions<LutraNodeSettings>>().Value;
-        Assert.Equal((512L << 20, TimeSpan.FromDays(7), 90_000), (node.MemoryLimitBytes, node.HistoryRetention, node.RequestTimeoutMillis));
+        Assert.Equal((512L << 20, TimeSpan.FromDays(7), 90), (node.MemoryLimitBytes, node.HistoryRetention, node.RequestTimeout.TotalSeconds));
         var client = host.Services.GetRequiredService<IOptionsMonitor<LutraClientSettings>>().Get("lutra");
         Assert.Equal(("db1:2379", TimeSpan.FromMilliseconds(500)), (Assert.Single(client.Endpoints), client.Timeout));
     }
@@ -141,7 +141,7 @@ public sealed class HostedNodeTests : IDisposable
     {
         var (settings, defaults) = (new LutraNodeSettings(), new LutraNodeOptions());
         Assert.Equal((defaults with { Peers = settings.ToOptions().Peers }).ToString(), settings.ToOptions().ToString());
-        string[] renamed = [nameof(LutraNodeOptions.LabelGiven), nameof(LutraNodeOptions.PeerTls)];
+        string[] renamed = [nameof(LutraNodeOptions.PeerTls)];
         var options = typeof(LutraNodeOptions).GetProperties().Where(option => option.SetMethod?.IsPublic == true).Select(option => option.Name);
         Assert.Empty(options.Except(renamed).Except(typeof(LutraNodeSettings).GetProperties().Select(setting => setting.Name)));
     }

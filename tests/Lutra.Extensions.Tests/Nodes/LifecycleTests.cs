@@ -13,7 +13,7 @@ public sealed class LifecycleTests(RunningStore running)
     public async Task Calls_before_the_host_runs_wait_for_the_cluster()
     {
         using var replicas = new Replicas(2);
-        var node = NodeOf(replicas.Build(0, builder => builder.Configuration["Lutra:RequestTimeoutMillis"] = "60000"));
+        var node = NodeOf(replicas.Build(0, builder => builder.Configuration["Lutra:RequestTimeout"] = "00:01:00"));
         Task[] calls =
         [
             node.PutAsync("name", "otter").AsTask(), node.GetAsync("name").AsTask(), node.GrantLeaseAsync(60).AsTask(), node.Users.UsersAsync().AsTask(),
@@ -32,7 +32,7 @@ public sealed class LifecycleTests(RunningStore running)
     public async Task A_call_times_out_naming_the_missing_replica_but_a_watch_keeps_waiting()
     {
         using var replicas = new Replicas(2);
-        var node = NodeOf(replicas.Build(0, builder => builder.Configuration["Lutra:RequestTimeoutMillis"] = "500"));
+        var node = NodeOf(replicas.Build(0, builder => builder.Configuration["Lutra:RequestTimeout"] = "00:00:00.5"));
         await node.StartAsync(CancellationToken.None);
         var watching = node.WatchAsync("doors/").FirstAsync().AsTask();
         var failure = await Assert.ThrowsAsync<LutraException>(() => node.PutAsync("name", "otter").AsTask());

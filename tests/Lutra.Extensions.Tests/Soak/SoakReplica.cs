@@ -25,7 +25,7 @@ internal sealed class SoakReplica : IAsyncDisposable
         [
             ("Lutra:Label", $"{index + 1}"), ("Lutra:Directory", directory), ("Lutra:Address", peers[index]), ("Lutra:HistoryRetention", "00:00:01"),
             ("Lutra:MemoryLimitBytes", $"{256 << 20}"), ("Lutra:MemtableBytes", $"{4 << 20}"), ("Lutra:SegmentSizeBytes", $"{4 << 20}"),
-            ("Lutra:RequestTimeoutMillis", "60000"), .. peers.Select((peer, at) => ($"Lutra:Peers:{at}", (string?)peer)),
+            ("Lutra:RequestTimeout", "00:01:00"), .. peers.Select((peer, at) => ($"Lutra:Peers:{at}", (string?)peer)),
         ]);
         builder.AddLutraNode();
         builder.Services.AddLutraCache().AddLutraDistributedLocks();

@@ -13,7 +13,7 @@ public sealed class CommandCodecTests
     private static string Header(int kind, string parts = "00") =>
         $"01{kind:x2}0100" + "0807060504030201" + "8877665544332211" + "0900000000000000" + parts;
 
-    public static TheoryData<string, Command, int, string> Vectors => new()
+    public static TheoryData<string, object, int, string> Vectors => new()
     {
         { "put", new WriteCommand(Put("k", "val")), 1, "0100" + "016b" + "0376616c" },
         { "put, all flags", new WriteCommand(new PutOperation(Bytes("k"), Bytes(""), 300, true, true, true)), 1, "010f" + "016b" + "00" + "ac02" },
@@ -44,8 +44,9 @@ public sealed class CommandCodecTests
 
     [Theory]
     [MemberData(nameof(Vectors))]
-    public void The_bytes_of_commands_are_fixed(string name, Command command, int kind, string body)
+    public void The_bytes_of_commands_are_fixed(string name, object vector, int kind, string body)
     {
+        var command = (Command)vector;
         Assert.NotEmpty(name);
         var expected = Header(kind) + body;
         Assert.Equal(expected, Convert.ToHexStringLower(CommandCodec.Encode(envelope, command)));
@@ -115,7 +116,7 @@ public sealed class CommandCodecTests
     {
         foreach (var row in Vectors)
         {
-            var payload = CommandCodec.Encode(envelope, row.Data.Item2);
+            var payload = CommandCodec.Encode(envelope, (Command)row.Data.Item2);
             for (var length = 0; length < payload.Length; length++)
                 Assert.Throws<FormatException>(() => CommandCodec.Decode(payload.AsMemory(0, length)));
             Assert.Throws<FormatException>(() => CommandCodec.Decode((byte[])[.. payload, 0]));

@@ -35,7 +35,7 @@ public sealed class StageFailureTests
     [InlineData(StageKind.Prompt)]
     [InlineData(StageKind.LogWriter)]
     [InlineData(StageKind.Background)]
-    public void X05_a_stage_that_throws_is_told_of_once_and_never_steps_again(StageKind kind)
+    internal void X05_a_stage_that_throws_is_told_of_once_and_never_steps_again(StageKind kind)
     {
         var failures = new BlockingCollection<(IStage Stage, Exception Exception)>();
         var stage = new FailingStage(kind);

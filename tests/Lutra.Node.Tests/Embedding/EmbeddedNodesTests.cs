@@ -169,8 +169,8 @@ public sealed class EmbeddedNodesTests : IAsyncLifetime
         var refused = await Assert.ThrowsAsync<ArgumentException>(() => LutraNode.StartAsync(
             new LutraNodeOptions { Directory = "", HeartbeatIntervalMillis = 1, ElectionTimeoutMillis = 2 }));
         Assert.Contains("Directory is", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("HeartbeatIntervalMillis is 1", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("ElectionTimeoutMillis is 2", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("HeartbeatInterval is 1", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("ElectionTimeout is 2", refused.Message, StringComparison.Ordinal);
     }
 
     private async Task<LutraNode> StartAsync(string label, string address, string[] peers, IFiles? files = null)

@@ -102,7 +102,7 @@ public sealed class KeyValueTests(EtcdNode node) : IClassFixture<EtcdNode>
     [InlineData(Result.Equal, (Target)9, 7, true)]
     [InlineData(Result.NotEqual, (Target)9, 7, false)]
     [InlineData(Result.Greater, (Target)9, 7, false)]
-    public async Task Compares_work_for_every_target_and_result(Result result, Target target, long number, bool holds)
+    internal async Task Compares_work_for_every_target_and_result(Result result, Target target, long number, bool holds)
     {
         var name = node.Name();
         await node.PutAsync(name, "x");

@@ -5,10 +5,10 @@ namespace Lutra.Storage.Tests.Files;
 /// <summary>The contract of <see cref="IFiles"/>, tested with the operating system and with the simulated disk.</summary>
 public abstract class FilesContract
 {
-    protected abstract IFiles Files { get; }
+    private protected abstract IFiles Files { get; }
 
     /// <summary>The same folder as another process sees it.</summary>
-    protected abstract IFiles OtherFiles { get; }
+    private protected abstract IFiles OtherFiles { get; }
 
     /// <summary>Lets submitted requests complete.</summary>
     protected abstract void Settle();

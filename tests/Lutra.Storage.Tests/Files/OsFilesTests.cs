@@ -19,9 +19,9 @@ public sealed class OsFilesTests : FilesContract, IDisposable
 
     public static bool IsUnprivileged => IsUnix && Environment.UserName != "root";
 
-    protected override IFiles Files { get; }
+    private protected override IFiles Files { get; }
 
-    protected override IFiles OtherFiles { get; }
+    private protected override IFiles OtherFiles { get; }
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
 

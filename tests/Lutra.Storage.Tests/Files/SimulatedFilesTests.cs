@@ -16,9 +16,9 @@ public sealed class SimulatedFilesTests : FilesContract
         OtherFiles = disk.Mount(scheduler.StartProcess("n2"));
     }
 
-    protected override IFiles Files { get; }
+    private protected override IFiles Files { get; }
 
-    protected override IFiles OtherFiles { get; }
+    private protected override IFiles OtherFiles { get; }
 
     protected override void Settle() => scheduler.RunUntilIdle();
 

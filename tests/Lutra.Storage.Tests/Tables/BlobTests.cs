@@ -27,7 +27,7 @@ public sealed class BlobTests
     [InlineData(TableFormat.Version3, 1, 0)]
     [InlineData(TableFormat.Version4, BlobReference.KeyBytesMax, 1)]
     [InlineData(TableFormat.Version4, BlobReference.KeyBytesMax + 1, 0)]
-    public void A_blob_needs_format_4_and_a_short_key(TableFormat format, int keyBytes, int blobTables)
+    internal void A_blob_needs_format_4_and_a_short_key(TableFormat format, int keyBytes, int blobTables)
     {
         using var fixture = new TableFixture(options: Options);
         fixture.Open().Format = format;

@@ -63,7 +63,7 @@ public sealed class DamageTests
     [Theory]
     [InlineData(TableFormat.Version2, Block.SharedBytesMax)]
     [InlineData(TableFormat.Version3, TreeWriter.SharedValueBytesMax + 1)]
-    public void A_large_value_is_not_read_to_find_its_key(TableFormat format, int valueBytes)
+    internal void A_large_value_is_not_read_to_find_its_key(TableFormat format, int valueBytes)
     {
         using var fixture = new TableFixture(options: new TableOptions());
         fixture.Open().Format = format;

@@ -7,7 +7,7 @@ public sealed class ImportedTablesTests
     [Theory]
     [InlineData(TableFormat.Version2)]
     [InlineData(TableFormat.Version5)]
-    public void An_import_writes_small_tables_and_keeps_the_versions_of_a_key_together(TableFormat format)
+    internal void An_import_writes_small_tables_and_keeps_the_versions_of_a_key_together(TableFormat format)
     {
         using var fixture = new TableFixture();
         var (files, process, rule) = (fixture.Files, fixture.Process, new TableFixture.KeepEverything());

@@ -45,7 +45,7 @@ internal sealed class RecoverCommand : OfflineCommand
 
     protected override ExitCode Run(ParseResult parsed, ResultWriter writer)
     {
-        var options = new RestoreOptions { GivenRevisionJump = parsed.GetValue(jump), Names = OptionNames.Serve };
+        var options = new RestoreOptions { RevisionJump = parsed.GetValue(jump), Names = OptionNames.Serve };
         if (options.Errors() is { Count: > 0 } errors)
             throw new ArgumentException(errors[0]);
         using var recovery = FolderTools.OpenSurvivors(parsed.GetRequiredValue(folders));
@@ -104,7 +104,7 @@ internal sealed class RecoverCommand : OfflineCommand
         {
             Console.Out.WriteLine(
                 $"Created {made.Folder}: cluster {made.Cluster}, {Plural.Of(made.Keys, "key")}, {Plural.Of(made.Leases, "lease")}; "
-                + $"it starts at revision {made.Revision}{(options.GivenRevisionJump is null ? " or above" : "")}.");
+                + $"it starts at revision {made.Revision}{(options.RevisionJump is null ? " or above" : "")}.");
             ErrorOutput.Hint(
                 $"Start it alone, and then add the other members with empty directories:{Environment.NewLine}"
                 + StartAdvice.For(made.Label, options.Directory, recovery.ClusterName, withPeers: false)

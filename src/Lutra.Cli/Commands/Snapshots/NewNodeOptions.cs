@@ -45,7 +45,7 @@ internal sealed class NewNodeOptions(Func<EtcdService>? readService = null)
     public void Report(RestoredNode restored, RestoreOptions options, RestoredMembers? members, string from, string others)
     {
         Console.Out.WriteLine($"Restored {restored.Folder}: {Plural.Of(restored.Keys, "key")}, {Plural.Of(restored.Leases, "lease")}, from {from}.");
-        Console.Out.WriteLine(options.GivenRevisionJump switch
+        Console.Out.WriteLine(options.RevisionJump switch
         {
             0 => $"The new cluster continues at revision {restored.Revision}. "
                 + "This is only correct if nothing was written after that revision.",
@@ -82,7 +82,7 @@ internal sealed class NewNodeOptions(Func<EtcdService>? readService = null)
             Directory = parsed.GetRequiredValue(dir),
             Label = parsed.GetRequiredValue(id),
             ClusterName = parsed.GetRequiredValue(cluster),
-            GivenRevisionJump = parsed.GetValue(jump),
+            RevisionJump = parsed.GetValue(jump),
             Names = OptionNames.Serve,
         };
         var service = readService?.Invoke();

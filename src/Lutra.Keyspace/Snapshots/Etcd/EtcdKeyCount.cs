@@ -8,8 +8,7 @@ namespace Lutra.Keyspace.Snapshots.Etcd;
 /// Counts the live keys of an etcd snapshot, which stores versions. A large file is read several times, each time for a part of the keys,
 /// so memory stays bounded.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EtcdKeyCount
+internal static class EtcdKeyCount
 {
     private const long VersionsAtOnce = 2_000_000;
 

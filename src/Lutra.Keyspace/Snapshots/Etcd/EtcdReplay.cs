@@ -11,8 +11,7 @@ namespace Lutra.Keyspace.Snapshots.Etcd;
 /// Writes the records of an etcd snapshot to empty tables, in the order of revisions. If the revision jumps, everything before it is
 /// compacted, as in <see cref="StateImport"/>; otherwise the history stays.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EtcdReplay : IDisposable
+internal sealed class EtcdReplay : IDisposable
 {
     private const int RecordsAtOnce = 1000;
     private const int ValueBytesAtOnce = 4 * 1024 * 1024;

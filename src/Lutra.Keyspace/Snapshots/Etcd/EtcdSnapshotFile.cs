@@ -7,8 +7,7 @@ using Lutra.Storage.Files;
 namespace Lutra.Keyspace.Snapshots.Etcd;
 
 /// <summary>An etcd snapshot: the image of the database and its SHA-256; or the database file of a member, which has no hash.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EtcdSnapshotFile
+internal static class EtcdSnapshotFile
 {
     // The image's length is a multiple of this, so the file length shows whether a hash follows.
     private const int ImageStepBytes = 512;
@@ -99,8 +98,7 @@ public static class EtcdSnapshotFile
 /// <param name="CompactRevision">0 if nothing was compacted.</param>
 /// <param name="AppliedIndex">The last entry of etcd's log that the snapshot contains.</param>
 /// <param name="Versions">Versions of keys, including deletions.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EtcdSnapshotContents(
+internal sealed record EtcdSnapshotContents(
     long LengthBytes, ImmutableArray<byte> Sha256, ImmutableArray<byte> Digest, Revision Revision, Revision CompactRevision, ulong AppliedIndex, long Versions, long Leases,
     AuthState Auth)
 {

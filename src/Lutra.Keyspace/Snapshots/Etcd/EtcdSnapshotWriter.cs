@@ -7,8 +7,7 @@ namespace Lutra.Keyspace.Snapshots.Etcd;
 /// Writes a view as an etcd snapshot, chunk by chunk: the database image, then its SHA-256. The length is known only after a first pass
 /// over everything.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EtcdSnapshotWriter : IDisposable
+internal sealed class EtcdSnapshotWriter : IDisposable
 {
     private const int PieceBytes = 64 * 1024;
     private const int RecordsAtOnce = 1000;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Lutra;
 
 /// <summary>The hash of a node's versions of keys.</summary>
 /// <param name="Revision">The store's revision at the time of reading.</param>
 /// <param name="HashedUpTo">The last revision included.</param>
 /// <param name="CompactRevision">The compact revision at that time; none if nothing was compacted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RevisionHashResult(Revision Revision, uint Hash, Revision HashedUpTo, Revision CompactRevision);
+internal sealed record RevisionHashResult(Revision Revision, uint Hash, Revision HashedUpTo, Revision CompactRevision);

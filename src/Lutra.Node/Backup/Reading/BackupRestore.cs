@@ -19,9 +19,9 @@ internal static class BackupRestore
         point.UInt128(replay.Cluster.Value);
         point.Varint(timeline.Branch);
         point.Varint(replay.Point.Index);
-        var baseState = BaseStateName.Of(SHA256.HashData(point.Written), options.GivenRevisionJump);
+        var baseState = BaseStateName.Of(SHA256.HashData(point.Written), options.RevisionJump);
         var identity = new NodeIdentity(IdentityFile.NewNodeId(random), Label.Parse(options.Label), options.ClusterName, Boots: 1, Fresh.Record, baseState);
-        var revision = NewFolder.Make(files, replay.PinState, options.GivenRevisionJump, identity, progress);
+        var revision = NewFolder.Make(files, replay.PinState, options.RevisionJump, identity, progress);
         var (keys, leases) = replay.Keyspace.Counts;
         return new RestoredNode(files.Location, identity.Label.Text, identity.Node.ToString(), null, replay.Keyspace.Revision, keys, leases, revision);
     }

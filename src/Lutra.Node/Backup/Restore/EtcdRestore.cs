@@ -27,9 +27,9 @@ internal static class EtcdRestore
             file, options.SkipHashCheck, options.Names[OptionTable.SkipHashCheck], done => progress(done * CheckPart));
         var identity = new NodeIdentity(
             IdentityFile.NewNodeId(random), label, options.ClusterName, Boots: 1, Fresh.Record,
-            BaseStateName.Of(contents.Sha256.AsSpan(), options.GivenRevisionJump));
+            BaseStateName.Of(contents.Sha256.AsSpan(), options.RevisionJump));
         var (keys, leases, revision) = NewFolder.Make(
-            files, identity, () => Replay(file, files, contents, options.GivenRevisionJump, progress));
+            files, identity, () => Replay(file, files, contents, options.RevisionJump, progress));
         return new RestoredNode(files.Location, label.Text, identity.Node.ToString(), null, contents.Revision, keys, leases, revision);
     }
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Lutra.Raft;
 
 namespace Lutra.Node.Restore;
@@ -11,8 +10,7 @@ namespace Lutra.Node.Restore;
 /// <param name="HasMajority">The usable folders can elect a leader, so no recovery is needed.</param>
 /// <param name="MayHaveLost">The missing voters may have acknowledged a write that no usable folder has.</param>
 /// <param name="UncertainEntries">Entries at the end of the log that may never have been committed. They are kept.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LossReport(
+internal sealed record LossReport(
     int Voters, int Majority, IReadOnlyList<string> Here, IReadOnlyList<string> Missing, bool HasMajority, bool MayHaveLost, ulong UncertainEntries)
 {
     internal static LossReport Of(Survivor best, IReadOnlyList<Survivor> survivors)

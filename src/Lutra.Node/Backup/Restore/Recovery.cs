@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using Lutra.Keyspace;
 using Lutra.Keyspace.Snapshots;
 using Lutra.Node.Formation;
@@ -14,8 +13,7 @@ namespace Lutra.Node.Restore;
 /// Recovers from the permanent loss of a majority: inspects the remaining folders and creates a new cluster of one node from the most
 /// complete one, with a new cluster id and node id. The folders are locked and not modified.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Recovery : IDisposable
+internal sealed class Recovery : IDisposable
 {
     private readonly List<Survivor> survivors = [];
     private readonly List<SurvivingFolder> folders = [];

@@ -1,11 +1,7 @@
-using System.ComponentModel;
-using Lutra.Keyspace.Snapshots;
-
 namespace Lutra.Node.Restore;
 
 /// <summary>Settings for restoring a node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RestoreOptions
+internal sealed record RestoreOptions
 {
     /// <summary>Contains one folder per node id. Option: --dir.</summary>
     public string Directory { get; init; } = "lutra-data";
@@ -21,14 +17,7 @@ public sealed record RestoreOptions
     /// history of an etcd snapshot. Must be the same on every node. Unless it is set, the new cluster takes its revision from the time of
     /// its creation, which is also above the revisions of earlier restores. Option: --revision-jump.
     /// </summary>
-    public long RevisionJump
-    {
-        get => GivenRevisionJump ?? StateImport.RevisionJumpDefault;
-        init => GivenRevisionJump = value;
-    }
-
-    /// <summary>Null: the revision follows the <see cref="RevisionClock"/>.</summary>
-    internal long? GivenRevisionJump { get; init; }
+    public long? RevisionJump { get; init; }
 
     /// <summary>Accept an etcd file without a valid hash, such as a copy of a member's database. Option: --skip-hash-check.</summary>
     public bool SkipHashCheck { get; init; }
@@ -44,7 +33,7 @@ public sealed record RestoreOptions
             Directory.Length == 0 ? $"{Names[OptionTable.Dir]} is empty, but must name a directory." : null,
             Node.Label.TryParse(Label, out var fault) is null ? $"{Names[OptionTable.Id]} is '{Label}', but {fault}." : null,
             OptionTable.Cluster.ErrorOf(ClusterName, Names),
-            OptionTable.RevisionJump.ErrorOf(RevisionJump, Names),
+            RevisionJump is { } jump ? OptionTable.RevisionJump.ErrorOf(jump, Names) : null,
         ];
         return [.. errors.OfType<string>()];
     }

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Lutra.Raft;
 
 namespace Lutra.Node.Restore;
 
 /// <summary>A folder of a lost cluster.</summary>
 /// <param name="Fault">Why it cannot be used, or null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SurvivingFolder(string Folder, string? Fault)
+internal sealed record SurvivingFolder(string Folder, string? Fault)
 {
     public string Label { get; private init; } = "";
 

@@ -56,7 +56,7 @@ internal sealed class BackupTools(IBackupDestination destination, string? keyFil
             using var replay = Replay.Run(plan, context.Between(0, 0.75));
             var node = BackupRestore
                 .MakeNode(replay, plan.Timeline.Name, files, options, new SystemRandom(), context.Between(0.75, 1).Progress)
-                .CreatedAt(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), options.GivenRevisionJump);
+                .CreatedAt(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), options.RevisionJump);
             downloads.Discard();
             return (node, plan.Timeline.Name, replay.Point);
         }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Lutra.Keyspace.Snapshots.Etcd;
 using Lutra.Node.Formation;
 using Lutra.Node.Identity;
@@ -11,8 +10,7 @@ using Lutra.Storage.Files;
 namespace Lutra.Node.Hosting;
 
 /// <summary>Works on data folders while no node runs on them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FolderTools
+internal static class FolderTools
 {
     /// <summary>
     /// Opens the remaining folders of a cluster, to inspect them and to create a new cluster from one. Locks them until disposed.
@@ -52,7 +50,7 @@ public static class FolderTools
     {
         var label = recovery.Best?.Label ?? throw new LutraException(LutraError.InvalidArgument, "None of the data directories is usable.");
         var files = new OsFiles(Path.Combine(options.Directory, label));
-        return recovery.Make(files, options.GivenRevisionJump, NowMillis, new SystemRandom(), progress);
+        return recovery.Make(files, options.RevisionJump, NowMillis, new SystemRandom(), progress);
     }
 
     /// <summary>The state of the most complete folder as a snapshot. Each piece is valid until the next one.</summary>
@@ -75,7 +73,7 @@ public static class FolderTools
         try
         {
             using var opened = Open();
-            var (files, jump) = (new OsFiles(folder), options.GivenRevisionJump);
+            var (files, jump) = (new OsFiles(folder), options.RevisionJump);
             var restored = EtcdSnapshotFile.Recognises(opened)
                 ? EtcdRestore.Run(opened, files, label, options, new SystemRandom(), progress)
                 : SnapshotRestore.Run(Open, files, label, options.ClusterName, jump, new SystemRandom(), progress, options.Names);

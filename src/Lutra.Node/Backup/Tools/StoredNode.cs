@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Lutra.Node.Hosting;
 
 /// <summary>A node that a data folder contains.</summary>
@@ -7,8 +5,7 @@ namespace Lutra.Node.Hosting;
 /// <param name="ClusterName">The value of <c>--cluster</c> at its first start; null if it cannot be read.</param>
 /// <param name="HasCluster">It belongs to a cluster, so it may hold data.</param>
 /// <param name="IsInUse">A process runs on it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredNode(string Label, string? ClusterName, bool HasCluster, bool IsInUse)
+internal sealed record StoredNode(string Label, string? ClusterName, bool HasCluster, bool IsInUse)
 {
     /// <summary>Whether its data came from a snapshot.</summary>
     internal bool IsRestored { get; init; }

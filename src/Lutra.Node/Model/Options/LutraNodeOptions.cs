@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using Lutra.Node;
 using Lutra.Tls;
@@ -17,7 +16,7 @@ public sealed record LutraNodeOptions
     public string Label { get => Get(OptionTable.Id)!; init => Set(OptionTable.Id, value); }
 
     /// <summary>Whether the id was set by the user. Only then is it compared with what other nodes expect.</summary>
-    public bool LabelGiven { get; init; }
+    internal bool LabelGiven { get; init; }
 
     /// <summary>A name that all members share, so that nodes of two clusters do not connect by mistake. Option: --cluster.</summary>
     public string ClusterName { get => Get(OptionTable.Cluster)!; init => Set(OptionTable.Cluster, value); }
@@ -72,38 +71,24 @@ public sealed record LutraNodeOptions
     public bool AvoidSlowNodes { get => Get(OptionTable.AvoidSlowNodes); init => Set(OptionTable.AvoidSlowNodes, value); }
 
     /// <summary>
-    /// Milliseconds between a leader's heartbeats; also the length of a tick. Lower detects failures sooner and costs more. Option:
+    /// The time between a leader's heartbeats. A shorter one detects failures sooner and costs more. Default: 100 milliseconds. Option:
     /// --heartbeat-interval.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public int HeartbeatIntervalMillis { get => Get(OptionTable.HeartbeatInterval); init => Set(OptionTable.HeartbeatInterval, value); }
-
-    /// <summary>The time between a leader's heartbeats. Default: 100 milliseconds.</summary>
     public TimeSpan HeartbeatInterval
     {
         get => TimeSpan.FromMilliseconds(HeartbeatIntervalMillis);
-        init => HeartbeatIntervalMillis = (int)Math.Clamp(Math.Ceiling(value.TotalMilliseconds), int.MinValue, int.MaxValue);
+        init => HeartbeatIntervalMillis = RoundUp(value.TotalMilliseconds);
     }
 
     /// <summary>
-    /// A node starts an election after this many milliseconds without a leader, up to twice as many at random. At least 5 heartbeats.
+    /// A node starts an election after this time without a leader, or up to twice that at random. At least 5 heartbeats. Default: 1 second.
     /// Option: --election-timeout.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public int ElectionTimeoutMillis { get => Get(OptionTable.ElectionTimeout); init => Set(OptionTable.ElectionTimeout, value); }
-
-    /// <summary>The time without a leader after which a node starts an election. At least 5 heartbeats. Default: 1 second.</summary>
     public TimeSpan ElectionTimeout
     {
         get => TimeSpan.FromMilliseconds(ElectionTimeoutMillis);
-        init => ElectionTimeoutMillis = (int)Math.Clamp(Math.Ceiling(value.TotalMilliseconds), int.MinValue, int.MaxValue);
+        init => ElectionTimeoutMillis = RoundUp(value.TotalMilliseconds);
     }
-
-    /// <summary>
-    /// After this many milliseconds an unanswered write ends as unknown and an unanswered read as unavailable. Option: --request-timeout.
-    /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public int RequestTimeoutMillis { get => Get(OptionTable.RequestTimeout); init => Set(OptionTable.RequestTimeout, value); }
 
     /// <summary>The node's server logs requests that take longer. Default: 1 second. Option: --slow-request-threshold.</summary>
     public TimeSpan SlowRequestThreshold
@@ -112,11 +97,13 @@ public sealed record LutraNodeOptions
         init => Set(OptionTable.SlowRequestThreshold, value);
     }
 
-    /// <summary>After this time an unanswered write ends as unknown, and a read as unavailable. Default: 7 seconds.</summary>
+    /// <summary>
+    /// After this time an unanswered write ends as unknown, and a read as unavailable. Default: 7 seconds. Option: --request-timeout.
+    /// </summary>
     public TimeSpan RequestTimeout
     {
         get => TimeSpan.FromMilliseconds(RequestTimeoutMillis);
-        init => RequestTimeoutMillis = (int)Math.Clamp(Math.Ceiling(value.TotalMilliseconds), int.MinValue, int.MaxValue);
+        init => RequestTimeoutMillis = RoundUp(value.TotalMilliseconds);
     }
 
     /// <summary>The maximum number of client requests in progress; more are refused as overloaded.</summary>
@@ -183,8 +170,8 @@ public sealed record LutraNodeOptions
     public long ApplyBacklogBytesMax { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>
-    /// The node listens on its peer address itself. Set it to false if a web server passes peer connections to <see
-    /// cref="LutraNode.AcceptPeerAsync"/>, or for a cluster of one.
+    /// The node listens on its peer address itself. Set it to false if peers connect through the node's <c>LutraServer</c>, or for a
+    /// cluster of one.
     /// </summary>
     public bool ListenForPeers { get; init; }
 
@@ -228,15 +215,11 @@ public sealed record LutraNodeOptions
     /// <summary>How many rotated access logs are kept. Default: 4. Option: --access-log-max-files.</summary>
     public int AccessLogMaxFiles { get => Get(OptionTable.AccessLogMaxFiles); init => Set(OptionTable.AccessLogMaxFiles, value); }
 
-    /// <summary>Seconds after which a token that was not used at this node expires there. Option: --auth-token-ttl.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public int TokenTtlSeconds { get => Get(OptionTable.AuthTokenTtl); init => Set(OptionTable.AuthTokenTtl, value); }
-
     /// <summary>The time after which a token that was not used at this node expires there. Default: 5 minutes.</summary>
     public TimeSpan TokenTtl
     {
         get => TimeSpan.FromSeconds(TokenTtlSeconds);
-        init => TokenTtlSeconds = (int)Math.Clamp(Math.Ceiling(value.TotalSeconds), int.MinValue, int.MaxValue);
+        init => TokenTtlSeconds = RoundUp(value.TotalSeconds);
     }
 
     /// <summary>Backs up every write continuously; null: no backup.</summary>
@@ -244,6 +227,15 @@ public sealed record LutraNodeOptions
 
     /// <summary>The values of all rows of <see cref="OptionTable"/>, also of those that have no property here.</summary>
     internal OptionValues Values { get => values; init => values = value; }
+
+    /// <summary>Also the length of a tick.</summary>
+    internal int HeartbeatIntervalMillis { get => Get(OptionTable.HeartbeatInterval); init => Set(OptionTable.HeartbeatInterval, value); }
+
+    internal int ElectionTimeoutMillis { get => Get(OptionTable.ElectionTimeout); init => Set(OptionTable.ElectionTimeout, value); }
+
+    internal int RequestTimeoutMillis { get => Get(OptionTable.RequestTimeout); init => Set(OptionTable.RequestTimeout, value); }
+
+    internal int TokenTtlSeconds { get => Get(OptionTable.AuthTokenTtl); init => Set(OptionTable.AuthTokenTtl, value); }
 
     internal NodeMode Mode { get; init; }
 
@@ -276,10 +268,10 @@ public sealed record LutraNodeOptions
     internal OptionNames Names => OptionNames.Of(Mode);
 
     /// <summary>The address at which the other members reach this node.</summary>
-    public string EffectivePeerAddress => PeerAddress ?? Address;
+    internal string EffectivePeerAddress => PeerAddress ?? Address;
 
     /// <summary>The election timeout in heartbeats.</summary>
-    public int ElectionTicks => ElectionTimeoutMillis / HeartbeatIntervalMillis;
+    internal int ElectionTicks => ElectionTimeoutMillis / HeartbeatIntervalMillis;
 
     /// <summary>Lists the settings, with the secret hidden.</summary>
     public override string ToString()
@@ -297,6 +289,8 @@ public sealed record LutraNodeOptions
 
     /// <summary>Where an option was set, or else its name.</summary>
     internal string OriginOf(OptionInfo option) => values.OriginOf(option) ?? Names[option];
+
+    private static int RoundUp(double value) => (int)Math.Clamp(Math.Ceiling(value), int.MinValue, int.MaxValue);
 
     // Only for init accessors.
     private void Set<T>(OptionInfo<T> option, T value) => values = values.With(option, value);

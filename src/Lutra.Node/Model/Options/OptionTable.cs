@@ -109,18 +109,18 @@ internal static class OptionTable
     // Timeouts and sizes.
     public static readonly NumberOption<int> HeartbeatInterval = new(
         "heartbeat-interval", "MILLISECONDS", "The interval between a leader's heartbeats")
-    { Property = nameof(LutraNodeOptions.HeartbeatIntervalMillis), Bounds = new(10, 10_000, Milliseconds), Default = 100 };
+    { Property = nameof(LutraNodeOptions.HeartbeatInterval), Bounds = new(10, 10_000, Milliseconds), Default = 100 };
 
     public static readonly NumberOption<int> ElectionTimeout = new(
         "election-timeout", "MILLISECONDS", "A node starts an election after this time without a leader")
     {
-        Property = nameof(LutraNodeOptions.ElectionTimeoutMillis),
+        Property = nameof(LutraNodeOptions.ElectionTimeout),
         Bounds = new(ElectionHeartbeatsMin * HeartbeatInterval.Bounds!.Min, 60_000, Milliseconds),
         Default = 1000,
     };
 
     public static readonly NumberOption<int> RequestTimeout = new("request-timeout", "MILLISECONDS", "The timeout of requests")
-    { Property = nameof(LutraNodeOptions.RequestTimeoutMillis), Bounds = new(100, 600_000, Milliseconds), Default = 7000 };
+    { Property = nameof(LutraNodeOptions.RequestTimeout), Bounds = new(100, 600_000, Milliseconds), Default = 7000 };
 
     public static readonly NumberOption<int> MaxRequestBytes = new("max-request-bytes", "SIZE", "The maximum size of a request")
     {
@@ -401,7 +401,7 @@ internal static class OptionTable
 
     public static readonly NumberOption<int> AuthTokenTtl = new(
         "auth-token-ttl", "SECONDS", "Simple tokens expire after this time without use")
-    { Property = nameof(LutraNodeOptions.TokenTtlSeconds), Bounds = new(1, Unit: Seconds), Default = 300 };
+    { Property = nameof(LutraNodeOptions.TokenTtl), Bounds = new(1, Unit: Seconds), Default = 300 };
 
     public static readonly TextOption InitialRootPassword = new(
         "initial-root-password", "PASSWORD",

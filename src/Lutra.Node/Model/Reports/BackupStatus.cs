@@ -7,7 +7,7 @@ namespace Lutra;
 /// and 28 on other nodes. While no such point is known, the time since the node started.
 /// </param>
 /// <param name="IsRestorable">Whether this node knows of a restorable point.</param>
-public sealed record BackupStatus(string Destination, TimeSpan Age, bool IsRestorable)
+internal sealed record BackupStatus(string Destination, TimeSpan Age, bool IsRestorable)
 {
     /// <summary>Identifies the encryption key without revealing it; null: the backup is not encrypted.</summary>
     public string? KeyId { get; init; }
@@ -60,7 +60,7 @@ public sealed record BackupStatus(string Destination, TimeSpan Age, bool IsResto
 
 /// <summary>A period to which the store cannot be restored.</summary>
 /// <param name="To">Null: the gap lasts until the next base copy is complete.</param>
-public sealed record BackupGap(DateTimeOffset From, DateTimeOffset? To)
+internal sealed record BackupGap(DateTimeOffset From, DateTimeOffset? To)
 {
     /// <summary>An operator knows of the gap (<c>lutra backup acknowledge</c>).</summary>
     public bool IsAcknowledged { get; init; }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Lutra.Node;
 using Lutra.Storage.Measures;
 
@@ -9,8 +8,7 @@ namespace Lutra;
 /// <param name="Consensus">What the node's loop knows; null if it did not answer in time or there is no cluster.</param>
 /// <param name="LoopAnswered">False means that the loop hangs.</param>
 /// <param name="State">Null before there is a cluster.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeReport(
+internal sealed record NodeReport(
     string Label, string ClusterName, string Version, bool LoopAnswered, ConsensusReport? Consensus, StateReport? State, RequestCounts Writes,
     RequestCounts Reads, DurationCounts LogSync, long LogEntriesWritten, long LogBytesWritten, DurationCounts Commit, DurationCounts Apply,
     long AppliedEntries, long LeaderChanges)
@@ -54,11 +52,9 @@ public sealed record NodeReport(
 /// <param name="Waiting">In progress now.</param>
 /// <param name="Took">The duration of successful requests.</param>
 /// <param name="Failed">The number of failed requests for each error.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RequestCounts(long Made, long Waiting, long WaitingBytes, DurationCounts Took, ImmutableArray<FailureCount> Failed);
+internal sealed record RequestCounts(long Made, long Waiting, long WaitingBytes, DurationCounts Took, ImmutableArray<FailureCount> Failed);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FailureCount(LutraError Error, long Count);
+internal sealed record FailureCount(LutraError Error, long Count);
 
 /// <summary>The state of consensus on a node.</summary>
 /// <param name="Campaigns">Elections started by this node since its start.</param>
@@ -66,8 +62,7 @@ public sealed record FailureCount(LutraError Error, long Count);
 /// <param name="DurableIndex">The log is durable here up to this index.</param>
 /// <param name="HandshakesRejected">Peer connections closed because of a hello.</param>
 /// <param name="MalformedFrames">Peer connections closed because of invalid bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConsensusReport(
+internal sealed record ConsensusReport(
     NodeRole Role, bool HasLeader, ulong Term, long Campaigns, ulong CommitIndex, ulong LastIndex, ulong DurableIndex, int Voters, int Learners,
     bool OutOfSpace, long HandshakesRejected, long MalformedFrames, ImmutableArray<PeerReport> Peers)
 {
@@ -110,8 +105,7 @@ public sealed record ConsensusReport(
 /// <param name="BytesQueued">Waiting to be sent.</param>
 /// <param name="FramesDropped">Frames dropped because the queue was full. Important ones are sent again.</param>
 /// <param name="LagEntries">Leader only: entries that the peer is not known to have.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerReport(
+internal sealed record PeerReport(
     string Label, bool IsConnected, DurationCounts? RoundTrips, long BytesSent, long BytesReceived, long BytesQueued, long FramesDropped, long? LagEntries)
 {
     /// <summary>The member id.</summary>
@@ -147,8 +141,7 @@ internal sealed record TransferReport(long ReceivedBytes, long TotalBytes, TimeS
 /// <summary>The state that a node stores.</summary>
 /// <param name="ApplyBacklogBytes">Committed entries that wait to be applied.</param>
 /// <param name="WatchesBehind">Watches with slow readers, which read changes from the tables.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StateReport(
+internal sealed record StateReport(
     ulong AppliedIndex, long Revision, long CompactRevision, long Keys, long Leases, int Watches, int WatchesBehind, long ApplyBacklogBytes,
     ulong LogStartIndex, LogSizes Log, TableSizes Tables)
 {
@@ -172,5 +165,4 @@ public sealed record StateReport(
 /// <param name="Puts">Including those in transactions, like deletes and ranges.</param>
 /// <param name="Ranges">Including reads of this node's clients.</param>
 /// <param name="Transactions">Requests with more than one operation.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OperationCounts(long Puts, long Deletes, long Ranges, long Transactions, long LeasesGranted, long LeasesRevoked);
+internal sealed record OperationCounts(long Puts, long Deletes, long Ranges, long Transactions, long LeasesGranted, long LeasesRevoked);

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Lutra;
 
 /// <summary>The node's role in its cluster and the leader, as its loop last saw them.</summary>
 /// <param name="Cluster">128 random bits, chosen when the cluster was created.</param>
 /// <param name="Member">The node's member id; 0: it is not a member.</param>
 /// <param name="LeaderMember">The leader's member id; 0: no leader is known.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeStanding(UInt128 Cluster, ulong Member, ulong Term, NodeRole Role, ulong LeaderMember)
+internal sealed record NodeStanding(UInt128 Cluster, ulong Member, ulong Term, NodeRole Role, ulong LeaderMember)
 {
     /// <summary>Since when there is no known leader, on the node's monotonic clock.</summary>
     internal long LeaderlessSinceMillis { get; init; }

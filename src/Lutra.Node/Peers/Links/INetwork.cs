@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Lutra.Node.Peers;
 
 /// <summary>
 /// Connections to other nodes as ordered byte streams. Implemented with sockets and by the simulator; handshake, frames and reconnection
 /// are the same for both.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface INetwork
+internal interface INetwork
 {
     /// <summary>
     /// Dials a peer. Exactly one of <see cref="IConnectionHandler.Opened"/> and <see cref="IConnectionHandler.Closed"/> is called later. An
@@ -16,8 +13,7 @@ public interface INetwork
     void Dial(string address, IConnectionHandler handler);
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IConnection
+internal interface IConnection
 {
     /// <summary>The other end, for messages.</summary>
     string Remote { get; }
@@ -40,8 +36,7 @@ public interface IConnection
     void Close();
 }
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CloseReason
+internal enum CloseReason
 {
     /// <summary>The other end closed the connection, or its process died.</summary>
     Ended,
@@ -60,8 +55,7 @@ public enum CloseReason
 }
 
 /// <summary>Receives the events of one connection, one at a time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IConnectionHandler
+internal interface IConnectionHandler
 {
     void Opened(IConnection connection);
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Lutra.Node.Peers;
 using Lutra.Node.Peers.Frames;
 using Lutra.Raft;
@@ -6,8 +5,7 @@ using Lutra.Raft;
 namespace Lutra.Node.Formation;
 
 /// <summary>A message about creating or joining a cluster, encoded by <see cref="FormationCodec"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record FormationMessage;
+internal abstract record FormationMessage;
 
 /// <summary>
 /// The sender's view of its peer list: which node answers at each address. Sent to every peer until the sender belongs to a cluster.

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Lutra.Keyspace;
 using Lutra.Raft;
 
 namespace Lutra.Node.Peers;
 
 /// <summary>Whether a node belongs to a cluster.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FormationStage : byte
+internal enum FormationStage : byte
 {
     /// <summary>No cluster.</summary>
     Fresh = 1,
@@ -35,8 +33,7 @@ public enum FormationStage : byte
 /// <param name="ConfigurationIndex">
 /// The node knows the members up to this log index. If two nodes disagree about a member, the higher index is right.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Hello(
+internal sealed record Hello(
     ushort ProtocolMin, ushort ProtocolMax, string ClusterName, ClusterId? Cluster, NodeId Node, NodeId? Expected, string Label, bool LabelGiven,
     ulong Boots, string PeerAddress, string ClientAddress, FormationStage Stage, IReadOnlyList<string> Listed, LogIndex ConfigurationIndex)
 {
@@ -110,5 +107,4 @@ public sealed record Hello(
 /// </summary>
 /// <param name="Term">The durable term; 1 for a new log.</param>
 /// <param name="Last">The last entry.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct OpenedLog(Term Term, LogIndex Last);
+internal readonly record struct OpenedLog(Term Term, LogIndex Last);

@@ -1,15 +1,11 @@
-using System.ComponentModel;
-
 namespace Lutra.Node.Leases;
 
 /// <summary>A request about a lease that only the leader can answer.</summary>
 /// <param name="Renews">True to renew the lease, false to read its remaining time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaseQuestion(long Lease, bool Renews);
+internal readonly record struct LeaseQuestion(long Lease, bool Renews);
 
 /// <summary>The leader's answer. The error is either unavailable (retry) or lease not found.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaseAnswer(LutraError? Error, string? Message, long TtlSeconds, long RemainingSeconds)
+internal readonly record struct LeaseAnswer(LutraError? Error, string? Message, long TtlSeconds, long RemainingSeconds)
 {
     public static LeaseAnswer Left(long ttlSeconds, long remainingSeconds) => new(null, null, ttlSeconds, remainingSeconds);
 

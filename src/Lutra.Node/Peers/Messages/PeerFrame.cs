@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Lutra.Keyspace;
 using Lutra.Node.Formation;
 using Lutra.Node.Leases;
@@ -7,78 +6,64 @@ using Lutra.Raft;
 namespace Lutra.Node.Peers;
 
 /// <summary>All frames that nodes exchange after the <see cref="Hello"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PeerFrame;
+internal abstract record PeerFrame;
 
 /// <summary>A message of the Raft core.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaftFrame(Message Message) : PeerFrame;
+internal sealed record RaftFrame(Message Message) : PeerFrame;
 
 /// <summary>
 /// Commands from a follower for the leader to append. Refused by a node that does not lead in <paramref name="Term"/>; never forwarded
 /// again. Answered by <see cref="ProposeReplyFrame"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProposeFrame(ulong Request, Term Term, IReadOnlyList<ReadOnlyMemory<byte>> Commands) : PeerFrame;
+internal sealed record ProposeFrame(ulong Request, Term Term, IReadOnlyList<ReadOnlyMemory<byte>> Commands) : PeerFrame;
 
 /// <summary>One result for each command of the request, in order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProposeReplyFrame(ulong Request, IReadOnlyList<ForwardResult> Results) : PeerFrame;
+internal sealed record ProposeReplyFrame(ulong Request, IReadOnlyList<ForwardResult> Results) : PeerFrame;
 
 /// <summary>Null: appended. Otherwise the command was certainly not appended.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ForwardResult(LutraError? Error, string? Message)
+internal readonly record struct ForwardResult(LutraError? Error, string? Message)
 {
     /// <summary>Space is about to return, so the write may be retried. A final refusal for space has a message, in every release.</summary>
     internal static ForwardResult Collecting => new(LutraError.NoSpace, null);
 }
 
 /// <summary>Lease requests for the leader. Answered by <see cref="LeaseReplyFrame"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaseFrame(ulong Request, IReadOnlyList<LeaseQuestion> Questions) : PeerFrame
+internal sealed record LeaseFrame(ulong Request, IReadOnlyList<LeaseQuestion> Questions) : PeerFrame
 {
     public const int QuestionsMax = 4096;
 }
 
 /// <summary>One answer for each question of the request, in order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaseReplyFrame(ulong Request, IReadOnlyList<LeaseAnswer> Answers) : PeerFrame;
+internal sealed record LeaseReplyFrame(ulong Request, IReadOnlyList<LeaseAnswer> Answers) : PeerFrame;
 
 /// <summary>A membership change for the leader. Answered by <see cref="MemberChangeOutcomeFrame"/>.</summary>
 /// <param name="IsRepeated">The change was sent before.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberChangeFrame(ulong Request, bool IsRepeated, MemberChange Change) : PeerFrame;
+internal sealed record MemberChangeFrame(ulong Request, bool IsRepeated, MemberChange Change) : PeerFrame;
 
 internal sealed record MemberChangeOutcomeFrame(ulong Request, MemberChangeOutcome Answer) : PeerFrame;
 
 /// <summary>Whether the sender's disk has space. A full leader hands over to a peer with space.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RoomFrame(bool HasRoom) : PeerFrame;
+internal sealed record RoomFrame(bool HasRoom) : PeerFrame;
 
 /// <summary>A message about creating or joining a cluster.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FormationFrame(FormationMessage Message) : PeerFrame;
+internal sealed record FormationFrame(FormationMessage Message) : PeerFrame;
 
 /// <summary>
 /// Starts a transfer of the state at <paramref name="Position"/> as table files. Belongs to the core's <see cref="SnapshotOffer"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransferBeginFrame(
+internal sealed record TransferBeginFrame(
     ulong Transfer, Term Term, LogPosition Position, Configuration Configuration, IReadOnlyList<TransferFile> Files) : PeerFrame;
 
 /// <summary>Part of one of the files, in order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransferChunkFrame(ulong Transfer, int File, long OffsetBytes, ReadOnlyMemory<byte> Bytes) : PeerFrame;
+internal sealed record TransferChunkFrame(ulong Transfer, int File, long OffsetBytes, ReadOnlyMemory<byte> Bytes) : PeerFrame;
 
 /// <summary>
 /// Requests the data after this position; (number of files, 0) confirms that everything arrived. Also resumes an interrupted transfer.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransferWantedFrame(ulong Transfer, int File, long OffsetBytes) : PeerFrame;
+internal sealed record TransferWantedFrame(ulong Transfer, int File, long OffsetBytes) : PeerFrame;
 
 /// <summary>Either side aborts the transfer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransferEndedFrame(ulong Transfer, string Reason) : PeerFrame;
+internal sealed record TransferEndedFrame(ulong Transfer, string Reason) : PeerFrame;
 
 /// <summary>
 /// Asks for the receiver's state as it is after the log index or later, because the sender's own tables are damaged. Answered by
@@ -144,5 +129,4 @@ internal sealed record RoundTrip(NodeId Peer, int Millis);
 
 internal readonly record struct RevisionAge(long Revision, long AgeMillis);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransferFile(ulong Number, long LengthBytes, uint Checksum);
+internal sealed record TransferFile(ulong Number, long LengthBytes, uint Checksum);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Lutra.Node.Context;
 using Lutra.Node.Peers;
 using Lutra.Raft;
@@ -14,8 +13,7 @@ namespace Lutra.Node.Loop;
 /// <param name="Random">For election timeouts, jitter and ids.</param>
 /// <param name="Failed">Called once, from any thread, when the node can no longer keep its promises and must be stopped.</param>
 /// <param name="Tell">Writes a line to the node's log, from any thread.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeContext(
+internal sealed record NodeContext(
     IFiles Files, INetwork Network, IScheduler Scheduler, NodeClock Clock, Random Random, Action<Exception> Failed, Action<NodeEvent> Tell)
 {
     /// <summary>Why the node that had this folder before stopped: its tables are to be replaced first. Null: nothing is to be repaired.</summary>

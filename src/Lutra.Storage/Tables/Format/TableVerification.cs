@@ -7,8 +7,7 @@ namespace Lutra.Storage.Tables;
 /// Verifies a table from another node completely: every checksum and block, the order of the entries, that index and filter find each of
 /// them, that each is in the right tree, and the counts. Works in bounded steps; throws <see cref="DamagedFileException"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableVerification : IDisposable
+internal sealed class TableVerification : IDisposable
 {
     /// <summary>The approximate size of a step.</summary>
     internal const int StepBytes = 1024 * 1024;

@@ -3,8 +3,7 @@ namespace Lutra.Storage.Tables;
 /// <summary>
 /// Walks distinct keys in order. It skips old versions, so a key costs the same however often it was written. Valid as long as its view.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyCursor
+internal sealed class KeyCursor
 {
     // Newest first: of several sources at the same key the first has the newer versions.
     private readonly KeySource[] sources;

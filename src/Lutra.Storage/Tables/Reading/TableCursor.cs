@@ -4,8 +4,7 @@ namespace Lutra.Storage.Tables;
 /// Walks entries forwards and backwards: keys ascending, versions of a key descending. Valid as long as its view. If two sources have the
 /// same (key, version), it returns the newer one.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableCursor : IDisposable
+internal sealed class TableCursor : IDisposable
 {
     // Newest first: the order decides between equal entries.
     private readonly EntryCursor[] sources;

@@ -9,8 +9,7 @@ namespace Lutra.Storage.Tables;
 /// A detached view is for long work, and returns no such memory: its cursors bypass the cache, and its lookups copy their results.
 /// A renewable view is for work that is mostly short but may be long: it reads through the cache, and lets go of its memory now and then.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TableView : IDisposable
+internal sealed class TableView : IDisposable
 {
     private readonly uint visible;
     private readonly long sequence;
